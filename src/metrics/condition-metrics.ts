@@ -9,7 +9,7 @@ const CLUSTER_CONDITIONS = [Ready, Reconciling, Stalled, Reachable, Authorized, 
 const MAINTENANCE_CONDITIONS = [Ready, Reconciling, Stalled, Complete];
 const VALUES = { True: 1, False: 0, Unknown: -1 } as const;
 
-/** The result of the last probe of each PveCluster. */
+/** Returns the gauges for the conditions of each PveCluster. */
 export const clusterGauges = (amount?: 'Detailed'): StatusGauges<PveClusterStatus> => ({
   pve_cslb_cluster_condition: {
     help: 'The status of a condition of the PveCluster: 1 is True, 0 is False, -1 is Unknown. Absent while the PveCluster does not have the condition.',
@@ -18,7 +18,7 @@ export const clusterGauges = (amount?: 'Detailed'): StatusGauges<PveClusterStatu
   },
 });
 
-/** How far each NodeMaintenance is. */
+/** The gauges for the conditions of each NodeMaintenance. */
 export const MAINTENANCE_GAUGES: StatusGauges<NodeMaintenanceStatus> = {
   pve_cslb_maintenance_condition: {
     help: 'The status of the condition of the NodeMaintenance: 1 is True, 0 is False, -1 is Unknown; absent while the condition is.',
@@ -28,8 +28,8 @@ export const MAINTENANCE_GAUGES: StatusGauges<NodeMaintenanceStatus> = {
 };
 
 /**
- * One sample for each of these conditions that is there, so a changed status changes a value and ends no series. `Detailed` adds three with
- * the label `status` for each type: 1 for the status that the condition has, 0 for the others.
+ * Returns one sample per existing condition, so a status change updates a value and does not end a series.
+ * `Detailed` adds three samples per type with a `status` label: 1 for the current status, 0 for the others.
  */
 export function conditionSamples(
   types: readonly ConditionType[],

@@ -9,13 +9,14 @@ import { countByState, isRuleConflict, POLICY_CONDITIONS } from './policy-metric
 import { registerProxmoxClientMetrics } from './proxmox-client-metrics.ts';
 import { registerStatusGauges, type StatusGauges } from './read-gauge.ts';
 
-/** No guest stays for them any more, but alerts may name them. */
+/** Block reasons that are no longer produced, but that existing alerts may refer to. */
 const PAST_REASONS = ['OlderVersion'];
 const STATES: readonly MigrationState[] = ['Pending', 'Running', 'Queued', 'Overdue'];
 
 /**
- * The metrics of `/metrics/detailed`: those of `/metrics`, with the series that it leaves out to stay small. Alerts and dashboards of
- * the first release need them (docs/decisions/detailed-metrics.md).
+ * Creates the registry of `/metrics/detailed`: everything in `/metrics`, plus the series omitted there to
+ * limit cardinality. Alerts and dashboards written for the first release need those series
+ * (docs/decisions/detailed-metrics.md).
  */
 export function createDetailedMetrics(
   small: Registry,

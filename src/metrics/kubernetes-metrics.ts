@@ -5,7 +5,7 @@ import type { LeaderObserver } from '../kubernetes/leader-elector.ts';
 const BUCKETS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60];
 const METHODS = ['GET', 'POST', 'PUT', 'PATCH'] as const;
 
-/** Metrics of the requests to the Kubernetes API, named as in client-go. */
+/** Registers metrics for Kubernetes API requests, named as in client-go. */
 export function registerKubernetesClientMetrics(registry: Registry, host: string): ApiClientObserver {
   const requests = new Counter({
     name: 'rest_client_requests_total',
@@ -32,7 +32,7 @@ export function registerKubernetesClientMetrics(registry: Registry, host: string
   };
 }
 
-/** Whether this operator leads, named as in controller-runtime. */
+/** Registers the leader election gauge, named as in controller-runtime. */
 export function registerLeaderMetrics(registry: Registry, lease: string | undefined): LeaderObserver {
   const status = new Gauge({
     name: 'leader_election_master_status',

@@ -4,7 +4,7 @@ import type { StoredPolicy } from '../controllers/resources.ts';
 import { type NamespacedName, objectKey } from '../kubernetes/kubernetes-object.ts';
 import { OUTCOMES } from '../migrations/record/migration-record.ts';
 
-/** In seconds. A small VM takes seconds, a large one with its disks takes hours. */
+/** Duration buckets, in seconds. A small VM migrates in seconds; a large one with local disks takes hours. */
 const BUCKETS = [5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400];
 /** A VM pauses for a fraction of a second; a container's restart can take minutes. */
 const DOWNTIME_BUCKETS_SECONDS = [0.1, 0.3, 1, 3, 10, 30, 120];
@@ -13,8 +13,9 @@ const GUEST_TYPES = ['qemu', 'lxc'] as const;
 type PolicyLabels = Readonly<Record<'namespace' | 'policy', string>>;
 
 /**
- * Counts the migrations that ended since the process started. The series of a policy begin at 0 as soon as it may migrate, so that
- * its first failure is an increase, or `FromStart` with the policy. They end with the policy.
+ * Registers metrics for the migrations that ended since the process started. A policy's series start at 0 as
+ * soon as the policy may migrate, so that its first failure shows as an increase. With `FromStart`, they
+ * start as soon as the policy exists. They are removed when the policy is deleted.
  */
 export function registerMigrationMetrics(
   registry: Registry,
@@ -24,7 +25,10 @@ export function registerMigrationMetrics(
   const counted = new Map<string, PolicyLabels>();
   const timed = new Set<string>();
 
-  /** Begins the series that the policy lacks. Those of the duration are 16, and every task that ends was seen under way. */
+  /**
+   * Initializes the policy's missing series. Histograms have many series, so they are created only once a
+   * migration is in flight, which is still before their first observation.
+   */
   function begin({ namespace, name }: NamespacedName, isMigrating: boolean): PolicyLabels {
     const key = objectKey({ metadata: { namespace, name } });
     const labels = { namespace, policy: name };
@@ -41,7 +45,7 @@ export function registerMigrationMetrics(
     return labels;
   }
 
-  /** Before each scrape: removes the series of deleted policies and starts those of new ones. */
+  /** Removes the series of deleted policies and initializes those of new ones. Runs before each scrape. */
   function synchronize(): void {
     const present = policies();
     const keys = new Set(present.map(objectKey));

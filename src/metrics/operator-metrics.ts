@@ -17,13 +17,13 @@ import { registerWorkQueueMetrics } from './work-queue-metrics.ts';
 export interface OperatorMetricsOptions {
   readonly version: string;
   readonly clock: Clock;
-  /** How late timers fire now. */
+  /** Returns the current event loop lag. */
   readonly eventLoopLagMs: () => number;
   /** Name of the lease; undefined without leader election. */
   readonly lease: string | undefined;
   /** Host and port of the Kubernetes API server. */
   readonly apiServer: string;
-  /** The policies this operator acts on. None while another operator leads, so that they are not counted twice. */
+  /** Returns the policies that this replica reconciles. Empty on a standby, to avoid counting them twice. */
   readonly policies: () => readonly StoredPolicy[];
   readonly clusters: () => readonly StoredCluster[];
   readonly maintenances: () => readonly StoredMaintenance[];
@@ -32,7 +32,7 @@ export interface OperatorMetricsOptions {
 /** The metrics of the operator, and the observers that update them. docs/metrics.md lists them. */
 export type OperatorMetrics = ReturnType<typeof createOperatorMetrics>;
 
-/** Uses its own registry, because in tests one process runs several operators. */
+/** Creates the metrics in a private registry, because tests run several operators in one process. */
 export function createOperatorMetrics(options: OperatorMetricsOptions) {
   const { clock, policies } = options;
   const registry = new Registry();
@@ -46,7 +46,7 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
   const kubernetesClient = registerKubernetesClientMetrics(registry, options.apiServer);
   const migrations = registerMigrationMetrics(registry, policies);
   const proxmoxClient = registerProxmoxClientMetrics(registry);
-  // After all others, because it has them too.
+  // The detailed registry copies the metrics registered above, so it must be created last.
   const detailed = createDetailedMetrics(registry, policies, options.clusters, clock);
   return {
     /** Served at `/metrics`. */

@@ -17,8 +17,8 @@ export const POLICY_CONDITIONS = [
 ];
 
 /**
- * What the last evaluation of each policy found. A new leader shows it at once, because it is in the status. Shares are as precise as
- * there: one decimal of a percent.
+ * The gauges for each policy's last evaluation. They are read from the status, so a new leader exposes them
+ * immediately. Ratios have the status's precision of 0.1%.
  */
 export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
   pve_cslb_imbalance_ratio: {
@@ -123,10 +123,10 @@ export function countByState(
   }));
 }
 
-/** 0.234 for `23.4%`. Undefined for any other text. */
+/** Parses a percentage such as `23.4%` into 0.234. Returns undefined for any other text. */
 function ratio(percent: string | undefined): number | undefined {
   const match = /^(\d+(?:\.\d+)?)%$/.exec(percent ?? '');
-  // Rounded, because a binary division may give 0.28300000000000003.
+  // Round, because floating-point division may yield 0.28300000000000003.
   return match ? Number((Number(match[1]) / 100).toFixed(6)) : undefined;
 }
 

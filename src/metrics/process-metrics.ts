@@ -3,7 +3,7 @@ import { Counter, type Registry } from 'prom-client';
 import type { Clock } from '../lib/clock.ts';
 import { registerGauges } from './read-gauge.ts';
 
-/** Metrics of the process, named as in every Prometheus client. */
+/** Registers the process metrics under the standard Prometheus names. */
 export function registerProcessMetrics(
   registry: Registry,
   version: string,

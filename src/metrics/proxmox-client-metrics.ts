@@ -5,9 +5,11 @@ const METHODS = ['GET', 'POST'] as const;
 const BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20, 35, 60];
 
 /**
- * Counts the requests to the Proxmox API by endpoint. The series of an endpoint end when no PveCluster uses it any more.
+ * Registers metrics for Proxmox API requests. An endpoint's series are removed once no PveCluster uses the
+ * endpoint.
  *
- * @param durations `ByEndpoint` adds 32 series for each endpoint. All series of an endpoint then begin at 0 with it.
+ * @param durations `ByEndpoint` adds 32 histogram series per endpoint, and initializes all of an endpoint's
+ *   series to 0 when it is first used.
  */
 export function registerProxmoxClientMetrics(
   registry: Registry,
@@ -41,7 +43,7 @@ export function registerProxmoxClientMetrics(
   });
   const timed = (endpoint: string, method: string) => (isByEndpoint ? { endpoint, method } : { method });
   if (!isByEndpoint) for (const method of METHODS) duration.zero({ method });
-  // How many clients use each endpoint: two PveClusters may name the same one.
+  // Endpoints are reference-counted, because two PveClusters may share one.
   const users = new Map<string, number>();
 
   function begin(endpoint: string): void {
@@ -70,7 +72,7 @@ export function registerProxmoxClientMetrics(
       }
     },
     requestEnded({ endpoint, method, failure, milliseconds }) {
-      // The last answers may come after `closed`.
+      // Responses may still arrive after `closed`.
       if (!users.has(endpoint)) return;
       requests.inc({ endpoint, method });
       seconds.inc({ endpoint }, milliseconds / 1_000);

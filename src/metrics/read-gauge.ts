@@ -3,22 +3,22 @@ import type { Clock } from '../lib/clock.ts';
 
 export interface Sample {
   readonly labels: Readonly<Record<string, string>>;
-  /** Undefined when it is not known. There is no series then. */
+  /** The value, or undefined if it is unknown, in which case the series is omitted. */
   readonly value: number | undefined;
 }
 
-/** A gauge that is read at each scrape, so it is never outdated, and its series disappear with what they measure. */
+/** A gauge that is computed at each scrape, so it is never stale and leaves no orphaned series. */
 export interface ReadGauge<Source extends readonly unknown[] = []> {
   readonly help: string;
   readonly labels?: readonly string[];
-  /** The value, or one for each combination of labels. */
+  /** Returns the value, or one sample per combination of labels. */
   readonly read: (...source: Source) => number | undefined | readonly Sample[];
 }
 
 /** Gauges by name. */
 export type ReadGauges<Source extends readonly unknown[] = []> = Readonly<Record<string, ReadGauge<Source>>>;
 
-/** Read from the status of each object of a kind. They also have the labels `namespace` and, with its name, the kind. */
+/** Gauges computed from each object's status, and labelled with the object's namespace and name. */
 export type StatusGauges<Status> = ReadGauges<[status: Status, clock: Clock]>;
 
 interface ObjectWithStatus<Status> {

@@ -1,14 +1,14 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { ControllerObserver, EndedReconcile } from '../kubernetes/controller.ts';
 
-/** The same as in controller-runtime. */
+/** The duration buckets of controller-runtime, in seconds. */
 const BUCKETS = [
   0.005, 0.01, 0.025, 0.05, 0.1, 0.15, 0.2, 0.25, 0.3, 0.35, 0.4, 0.45, 0.5, 0.6, 0.7, 0.8, 0.9, 1, 1.25, 1.5,
   1.75, 2, 2.5, 3, 3.5, 4, 4.5, 5, 6, 7, 8, 9, 10, 15, 20, 25, 30, 40, 50, 60,
 ];
 const RESULTS = ['success', 'error', 'requeue', 'requeue_after'] as const;
 
-/** Counters, each with the reconciles that it counts. */
+/** The failure counters by name, each with its help text and a predicate for the reconciles it counts. */
 const FAILURES: Readonly<
   Record<string, readonly [help: string, counts: (ended: EndedReconcile) => boolean]>
 > = {
@@ -30,7 +30,7 @@ const FAILURES: Readonly<
   ],
 };
 
-/** Metrics of the reconciles, named as in controller-runtime. */
+/** Registers the reconcile metrics, named as in controller-runtime. */
 export function registerReconcileMetrics(
   registry: Registry,
   controllers: readonly string[],
@@ -84,7 +84,7 @@ export function registerReconcileMetrics(
 }
 
 function resultOf({ result, failure }: EndedReconcile): (typeof RESULTS)[number] {
-  // Normal: another client wrote first, or the operator is stopping.
+  // These failures are expected: another client wrote first, or the operator is shutting down.
   if (failure === 'Conflict' || failure === 'CutShort') return 'requeue';
   if (failure !== undefined) return 'error';
   return result === 'Done' ? 'success' : 'requeue_after';

@@ -8,7 +8,10 @@ import { registerGauges } from './read-gauge.ts';
 const BUCKETS = Array.from({ length: 12 }, (_, power) => 10 ** (power - 8));
 const LABELS = ['name', 'controller'] as const;
 
-/** Metrics of the work queues, named as in client-go and controller-runtime. Gives the observer for the queue of that name. */
+/**
+ * Registers the work queue metrics, named as in client-go and controller-runtime. Returns a function that
+ * creates the observer for a named queue.
+ */
 export function registerWorkQueueMetrics(
   registry: Registry,
   names: readonly string[],
@@ -45,7 +48,7 @@ export function registerWorkQueueMetrics(
     worked.zero(labels);
   }
   const secondsSince = (time = clock.monotonic()) => (clock.monotonic() - time) / 1_000;
-  /** A figure of how long the reconciles under way have run so far. */
+  /** Returns a gauge reader that aggregates the ages of the running reconciles. */
   const running = (figure: (ages: readonly number[]) => number) => () =>
     [...queues.values()].map(({ labels, taken }) => ({
       labels,
@@ -67,7 +70,7 @@ export function registerWorkQueueMetrics(
       labels: LABELS,
       read: running((ages) => Math.max(0, ...ages)),
     },
-    // Shows which namespace has its share of workers and would need more.
+    // This gauge reveals a namespace that is held back by its worker quota.
     pve_cslb_queue_oldest_seconds: {
       help: 'The longest time that an object of the namespace has waited for its turn so far, in seconds. Absent when none waits.',
       labels: ['controller', 'namespace'],
@@ -103,7 +106,7 @@ export function registerWorkQueueMetrics(
   };
 }
 
-/** Since when each key waits or is worked on, on the monotonic clock. The first has waited longest. */
+/** Creates a queue's state: the monotonic time at which each key was added or taken, oldest first. */
 function newQueue(name: string) {
   const labels = { name, controller: name };
   return { labels, added: new Map<string, number>(), taken: new Map<string, number>() };

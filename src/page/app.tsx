@@ -52,7 +52,7 @@ export function App({ source }: { readonly source: Source }) {
   );
 }
 
-/** More do not fit beside each other. The overview has them all. */
+/** The maximum number of clusters that get a tab each. The overview lists all clusters. */
 const MOST_TABS = 6;
 
 interface TabProps extends Pick<ClusterView, 'id' | 'name'>, Partial<Pick<ClusterView, 'sign'>> {

@@ -16,7 +16,7 @@ interface ClusterPageProps {
   readonly steering: Steering | undefined;
 }
 
-/** What one wants to know comes first: how the cluster is, what happens next, and then the evidence. */
+/** Shows one cluster: first its state, then what happens next, then the details. */
 export function ClusterPage({ cluster, source, steering }: ClusterPageProps) {
   const { sign, headline, why, next, failover, notes, policy, plan, history, maintenances } = cluster;
   return (

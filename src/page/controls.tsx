@@ -4,14 +4,14 @@ import type { ActionResult, PageAction, PageState } from '../presentation/page-d
 import type { Source } from './source.ts';
 import { shortTime } from './times.tsx';
 
-/** How buttons act, and where they say what came of it: they may be gone by then. */
+/** Runs the actions of buttons. Results are shown elsewhere, because a button may disappear meanwhile. */
 export interface Steering {
   press(action: PageAction): Promise<void>;
-  /** Which right an action lacks, as a sentence. */
+  /** Returns a message that names the permission which the user lacks for the action. */
   lackOf(action: PageAction): string | undefined;
 }
 
-/** Undefined where the page only shows. */
+/** Returns the controls and the last action's result. A read-only UI has no controls. */
 export function useSteering(source: Source, rights: PageState['rights']) {
   const [result, setResult] = useState<ActionResult>();
   const steering: Steering | undefined = rights && {
@@ -27,7 +27,7 @@ export function useSteering(source: Source, rights: PageState['rights']) {
 
 function lackOf(action: PageAction, rights: NonNullable<PageState['rights']>): string | undefined {
   if (action.kind !== 'StopEverything') return rights[action.namespace] ?? undefined;
-  // It stops what the user may change, wherever that is.
+  // Stopping everything needs permission in at least one namespace.
   const lacks = Object.values(rights);
   return lacks.includes(null) ? undefined : (lacks[0] ?? undefined);
 }
@@ -47,12 +47,12 @@ interface ActionButtonProps {
   readonly steering: Steering;
   readonly action: PageAction;
   readonly isMain?: boolean;
-  /** What to ask before, if anything, and what the button for it says. */
+  /** The confirmation dialog, if the action needs one. */
   readonly question?: { readonly title: string; readonly text: string; readonly answer: string };
   readonly children: string;
 }
 
-/** Without the right it stays visible, and says which one is missing. */
+/** A button that runs an action. Without permission, it stays visible and names the missing permission. */
 function ActionButton({ steering, action, isMain, question, children }: ActionButtonProps) {
   const lack = steering.lackOf(action);
   const dialog = useRef<HTMLDialogElement>(null);

@@ -4,12 +4,12 @@ import { useState } from 'preact/hooks';
 interface FirstItemsProps<T> {
   readonly items: readonly T[];
   readonly most: number;
-  /** How many more there are that the page does not know. */
+  /** The number of further items that were not sent to the UI. */
   readonly unknown?: number;
   readonly children: (item: T) => ComponentChildren;
 }
 
-/** The beginning of a list, and a button that shows the rest. */
+/** Shows the first items of a list, and a button that reveals the rest. */
 export function FirstItems<T>({ items, most, unknown = 0, children }: FirstItemsProps<T>) {
   const [wantsAll, setWantsAll] = useState(false);
   const isWhole = wantsAll || items.length <= most;

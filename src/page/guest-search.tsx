@@ -15,14 +15,14 @@ interface GuestSearchProps extends Pick<ClusterView, 'id' | 'evaluated' | 'block
   readonly source: Source;
 }
 
-/** Why each guest stays, where it could go, and which rules hold it. */
+/** A search field that explains why a guest stays, where it could go, and which rules apply to it. */
 export function GuestSearch({ source, id, evaluated, blocked = [] }: GuestSearchProps) {
   const [found, setFound] = useState<ExplainedGuests>();
   const [text, setText] = useState('');
   const [chosen, setChosen] = useState<number>();
   const wanted = text.trim().toLowerCase();
   const asks = wanted !== '';
-  // New after each evaluation, and a moment later: so look once more when the user asks.
+  // Reports are written shortly after each evaluation, so fetch them again when a search starts.
   useEffect(() => void source.guests(id).then(setFound), [source, id, evaluated, asks]);
   const { guests = [], nodes = [] } = found ?? {};
   const matching = useMemo(
@@ -116,7 +116,7 @@ function Answer({ why, rules, possible, uncertainty, obstacles }: GuestAnswer) {
 
 const LISTED = 6;
 
-/** The reasons that keep most guests, until the user asks about one. */
+/** Lists the most common reasons why guests stay. Shown while the search field is empty. */
 function Blocked({ blocked }: Required<Pick<ClusterView, 'blocked'>>) {
   if (blocked.length === 0) return null;
   return (

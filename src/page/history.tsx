@@ -4,7 +4,7 @@ import { DAY_MS, durationOf } from '../presentation/relative-time.ts';
 import { FirstItems } from './first-items.tsx';
 import { dayOf, shortTime, useNow } from './times.tsx';
 
-/** What the policy has migrated, as far back as its record goes. */
+/** Lists the recorded migrations. */
 export function History({ entries, forgotten }: HistoryView) {
   const oldest = entries.at(-1);
   if (oldest === undefined) {
@@ -77,10 +77,10 @@ const COLUMNS = 90;
 const ROWS = 6;
 const STEP = 10;
 
-/** A dot for each migration. Those that ended at about the same time are on top of each other. */
+/** Draws a dot for each migration. Migrations that ended at about the same time are stacked. */
 function TimeLine({ entries }: Pick<HistoryView, 'entries'>) {
   const times = entries.map(({ endTime }) => Date.parse(endTime));
-  // The clock of the cluster may be ahead.
+  // The cluster's clock may be ahead of the browser's.
   const now = Math.max(useNow(), ...times);
   const first = Math.min(...times);
   const span = Math.max(now - first, 3_600_000) * 1.02;
@@ -124,7 +124,7 @@ function TimeLine({ entries }: Pick<HistoryView, 'entries'>) {
   );
 }
 
-/** Midnights, or hours where the record is shorter than two days; at most seven of them. */
+/** Returns up to seven axis ticks: midnights, or full hours if the range is shorter than two days. */
 function ticks(start: number, now: number): readonly { readonly time: number; readonly text: string }[] {
   const isShort = now - start < 2 * DAY_MS;
   const unit = isShort ? 3_600_000 : DAY_MS;
@@ -138,6 +138,6 @@ function ticks(start: number, now: number): readonly { readonly time: number; re
     if (isShort) date.setHours(date.getHours() - each);
     else date.setDate(date.getDate() - each);
   }
-  // The last one would touch "now".
+  // Drop a tick that would overlap the "now" label.
   return found.filter(({ time }) => now - time > (now - start) * 0.08);
 }

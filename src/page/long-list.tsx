@@ -4,16 +4,16 @@ import { useState } from 'preact/hooks';
 interface LongListProps<T> {
   readonly items: readonly T[];
   readonly label: string;
-  /** Of each item, in pixels. */
+  /** The height of each item, in pixels. */
   readonly height: number;
   readonly children: (item: T) => ComponentChildren;
 }
 
-/** As many as are seen at once. */
+/** The number of items that are visible without scrolling. */
 const VISIBLE = 7;
 const AHEAD = 6;
 
-/** A list of any length, of which only the visible part exists. */
+/** A virtualized list, which renders only the items near the visible range. */
 export function LongList<T>({ items, label, height, children }: LongListProps<T>) {
   const [top, setTop] = useState(0);
   const first = Math.max(0, Math.min(items.length - VISIBLE, Math.floor(top / height)) - AHEAD);

@@ -6,8 +6,8 @@ import { liveSource, savedSource } from './source.ts';
 const KEY = 'secret';
 
 /**
- * The secret arrives behind the `#`, which browsers never send. It moves to a place that survives a reload, so that it is neither in
- * the address bar nor in the history.
+ * Returns the session secret. It arrives in the URL fragment, which browsers never send, and is moved to
+ * session storage so that it survives a reload but stays out of the address bar and the history.
  */
 function takeSecret(): string {
   const given = /^#secret=([\w-]+)$/.exec(location.hash)?.[1];

@@ -2,7 +2,7 @@ import type { MaintainedNodeView, MaintenanceView } from '../presentation/cluste
 import { SignIcon } from './sign-icon.tsx';
 import { Ago } from './times.tsx';
 
-/** Which node is at which step, and what it waits for. */
+/** Shows each maintenance with the progress of its nodes. */
 export function Maintenances({ maintenances }: { readonly maintenances: readonly MaintenanceView[] }) {
   return (
     <section aria-labelledby="maintenances">

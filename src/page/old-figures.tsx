@@ -3,7 +3,7 @@ import type { Trouble } from '../presentation/page-data.ts';
 import { SignIcon } from './sign-icon.tsx';
 import { shortTime, useNow } from './times.tsx';
 
-/** Says since when nothing on the page is new, and why. */
+/** A banner that shows since when the data has been stale, and why. */
 export function OldFigures({ since, message }: Trouble) {
   return (
     <p class="trouble" role="status">
@@ -15,13 +15,13 @@ export function OldFigures({ since, message }: Trouble) {
   );
 }
 
-/** An operator that starts anew takes a minute. */
+/** How late an evaluation may be. An operator restart takes about a minute. */
 const PATIENCE_MS = 180_000;
 
-/** Says so when the operator has not come back as it was to. What is known to be wrong explains that by itself. */
+/** Warns about an overdue evaluation, unless a known error already explains the delay. */
 export function Overdue({ next, evaluated, sign }: Pick<ClusterView, 'next' | 'evaluated' | 'sign'>) {
   const now = useNow();
-  // While guests migrate, the next evaluation is put off.
+  // The next evaluation is postponed while guests migrate.
   const isExplained = sign === 'Wrong' || sign === 'Working';
   if (!next || !evaluated || isExplained || now - Date.parse(next) < PATIENCE_MS) return null;
   const message = 'The operator has not looked at this cluster since. Is it running?';

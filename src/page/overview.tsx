@@ -3,7 +3,7 @@ import { SignIcon } from './sign-icon.tsx';
 
 const URGENCY: readonly Sign[] = ['Wrong', 'Asking', 'Working', 'Paused', 'Unknown', 'Good'];
 
-/** One sentence for each cluster. Those that need the user come first. */
+/** Lists the clusters with their headlines, the most urgent first. */
 export function Overview({ clusters }: { readonly clusters: readonly ClusterView[] }) {
   if (clusters.length === 0) {
     return (
@@ -43,7 +43,7 @@ export function Overview({ clusters }: { readonly clusters: readonly ClusterView
   );
 }
 
-/** The nodes as bars, from the busiest to the idlest: a level row is a balanced cluster. */
+/** Draws node loads as bars in descending order. A balanced cluster has bars of equal height. */
 function Sparkline({ cluster: { nodes, scales } }: { readonly cluster: ClusterView }) {
   const [scale] = scales;
   if (scale === undefined) return null;

@@ -2,7 +2,7 @@ import { countOf } from '../lib/listing.ts';
 import type { PlanView, StepView } from '../presentation/cluster-view.ts';
 import { FirstItems } from './first-items.tsx';
 
-/** Each migration with its reason, those under way first. */
+/** Lists the plan's migrations with their reasons, those in flight first. */
 export function Plan({ steps, count, effect }: PlanView) {
   const left = count - steps.filter(({ state }) => state === 'Succeeded' || state === 'Failed').length;
   const sorted = steps.toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
@@ -22,13 +22,13 @@ export function Plan({ steps, count, effect }: PlanView) {
   );
 }
 
-/** @param left How many have not ended. */
+/** @param left The number of migrations that have not ended. */
 function progressOf(left: number, count: number): string {
   if (left === 0) return `all ${count} done`;
   return left === count ? countOf(count, 'migration') : `${left} of ${count} still to come`;
 }
 
-/** In the order of the list. */
+/** The label of each state. Migrations are listed in this order. */
 const WORDS: Readonly<Record<StepView['state'], string>> = {
   Overdue: 'takes too long',
   Running: 'on its way',
@@ -47,7 +47,7 @@ const CLASSES: Readonly<Partial<Record<StepView['state'], string>>> = {
 
 function Step(step: StepView) {
   const { vmid, type, name, source, target, memory, reason, companions = [], state, progress = '' } = step;
-  // Not every state has one.
+  // Only some states report progress.
   const percentage = Number.parseInt(progress, 10);
   const isMeasured = percentage >= 0;
   return (

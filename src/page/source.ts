@@ -8,7 +8,7 @@ import {
   SECRET_HEADER,
 } from '../presentation/page-data.ts';
 
-/** Where the page gets its data from: the program that has opened it, or the file that it is in. */
+/** The UI's data source: the local server, or the data embedded in a saved HTML file. */
 export interface Source {
   /** Calls `show` with every new state. */
   follow(show: (state: PageState) => void): void;
@@ -85,7 +85,7 @@ async function* changesIn(response: Response): AsyncGenerator<PageChanges> {
     if (done) return;
     const lines = (rest + value).split('\n');
     rest = lines.pop() ?? '';
-    // An empty line only says that the connection lives.
+    // Empty lines are keep-alives.
     for (const line of lines) if (line !== '') yield JSON.parse(line) as PageChanges;
   }
 }

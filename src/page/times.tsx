@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { DAY_MS, nextEvaluation, relativeTime } from '../presentation/relative-time.ts';
 
-/** The time, renewed each second while the page is visible. */
+/** Returns the current time, and re-renders every second while the tab is visible. */
 export function useNow(): number {
   const [now, setNow] = useState(() => Date.now());
   useEffect(() => {
@@ -13,12 +13,12 @@ export function useNow(): number {
   return now;
 }
 
-/** `The next evaluation is in 4m30s.` */
+/** Shows a live countdown, such as `The next evaluation is in 4m30s.` */
 export function Countdown({ to }: { readonly to: string }) {
   return <>{nextEvaluation(to, useNow())}</>;
 }
 
-/** `4m30s ago` */
+/** Shows a live relative time, such as `4m30s ago`. */
 export function Ago({ time }: { readonly time: string }) {
   return (
     <time dateTime={time} title={time}>
@@ -31,7 +31,7 @@ const CLOCK = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-dig
 const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 const WEEKDAY = new Intl.DateTimeFormat('en-GB', { weekday: 'short' });
 
-/** `14:32` today, `Mon 14:32` this week, and else `14 Dec 14:32`; in the time zone of the reader. */
+/** Formats a local time as `14:32` today, `Mon 14:32` within a week, and `14 Dec 14:32` otherwise. */
 export function shortTime(time: string | number, now = Date.now()): string {
   const date = new Date(time);
   const clock = CLOCK.format(date);

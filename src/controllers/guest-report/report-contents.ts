@@ -6,10 +6,10 @@ import type {
   Obstacle,
 } from '../../balancing/explained-guests.ts';
 
-/** What a GuestReport says. */
+/** The fields of a GuestReport, without its metadata. */
 export type ReportContents = Pick<GuestReport, 'policy' | 'count' | 'nodes' | 'obstacles' | 'guests'>;
 
-/** Writes each obstacle once, however many guests share it, and leaves out empty lists. */
+/** Builds a compact report, which stores each distinct obstacle once and omits empty lists. */
 export function reportContents(
   policy: string,
   nodes: readonly ExplainedNode[],
@@ -51,7 +51,7 @@ export function reportContents(
   };
 }
 
-/** What the reports of one policy say together. While one is split in two, both have some guests for a moment. */
+/** Merges a policy's reports. Guests are deduplicated, because reports overlap briefly during a split. */
 export function readReports(reports: readonly ReportContents[]): ExplainedGuests {
   const guests = new Map(
     reports.flatMap(({ guests, obstacles = [] }) =>

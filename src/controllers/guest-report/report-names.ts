@@ -1,23 +1,23 @@
 import { createHash } from 'node:crypto';
 import { trimEndOf } from '../../lib/trim-end.ts';
 
-/** What Kubernetes takes: a name of an object, and a value of a label. */
+/** The Kubernetes length limits for object names and label values. */
 const LONGEST_NAME = 253;
 const LONGEST_LABEL = 63;
-/** A hyphen and a VMID. */
+/** The maximum length of a report name's suffix, which is a hyphen and a VMID. */
 const START = 10;
 
-/** The value of `POLICY_LABEL` for the reports of a policy: its name, or a shorter text where that is too long. */
+/** Returns the `POLICY_LABEL` value for a policy's reports: the policy's name, shortened if necessary. */
 export function policyLabel(policy: string): string {
   return within(LONGEST_LABEL, policy);
 }
 
-/** @param start The first VMID that the report may have. */
+/** Returns the name of the report whose VMID range starts at `start`. */
 export function reportName(policy: string, start: number): string {
   return `${within(LONGEST_NAME - START, policy)}-${start}`;
 }
 
-/** Undefined for a name that `reportName` does not make. */
+/** Returns the first VMID of a report's range, or undefined if `reportName` did not produce the name. */
 export function startOf(policy: string, name: string): number | undefined {
   const start = Number(name.slice(name.lastIndexOf('-') + 1));
   return reportName(policy, start) === name ? start : undefined;

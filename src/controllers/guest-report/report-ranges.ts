@@ -1,21 +1,21 @@
 import type { ExplainedGuest } from '../../balancing/explained-guests.ts';
 
-/** The CRD's bound. */
+/** The maximum number of guests per report, as enforced by the CRD. */
 export const MOST_GUESTS = 1_000;
 
 /** The guests of one report. */
 export interface ReportRange {
-  /** The first VMID that it may have. */
+  /** The lowest VMID of the range. */
   readonly start: number;
   readonly guests: readonly ExplainedGuest[];
 }
 
 /**
- * Divides the guests among the reports that there are, so that a new guest changes one report and not all after it. Joins two small
- * ones.
+ * Partitions the guests along the existing reports' ranges, so that a new guest changes only one report.
+ * Small adjacent ranges are merged.
  *
- * @param guests By VMID, ascending.
- * @param known Where the present reports begin.
+ * @param guests The guests, in ascending VMID order.
+ * @param known The first VMID of each existing report's range.
  */
 export function reportRanges(
   guests: readonly ExplainedGuest[],

@@ -17,9 +17,9 @@ import { type ReportContents, reportContents } from './report-contents.ts';
 import { policyLabel, reportName, startOf } from './report-names.ts';
 import { MOST_GUESTS, type ReportRange, reportRanges } from './report-ranges.ts';
 
-/** Keeps the GuestReports of policies up to date, in the background: nothing depends on them. */
+/** Updates GuestReports in the background. Reconciles never depend on the reports. */
 export interface ReportWriter {
-  /** Has the reports of the policy say what an evaluation found. Returns at once and never throws. */
+  /** Queues an evaluation's result for writing. Returns immediately and never throws. */
   write(policy: StoredPolicy, found: FoundGuests, memory: ReportMemory): void;
   /** Resolves when nothing is being written. */
   idle(): Promise<void>;
@@ -31,13 +31,13 @@ export interface FoundGuests {
   readonly settings: BalanceSettings;
 }
 
-/** What is remembered of the reports of one policy. The reports themselves would take too much memory. */
+/** Cached metadata of one policy's reports. Caching their contents would take too much memory. */
 export interface ReportMemory {
-  /** Monotonic: when to look which reports there are. Users may delete or change them. */
+  /** The monotonic time at which to list the reports again, since users may delete or edit them. */
   nextLook: number;
-  /** Whether the API server lets us write none until then. */
+  /** Whether the API server responded with 403 or 404. Writes are then skipped until the next listing. */
   isRefused: boolean;
-  /** By name. The digest is that of the contents, where this process has written them. */
+  /** The stored reports by name. Only reports that this process wrote have a content digest. */
   readonly stored: Map<string, StoredVersion>;
 }
 
@@ -63,14 +63,14 @@ interface WriterOptions {
 }
 
 const LOOK_AGAIN_MS = 600_000;
-/** How many guests are explained at once: some milliseconds. */
+/** The number of guests to explain before yielding to the event loop. A batch takes a few milliseconds. */
 const SLICE = 50;
-/** Far below what etcd takes. */
+/** The maximum size of a report, well below etcd's limit. */
 const LARGEST_BYTES = 512 * 1024;
 
 export function createReportWriter(options: WriterOptions): ReportWriter {
   const { logger, signal } = options;
-  /** The latest of each policy, by uid. */
+  /** The latest pending job of each policy, by UID. */
   const jobs = new Map<string, Job>();
   const told = new Set<string>();
   let working: Promise<void> | undefined;
@@ -82,14 +82,14 @@ export function createReportWriter(options: WriterOptions): ReportWriter {
         await storeReports(job, options);
       } catch (error) {
         if (signal.aborted) break;
-        // The policy goes with its namespace.
+        // The namespace is being deleted, and the policy with it.
         if (messageOf(error).includes('is being terminated')) continue;
         const why = whyNotStored(error, job.memory);
         logger[told.has(why) ? 'debug' : 'warn']({ error: messageOf(error) }, why);
         told.add(why);
       }
     }
-    // No await since the last job was done: one that comes from here on starts the work anew.
+    // Nothing was awaited since the loop ended, so no job is lost: the next `write` starts a new loop.
     working = undefined;
   }
 
@@ -104,7 +104,7 @@ export function createReportWriter(options: WriterOptions): ReportWriter {
   };
 }
 
-/** For the log, which says it once. */
+/** Returns the log message for a failed write, and records whether to suspend further writes. */
 function whyNotStored(error: unknown, memory: ReportMemory): string {
   const status = error instanceof ApiError ? error.status : undefined;
   memory.isRefused = status === 403 || status === 404;
@@ -117,7 +117,7 @@ function whyNotStored(error: unknown, memory: ReportMemory): string {
   return 'Could not store why each guest stays, and will try again';
 }
 
-/** Writes only what has changed. */
+/** Explains all guests, and writes the reports that have changed. */
 async function storeReports(job: Job, options: WriterOptions): Promise<void> {
   const { clock, signal } = options;
   const { found, memory } = job;
@@ -132,13 +132,13 @@ async function storeReports(job: Job, options: WriterOptions): Promise<void> {
     await storeChanges(job, guests, options);
   } catch (error) {
     if (!isOperatorError(error, 'Conflict', 'ObjectGone')) throw error;
-    // One was changed or deleted since the last look.
+    // A report was edited or deleted since the last listing.
     await look(job, options);
     await storeChanges(job, guests, options);
   }
 }
 
-/** Finds out which reports the policy has, also those that an earlier process or a restored backup left. */
+/** Lists the policy's reports, including those left by an earlier process or a restored backup. */
 async function look({ policy, memory }: Job, { client, clock, signal }: WriterOptions): Promise<void> {
   memory.nextLook = clock.monotonic() + LOOK_AGAIN_MS;
   const { name, namespace } = policy.metadata;
@@ -191,7 +191,7 @@ function* reportsOf({ policy, found, memory }: Job, guests: readonly ExplainedGu
   const { name } = policy.metadata;
   const nodes = explainNodes(found.cluster, found.settings);
 
-  /** Halves what has too many guests, or too much to say of them. */
+  /** Yields the reports for a range, halving it until each part fits the guest and size limits. */
   function* within({ start, guests }: ReportRange): Generator<Report> {
     const middle = Math.floor(guests.length / 2);
     const second = guests[middle];
@@ -212,7 +212,10 @@ function* reportsOf({ policy, found, memory }: Job, guests: readonly ExplainedGu
   for (const range of reportRanges(guests, known)) yield* within(range);
 }
 
-/** Without `blockOwnerDeletion`, which needs a right on the policy's finalizers in some clusters. */
+/**
+ * Builds the GuestReport object. Its owner reference omits `blockOwnerDeletion`, which in some clusters
+ * requires permission on the policy's finalizers.
+ */
 function reportObject(
   { name, contents }: Report,
   { apiVersion, metadata }: StoredPolicy,
