@@ -23,7 +23,7 @@ function wholeNumber(least: number, most: number): OptionForm {
   };
 }
 
-/** In upper or lower case, as in pve-cslb. */
+/** Builds an option that accepts one of `choices`, ignoring case as pve-cslb does. */
 function oneOf<const T extends readonly string[]>(...choices: T) {
   const matches = (text: string) => choices.some((each) => each.toLowerCase() === text.toLowerCase());
   return { choices, form: { name: choices.join(' or '), matches } };
@@ -40,8 +40,9 @@ const VMIDS = { value: 'VMID', form: wholeNumber(100, 999_999_999), many: true }
 const TYPES = { value: 'TYPE', ...oneOf('qemu', 'lxc'), many: true } as const;
 
 /**
- * What to balance, and how. Each option can be in the configuration file, in the environment and on the command line.
- * Options of pve-cslb 1.4.0 and 1.5.0 keep their names, including two misspelled variables of its README.
+ * The options that specify what to balance, and how. Each can be set in the configuration file, in the
+ * environment and on the command line. The options of pve-cslb 1.4.0 and 1.5.0 keep their names, including
+ * two variables that its README misspells.
  */
 export const BALANCE_OPTIONS = {
   'dry-run': { short: 'd', help: 'say what would be migrated, and migrate nothing' },
@@ -136,7 +137,7 @@ export type BalanceValues = OptionValues<typeof BALANCE_OPTIONS>;
 
 export type BalanceOptions = Awaited<ReturnType<typeof readBalanceOptions>>;
 
-/** As in pve-cslb. */
+/** The default connection, which is the same as pve-cslb's. */
 const DEFAULT_CONNECTION: ConnectionSettings = { 'proxmox-node': ['localhost'], 'proxmox-user': 'root@pam' };
 
 /**
@@ -153,7 +154,7 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
   return {
     connection: connectionSettings(values, io, DEFAULT_CONNECTION, file),
     run,
-    /** What they say of balancing. Later ones win. */
+    /** The balancing options of the file, the environment and the command line. Later sources win. */
     sources,
   };
 }

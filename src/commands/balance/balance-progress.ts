@@ -18,7 +18,7 @@ import type { MigrationEnd } from '../../migrations/record/migration-record.ts';
 import type { TextSink } from '../command.ts';
 import { printable } from '../terminal/table.ts';
 
-/** What messages call the settings of a run. */
+/** The names that messages use for the settings of `cslb balance`. */
 export const BALANCE_TERMS: SettingTerms = {
   chooseOptimize: 'try --strategy Optimize',
   enableMigrations: 'leave out --dry-run and, with --policy, set its mode to Automatic',
@@ -35,7 +35,7 @@ export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
 
 export interface ProgressOutput {
   readonly news: TextSink;
-  /** Each step of a migration; undefined where a table shows them. */
+  /** Receives a line for each step of a migration. Undefined if a live table shows the steps. */
   readonly steps: TextSink | undefined;
   readonly warnings: TextSink;
 }
@@ -83,7 +83,7 @@ export function createBalanceProgress(
       const what = `${describeMigration(entry)}: the container was shut down for a migration that failed`;
       say(warnings, `${what}. cslb does not start it. Run this on ${entry.source}: pct start ${entry.vmid}`);
     },
-    // The end of the run says these.
+    // The summary at the end of the run reports these three outcomes.
     balanced: () => undefined,
     exhausted: () => undefined,
     ruleConflict: () => undefined,
@@ -94,7 +94,7 @@ export function createBalanceProgress(
       return plan;
     },
     ended,
-    /** Prints which migrations have begun, or have come further. */
+    /** Prints the migrations that have started or made progress since the last call. */
     underWay(entries: readonly MigrationEntry[]): void {
       for (const entry of entries) {
         const progress = entry.notConverging ? describeNotConverging(entry) : entry.progress;

@@ -7,7 +7,7 @@ import type { BalanceProgress } from './balance-progress.ts';
 
 export type BalanceResult = ReturnType<typeof balanceResult>;
 
-/** Whether everything in a run went as it should, from the status that it left, and what to say of it. */
+/** Returns whether a run succeeded, judging by its final status, and the summary to print. */
 export function balanceResult(status: BalancePolicyStatus, { ended }: BalanceProgress) {
   const { migrations = [], conditions = [] } = status;
   const succeeded = ended.filter(({ outcome }) => outcome === 'Succeeded').length;

@@ -7,7 +7,7 @@ import { type Observation, observe } from '../terminal/observation.ts';
 import type { Style } from '../terminal/style.ts';
 import { fit } from '../terminal/table.ts';
 
-/** The migrations of a run in a table that is kept up to date. */
+/** Creates the live table that shows a run's migrations on a terminal. */
 export function createBalanceScreen(
   record: PolicyRecord,
   io: Pick<CommandIo, 'clock' | 'stdout' | 'stderr' | 'screenSize'>,
@@ -33,7 +33,7 @@ export function createBalanceScreen(
   return {
     stdout: screen.above(io.stdout),
     stderr: screen.above(io.stderr),
-    /** Shows the record as it is now. */
+    /** Redraws the table from the current record. */
     update(waiting: readonly { readonly vmid: number }[]): void {
       look(waiting);
       screen.show((size) => balancePage(observation, { ...size, now: now(), style }));
@@ -41,7 +41,7 @@ export function createBalanceScreen(
     /** Leaves the whole table on the terminal. */
     end(): void {
       look([]);
-      // The loads are those from before the run.
+      // The node loads are omitted, because they were measured before the run.
       screen.end((size) => withGap(migrationTable(observation, { ...size, now: now(), style })));
     },
   };
@@ -51,7 +51,7 @@ function withGap(lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
-/** The migrations, below the load of their nodes if there is room for it. */
+/** Renders the migration table, below the loads of the nodes involved if those fit on the screen. */
 function balancePage(observation: Observation, view: View): readonly string[] {
   const { policy, waiting, largestWeight } = observation;
   const { status = {} } = policy;

@@ -6,18 +6,18 @@ import { usageError } from '../../lib/errors.ts';
 import { mergeOptions } from '../option-table.ts';
 import { BALANCE_OPTIONS, type BalanceOptions, type BalanceValues } from './balance-options.ts';
 
-/** The settings that make it decide as pve-cslb does, if they differ from the defaults of a BalancePolicy. */
+/** The overrides of a BalancePolicy's defaults that reproduce pve-cslb's decisions. */
 const AS_PVE_CSLB = {
   stabilization: { window: '0s', guestCooldown: '0s', minimumGain: '0%' },
   placement: { overcommit: { memory: 'Unlimited' } },
 };
 
-/** The longest there is. A run evaluates the cluster only once, however long its migrations take. */
+/** The maximum interval, so that a run evaluates the cluster only once, however long its migrations take. */
 const INTERVAL = '168h';
 
 /**
- * The settings of a run, as the spec of a BalancePolicy.
- * @param policy The spec that the options change; undefined to decide as pve-cslb does.
+ * Returns the settings of a run as a BalancePolicy spec.
+ * @param policy The spec that the options override. Without one, the run decides as pve-cslb does.
  * @throws OperatorError `Usage`
  */
 export function balanceSpec(
@@ -67,13 +67,16 @@ export function balanceSpec(
   throw usageError(`The options make no valid BalancePolicy: ${problems}.`);
 }
 
-/** A policy may have these settings only with Optimize. A run may use another strategy than the policy. */
+/** Removes the settings that are only valid with Optimize, for a run that overrides the policy's strategy. */
 function withoutOptimize(policy: Partial<BalancePolicySpec> = {}): Partial<BalancePolicySpec> {
   const { relieveAbove: _, ignoreBelow: __, load: { zfsCache } = {}, ...others } = policy;
   return { ...others, load: zfsCache === undefined ? {} : { zfsCache } };
 }
 
-/** Each source adds its exclusions to those of the policy and of earlier sources, and removes what it includes. */
+/**
+ * Returns the effective exclusions of one kind. Starting from the policy's, each source in turn adds what it
+ * excludes and removes what it includes.
+ */
 function excludedNow<T>(
   byPolicy: readonly T[] = [],
   sources: readonly BalanceValues[],
@@ -89,8 +92,9 @@ function excludedNow<T>(
 }
 
 /**
- * Completes two percentages to 1 as pve-cslb does: the one further from a half stays, and equal ones become halves. In parts of a
- * thousand, because the weights of a policy are whole numbers.
+ * Returns the CPU and memory weights in thousandths, because a policy's weights are integers. If the two
+ * options do not add up to 1, the one further from 0.5 wins, and equal values both become 0.5, as in
+ * pve-cslb.
  */
 function weightsOf(values: BalanceValues): BalancePolicySpec['weights'] {
   const { 'percent-cpu': cpu = 0.5, 'percent-mem': memory = 0.5 } = values;
@@ -101,14 +105,17 @@ function weightsOf(values: BalanceValues): BalancePolicySpec['weights'] {
   return { cpu: share, memory: 1_000 - share };
 }
 
-/** @throws OperatorError `Usage` */
+/**
+ * Parses the value of `--strategy`.
+ * @throws OperatorError `Usage`
+ */
 export function strategyOf(text: string): BalancePolicySpec['strategy'] {
   const strategy = capitalized(text);
   if (strategy === 'Cslb' || strategy === 'Optimize') return strategy;
   throw usageError(`--strategy is cslb or optimize, not '${text}'.`);
 }
 
-/** A word of the command line as a policy has it. */
+/** Converts an option's value to its spelling in a policy: `restart` becomes `Restart`. */
 function capitalized(word: string): string {
   return word.charAt(0).toUpperCase() + word.slice(1).toLowerCase();
 }

@@ -4,7 +4,9 @@ import type { CommandIo } from '../command.ts';
 import { nameOf, readManifestFile } from '../files/manifest-file.ts';
 import { type Option, type OptionTable, type OptionValues, valueIn, variablesOf } from '../option-table.ts';
 
-/** The keys of an option in a configuration file: `exclude_nodes` where its variable is `CSLB_EXCLUDE_NODES`. */
+/**
+ * Returns an option's keys in a configuration file: `exclude_nodes` for the variable `CSLB_EXCLUDE_NODES`.
+ */
 export function keysOf(name: string, option: Option): readonly string[] {
   const keys = variablesOf(name, option).map((variable) =>
     variable.replace(/^C(?:SL|LS)B_/, '').toLowerCase(),
@@ -21,7 +23,7 @@ export async function optionsInFile<T extends OptionTable>(
   file: string,
   io: CommandIo,
 ): Promise<OptionValues<T>> {
-  // Texts stay as they are written, such as the password 0123.
+  // The failsafe schema reads every value as a string, so the password 0123 keeps its leading zero.
   const documents = await readManifestFile(file, io, { schema: 'failsafe' });
   const [settings = {}] = documents.map(({ value }) => value).filter((value) => value !== '');
   if (documents.length > 1 || !isRecord(settings)) {

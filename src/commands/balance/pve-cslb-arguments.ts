@@ -3,8 +3,8 @@ import type { Environment } from '../option-table.ts';
 const CONFIG_FILE = '/etc/pve-cslb.yml';
 
 /**
- * The arguments of `cslb` that do the same as those of pve-cslb. Like that since 1.5.0, it reads a file where none is named. Otherwise
- * the exclusions in it would have no effect.
+ * Translates pve-cslb's arguments into those of `cslb`. If no configuration file is specified, the default
+ * file of pve-cslb 1.5.0 is used, so that the exclusions in that file still apply.
  */
 export function pveCslbArguments(
   args: readonly string[],

@@ -6,8 +6,9 @@ import { makeFolder, readIfPresent } from '../files/state-directory.ts';
 import type { RecordStore } from './run-record.ts';
 
 /**
- * A record in a file. Errors are `InvalidInput`, because a person has to make room or give rights.
- * @param isDryRun A dry run leaves no trace.
+ * Returns a store that keeps the record in a file. Its errors are `InvalidInput`, because the user has to
+ * free disk space or fix permissions.
+ * @param isDryRun Whether to skip all writes.
  */
 export function recordFile(file: string, isDryRun: boolean): RecordStore {
   return {
@@ -19,7 +20,10 @@ export function recordFile(file: string, isDryRun: boolean): RecordStore {
   };
 }
 
-/** @throws OperatorError `InvalidInput` */
+/**
+ * Creates the directory that contains `file`.
+ * @throws OperatorError `InvalidInput`
+ */
 export function makeFolderOf(file: string): Promise<void> {
   return orInvalidInput(makeFolder(dirname(file)), refusal(file, 'written'));
 }
@@ -28,7 +32,7 @@ function refusal(file: string, what: 'read' | 'written'): (why: string) => strin
   return (why) => `${file}: cannot be ${what}: ${why}. --state takes another file.`;
 }
 
-/** A crash leaves either the old text or the new one, and after the end of this call the new one. */
+/** Replaces a file atomically. The new content is on disk when the promise resolves. */
 async function replaceFile(file: string, text: string): Promise<void> {
   const next = `${file}.new`;
   await writeFile(next, text, { mode: 0o600, flush: true });

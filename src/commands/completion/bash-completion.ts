@@ -8,7 +8,10 @@ import {
 
 const VALUES = { files: 'files=1', words: (words: string) => `words='${words}'`, any: '' };
 
-/** Works from bash 3.2 on, which macOS has, and without the package bash-completion. */
+/**
+ * Returns the completion script for bash. It works without the bash-completion package, and with macOS's bash
+ * 3.2.
+ */
 export function bashCompletion({ name, commands, aliases }: CompletedProgram): string {
   const complete = functionOf(name);
   return `# Completion of ${name} for bash, written by \`${name} completion bash\`.
@@ -51,14 +54,14 @@ ${Object.entries(aliases)
   .join('')}`;
 }
 
-/** The arguments after an option that takes a value. */
+/** Returns the `case` branches that complete the values of a command's options. */
 function optionCases(command: CompletedCommand): readonly string[] {
   return valuePatterns(command).map(
     ({ option, patterns }) => `      ${patterns.join(' | ')}) ${valueScript(option, VALUES)} ;;`,
   );
 }
 
-/** The arguments in any other place. */
+/** Returns the `case` branch that completes a command's option names and operands. */
 function commandCase({ name, options, operand }: CompletedCommand): string {
   const words = [...(operand?.choices ?? []), ...options.map((option) => `--${option.name}`)];
   const files = operand?.value === 'FILE' ? ` ${VALUES.files}` : '';

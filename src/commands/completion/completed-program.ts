@@ -5,29 +5,29 @@ import type { Option, OptionTable } from '../option-table.ts';
 export interface Program {
   readonly name: string;
   readonly commands: readonly CommandEntry[];
-  /** Other names under which it is installed, each with the command that it then runs. */
+  /** Maps each additional name of the executable to the command that it runs under that name. */
   readonly aliases?: Readonly<Record<string, string>>;
 }
 
 export type CompletedProgram = Awaited<ReturnType<typeof completedProgram>>;
 export type CompletedCommand = CompletedProgram['commands'][number];
 
-/** How a shell is told to complete a value. */
+/** The script fragments with which a shell completes each kind of value. */
 export interface ValueScripts {
   readonly files: string;
-  /** One of a few words. */
+  /** Completes one of a fixed list of words. */
   readonly words: (words: string) => string;
-  /** Only the user knows it. */
+  /** Completes nothing, for free-form values. */
   readonly any: string;
 }
 
-/** `runCommandLine` gives these to every command. */
+/** The options that `runCommandLine` adds to every command. */
 const COMMON_OPTIONS: OptionTable = {
   help: { short: 'h', help: 'describe the command' },
   verbose: { short: 'v', help: 'print all requests, and where an error comes from' },
 };
 
-/** A program with everything that a shell can complete. */
+/** Loads all commands of a program, with the options and operands that a shell can complete. */
 export async function completedProgram({ name, commands, aliases = {} }: Program) {
   const completed = commands.map(async ({ name, summary, load }) => {
     const { options, operand } = await load();
@@ -42,7 +42,7 @@ export function valueScript({ value, choices }: Operand = {}, { files, words, an
   return value === 'FILE' ? files : any;
 }
 
-/** For each option with a value, the words before that value, as patterns of a shell: `'plan --output'`, `'plan -o'`. */
+/** Returns the shell patterns for each option that takes a value: `'plan --output'`, `'plan -o'`. */
 export function valuePatterns({ name: command, options }: CompletedCommand) {
   return options
     .filter(({ value }) => value !== undefined)
@@ -52,7 +52,7 @@ export function valuePatterns({ name: command, options }: CompletedCommand) {
     });
 }
 
-/** A name for a function of a shell: `_kubectl_cslb`. */
+/** Returns the name of a program's completion function, such as `_kubectl_cslb`. */
 export function functionOf(program: string): string {
   return `_${program.replace(/\W/g, '_')}`;
 }

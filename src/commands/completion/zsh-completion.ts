@@ -8,7 +8,7 @@ import {
 
 const VALUES = { files: '_files', words: (words: string) => `compadd -- ${words}`, any: ':' };
 
-/** Works both as a file in `$fpath` and with `source`. */
+/** Returns the completion script for zsh. It can be sourced or placed in `$fpath`. */
 export function zshCompletion({ name, commands, aliases }: CompletedProgram): string {
   const complete = functionOf(name);
   const programs = [name, ...Object.keys(aliases)].join(' ');
@@ -66,7 +66,7 @@ ${list.join('\n')}
       ;;`;
 }
 
-/** `'--output:table or json'` */
+/** Formats an entry for `_describe`, such as `'--output:table or json'`. */
 function described(word: string, text: string): string {
   return `'${word}:${text.replaceAll('\\', '\\\\').replaceAll("'", "'\\''")}'`;
 }

@@ -5,23 +5,26 @@ import type { CommandIo } from '../command.ts';
 import { readIfPresent } from './state-directory.ts';
 
 export interface ManifestDocument {
-  /** Where it is in the file: `document 2`, or `document 1, item 3` in a list. */
+  /** The document's position in the file: `document 2`, or `document 1, item 3` in a list. */
   readonly place: string;
   readonly value: unknown;
 }
 
-/** Blanks that are none for YAML. They come from web pages and word processors. */
+/**
+ * Matches Unicode spaces that YAML does not treat as whitespace. They are often pasted from web pages and
+ * word processors.
+ */
 const FALSE_BLANK = /[\u00a0\u2000-\u200b\u202f\u3000]/u;
-/** A key with its value right behind the colon. It is no URL. */
+/** Matches a key without a space after its colon, but not a URL. */
 const NO_BLANK = /^\s*(?:- )?([\w.-]{1,64}):(?!\/\/)[^\s:]/;
 
 // Like kubectl, read YAML 1.1, where `yes` is true, but without its timestamps and its base-60 numbers (`1:30`).
 const KUBERNETES_YAML = { version: '1.1', customTags: withoutTimes } as const;
 
 /**
- * Reads the documents of a YAML or JSON file (`-` is standard input), without the empty ones. A list, such as `kubectl get -o yaml`
- * prints, counts as its items.
- * @throws {OperatorError} `InvalidInput` when the file cannot be read or is not YAML
+ * Reads the non-empty documents of a YAML or JSON file (`-` is standard input). A List, as printed by
+ * `kubectl get -o yaml`, is expanded into its items.
+ * @throws {OperatorError} `InvalidInput` if the file cannot be read or is not YAML
  */
 export async function readManifestFile(
   file: string,
@@ -48,7 +51,10 @@ export function nameOf(file: string): string {
   return file === '-' ? 'standard input' : file;
 }
 
-/** @throws {OperatorError} `InvalidInput` when the file (`-` is standard input) cannot be read */
+/**
+ * Reads a text file (`-` is standard input).
+ * @throws {OperatorError} `InvalidInput` if the file cannot be read
+ */
 export async function readText(file: string, io: CommandIo): Promise<string> {
   if (file === '-') return io.readStdin();
   const text = await orInvalidInput(readIfPresent(file), (why) => `${file}: cannot be read: ${why}.`);
@@ -75,7 +81,10 @@ function withoutTimes(tags: Tags): Tags {
   });
 }
 
-/** What people mistype most, in a sentence part about the line. Undefined when it is something else. Never contains a value. */
+/**
+ * Describes the first common YAML typo in `text`, if there is one. The description never quotes a value,
+ * which could be a secret.
+ */
 function yamlMistake(text: string): string | undefined {
   for (const [index, line] of text.split('\n').entries()) {
     if (FALSE_BLANK.test(line)) {

@@ -28,9 +28,9 @@ export async function readPolicyFile(file: string, io: CommandIo): Promise<Balan
 }
 
 /**
- * Fills in the defaults of a policy.
- * @param shown Names its source in messages.
- * @throws {OperatorError} `InvalidInput` when it is not valid
+ * Validates a policy and fills in its defaults.
+ * @param shown The name of the policy's source in messages.
+ * @throws {OperatorError} `InvalidInput` if the policy is invalid
  */
 export function checkPolicy(shown: string, policy: unknown): BalancePolicy {
   const validation = validatePolicy(policy);
@@ -43,7 +43,7 @@ export function checkPolicy(shown: string, policy: unknown): BalancePolicy {
   return validation.object;
 }
 
-/** A BalancePolicy that sets nothing. */
+/** Returns a BalancePolicy with default values only. */
 export function defaultPolicy(): BalancePolicy {
   const spec = { clusterRef: { name: 'default' } };
   const policy = { apiVersion: API_VERSION, kind: 'BalancePolicy', metadata: { name: 'default' }, spec };
@@ -51,8 +51,9 @@ export function defaultPolicy(): BalancePolicy {
 }
 
 /**
- * Rejects an excluded node that is probably misspelled, because a warning may have no reader. A tag, pool or
- * name that no guest has today is no mistake, and a node that resembles no other is most likely gone.
+ * Rejects an excluded node name that is probably misspelled, because a warning in an unattended run may go
+ * unnoticed. Unmatched tags, pools and guest names are accepted. So is a node name that resembles no existing
+ * node, since that node was probably removed.
  * @throws OperatorError `InvalidInput`
  */
 export function refuseMisspelled(cluster: Cluster, exclusions: Exclusions): void {

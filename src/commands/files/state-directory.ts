@@ -6,9 +6,9 @@ import { usageError } from '../../lib/errors.ts';
 import type { Environment } from '../option-table.ts';
 
 /**
- * Where `cslb` keeps what it must remember between two runs (https://specifications.freedesktop.org/basedir-spec).
- *
- * @param home The home directory that the system knows. Throws where it knows none, as for the users of some containers.
+ * Returns the directory in which `cslb` keeps state between runs
+ * (https://specifications.freedesktop.org/basedir-spec).
+ * @param home Returns the user's home directory. It throws if there is none, as in some containers.
  * @throws OperatorError `Usage`
  */
 export function stateDirectory(env: Environment, home = homedir): string {
@@ -24,8 +24,8 @@ export function stateDirectory(env: Environment, home = homedir): string {
 }
 
 /**
- * Makes a folder for this user alone, with those above it. Node's own `recursive` never returns where no folder can be made, such as
- * in a working directory that was removed.
+ * Creates a directory and its parents, accessible only to this user. Node's `recursive` option is avoided
+ * because it hangs if the directory cannot be created, for example in a deleted working directory.
  */
 export async function makeFolder(folder: string): Promise<void> {
   if (existsSync(folder)) return;
@@ -33,12 +33,12 @@ export async function makeFolder(folder: string): Promise<void> {
   try {
     await mkdir(folder, { mode: 0o700 });
   } catch (error) {
-    // Another run may have been faster.
+    // A concurrent run may have created the directory.
     if (!existsSync(folder)) throw error;
   }
 }
 
-/** Reads a file that may not be there yet. */
+/** Reads a text file, or returns undefined if it does not exist. */
 export async function readIfPresent(file: string): Promise<string | undefined> {
   try {
     return await readFile(file, 'utf8');

@@ -8,7 +8,7 @@ import { type AnonymousSnapshot, anonymise } from '../../proxmox/snapshots/anony
 import type { Snapshot } from '../../proxmox/snapshots/snapshot.ts';
 import { checkPolicy } from './policy-file.ts';
 
-/** A snapshot for a bug report, with the policy to plan it with. The plan is the same but for names. */
+/** Anonymises a snapshot and its policy for a bug report. They yield the same plan, apart from the names. */
 export function withoutNames(recorded: Snapshot, policy: BalancePolicy | undefined): Snapshot {
   const { snapshot, names } = anonymise(recorded);
   const caseSensitiveTags = hasCaseSensitiveTags(recorded.responses['/cluster/options']);
@@ -16,9 +16,9 @@ export function withoutNames(recorded: Snapshot, policy: BalancePolicy | undefin
 }
 
 /**
- * The policy in the names of an anonymous snapshot, so that it asks for the same there. Patterns become the names that they match.
- * Whatever a plan does not need is left out.
- * @throws {OperatorError} `InvalidInput` when patterns match more names than a policy may list
+ * Rewrites a policy to use the names of an anonymised snapshot. Patterns are expanded to the names that they
+ * match, and fields that planning does not need are dropped.
+ * @throws {OperatorError} `InvalidInput` if the patterns match more names than a policy may list
  */
 function anonymousPolicy(
   { spec }: BalancePolicy,
@@ -44,7 +44,7 @@ function anonymousPolicy(
   const rules = placement.rules.flatMap(({ perTag, guests, ...rule }) => {
     const name = `rule-${String(ruleNames.indexOf(rule.name) + 1).padStart(3, '0')}`;
     const nodes = replaced('node', rule.nodes ?? []);
-    // Names without a pattern in common need a rule each.
+    // The anonymised tags no longer match the `perTag` pattern, so each tag gets its own rule.
     if (perTag !== undefined) {
       const tags = replaced('tag', [perTag]);
       return tags.map((tag) => ({ ...rule, name: `${name}-${tag}`, guests: { tags: [tag] }, nodes }));

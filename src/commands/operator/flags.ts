@@ -11,7 +11,9 @@ const IN_CLUSTER_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/namespace
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
-/** With the value of each flag that is given nowhere. `--log-level` is `LOG_LEVEL` in the environment. */
+/**
+ * The operator's flags and their defaults. Each has an environment variable: `LOG_LEVEL` for `--log-level`.
+ */
 export const FLAGS = {
   kubeconfig: {
     value: 'FILE',
@@ -86,7 +88,10 @@ type FlagName = keyof typeof FLAGS;
 type Values = Readonly<Record<FlagName, string | undefined>>;
 export type OperatorFlags = ReturnType<typeof readFlags>;
 
-/** @throws OperatorError Usage */
+/**
+ * Reads and validates the flags from the command line and the environment.
+ * @throws OperatorError Usage
+ */
 export function readFlags(args: readonly string[], env: Environment) {
   const values = readValues(args, env);
   const logLevel = LOG_LEVELS.find((known) => known === values['log-level']);
@@ -100,9 +105,9 @@ export function readFlags(args: readonly string[], env: Environment) {
     logLevel,
     ...nodeLabels(values),
     ...(values['evict-pods'] && { evictsPodsFor: namesIn(values['evict-pods']) }),
-    /** Undefined when this is the only operator. */
+    /** The leader election settings. Undefined if leader election is disabled. */
     leaderElection: leaderElection(values, env),
-    /** An address is undefined when its pages are not served. */
+    /** The listen addresses. Each is undefined if its server is disabled. */
     healthAddress: addressIn(values, 'health-address'),
     metricsAddress: addressIn(values, 'metrics-address'),
   };
@@ -125,7 +130,7 @@ function nodeLabels(values: Values): { readonly nodeLabels?: NodeLabels } {
 
 function readValues(args: readonly string[], env: Environment): Values {
   const { values } = parseArguments({
-    // Like in Go, a switch needs no value.
+    // As in Go, a boolean flag needs no value.
     args: args.map((arg) => (arg === '--leader-elect' ? '--leader-elect=true' : arg)),
     options: Object.fromEntries(Object.keys(FLAGS).map((name) => [name, { type: 'string' as const }])),
   });
@@ -167,15 +172,17 @@ function addressIn(values: Values, flag: FlagName): ListenAddress | undefined {
   );
 }
 
-/** @throws OperatorError Usage */
+/**
+ * Rejects a flag's value and names the expected form.
+ * @throws OperatorError Usage
+ */
 function refuse(flag: FlagName, text: string | undefined, form: string): never {
   throw usageError(`--${flag} is ${form}, not '${text}'.`);
 }
 
 /**
- * The namespace of the Lease. Never taken from a kubeconfig, because operators that start on different machines must all use the
- * same Lease.
- *
+ * Returns the Lease's namespace. It never comes from a kubeconfig, because operators on different machines
+ * must all use the same Lease.
  * @throws OperatorError Usage
  */
 export function leaseNamespace(

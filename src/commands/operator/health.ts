@@ -3,7 +3,7 @@ import type { LeaderElector } from '../../kubernetes/leader-elector.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { type Page, type Pages, text } from './http-server.ts';
 
-/** The result of one check: a problem, or none and perhaps a note. */
+/** The result of one health check. `problem` is undefined if the check passed. */
 interface HealthCheck {
   readonly name: string;
   readonly problem: string | undefined;
@@ -16,16 +16,25 @@ export interface HealthSources {
   readonly lease:
     | { readonly elector: Pick<LeaderElector, 'renewalAgeMs'>; readonly leaseDurationMs: number }
     | undefined;
-  /** Aborted when the operator is to stop. */
+  /** The signal that is aborted on shutdown. */
   readonly signal: AbortSignal;
 }
 
-/** With 2 % of a core, a second of work delays timers by 50 s. A restart would only cost more. */
+/**
+ * The event loop lag above which the liveness check fails. It is generous because a pod throttled to 2 % of a
+ * core needs 50 s for one second of work, and a restart would only add work.
+ */
 const TOLERATED_LAG_MS = 60_000;
-/** How long a leader may keep running after its lease expired. It should have ended by itself long before. */
+/**
+ * How long a leader may run with an expired Lease before the liveness check fails. Normally the leader exits
+ * much earlier.
+ */
 const LEASE_TOLERANCE_MS = 20_000;
 
-/** `/healthz` fails when the process must be restarted. `/readyz` succeeds when it can do its work, even as a follower. */
+/**
+ * Returns the health endpoints. `/healthz` fails if the process must be restarted. `/readyz` succeeds if the
+ * process is able to work, whether or not it is the leader.
+ */
 export function healthPages(sources: HealthSources): Pages {
   return {
     '/healthz': () => report([eventLoopCheck(sources), leaseCheck(sources)]),
@@ -53,7 +62,7 @@ function leaseCheck({ lease }: HealthSources): HealthCheck {
   return { name, problem: age > tolerated ? note : undefined, note };
 }
 
-/** One line for each check, in the format of Kubernetes' own verbose health pages. */
+/** Formats one line per check, like Kubernetes' verbose health endpoints. */
 function report(checks: readonly HealthCheck[]): Page {
   const lines = checks.map(({ name, problem, note }) =>
     problem === undefined ? `[+] ${name} ok${note ? `: ${note}` : ''}` : `[-] ${name} failed: ${problem}`,
@@ -63,7 +72,7 @@ function report(checks: readonly HealthCheck[]): Page {
 
 const BEAT_MS = 1_000;
 
-/** Measures how late timers fire, until the signal is aborted. Everything else in the process is delayed by as much. */
+/** Measures the event loop lag, which is how late timers fire, until the signal is aborted. */
 export function monitorEventLoop(clock: Clock, signal: AbortSignal) {
   let beatAt = clock.monotonic();
   let lastLag = 0;
@@ -78,6 +87,6 @@ export function monitorEventLoop(clock: Clock, signal: AbortSignal) {
   }
   beat().catch(() => undefined);
 
-  /** The delay of the last beat, or of the one that is overdue now if that is longer. */
+  /** The lag is the delay of the last timer or of the pending one, whichever is greater. */
   return { lagMs: () => Math.max(lastLag, clock.monotonic() - beatAt - BEAT_MS) };
 }

@@ -4,9 +4,9 @@ import { type AddressInfo, isIP } from 'node:net';
 import { messageOf, usageError } from '../../lib/errors.ts';
 
 export interface ListenAddress {
-  /** Undefined for all addresses of the machine. */
+  /** The address to bind. Undefined means all addresses. */
   readonly host: string | undefined;
-  /** 0 for any free port. */
+  /** The port to bind. 0 picks a free port. */
   readonly port: number;
 }
 
@@ -16,16 +16,16 @@ export interface Page {
   readonly body: string;
 }
 
-/** Pages by path, which has no query. */
+/** The request handlers by path, without the query string. */
 export type Pages = Readonly<Record<string, () => Page | Promise<Page>>>;
 
 export type HttpServer = Awaited<ReturnType<typeof listen>>;
 
 const TEXT = 'text/plain; charset=utf-8';
-/** A probe or scrape is one small request, so it never takes longer to arrive. */
+/** The timeout for receiving a request. It is short because probes and scrapes send very little. */
 const REQUEST_MS = 5_000;
 
-/** Parses `127.0.0.1:8081`, `[::1]:8081`, or `:8081`. Undefined when it is something else. */
+/** Parses `127.0.0.1:8081`, `[::1]:8081` or `:8081`. Returns undefined for an invalid address. */
 export function parseAddress(text: string): ListenAddress | undefined {
   const [, bracketed, plain, digits] = /^(?:\[([^\]]+)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain ?? '';
@@ -35,10 +35,10 @@ export function parseAddress(text: string): ListenAddress | undefined {
 }
 
 /**
- * Serves pages to probes and scrapers. There is no authentication, so the pages must not contain secrets.
- *
- * @param flag Names the address in error messages.
- * @throws OperatorError Usage when the address cannot be used
+ * Serves endpoints for probes and scrapers. There is no authentication, so responses must not contain
+ * secrets.
+ * @param flag The flag that sets the address, for error messages.
+ * @throws OperatorError Usage if the address cannot be bound
  */
 export async function serve(flag: string, address: ListenAddress, pages: Pages): Promise<HttpServer> {
   const server = createServer(
@@ -62,7 +62,7 @@ export async function listen(server: Server, { host, port }: ListenAddress) {
   await once(server, 'listening');
   return {
     port: (server.address() as AddressInfo).port,
-    /** Closes all connections at once. */
+    /** Stops the server and closes all connections immediately. */
     async close(): Promise<void> {
       const closed = new Promise<void>((resolve) => {
         server.close(() => resolve());

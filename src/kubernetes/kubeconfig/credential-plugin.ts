@@ -7,20 +7,19 @@ import { bufferFromFileOrString } from '@kubernetes/client-node';
 import { type Fields, fieldsIn, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
 import type { ConnectionTerms, KubeCluster } from './kubeconfig.ts';
 
-/** What shows the API server who we are. Certificate and key are PEM. */
+/** The credentials for the API server. The certificate and the key are PEM-encoded. */
 export interface Login {
   readonly token?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
 }
 
-/** With how long the login holds, in milliseconds since 1970. */
+/** Credentials with their expiry time, in milliseconds since the epoch. */
 type PluginLogin = Login & { readonly expiresAt: number };
 
 /**
- * Runs a credential plugin as kubectl does. Its questions and its advice go to the terminal, and it may take as long as the person
- * there needs.
- * @param exec The field of this name of the user.
+ * Runs a credential plugin as kubectl does. The plugin may prompt on the terminal, so there is no timeout.
+ * @param exec The `exec` field of the kubeconfig's user.
  */
 export async function runCredentialPlugin(
   exec: Fields,
@@ -28,7 +27,7 @@ export async function runCredentialPlugin(
 ): Promise<PluginLogin> {
   const { apiVersion, interactiveMode, provideClusterInfo } = exec;
   const name = textOf(exec.command) ?? '';
-  // A command without a slash is looked for on the PATH.
+  // A command without a slash is looked up on the PATH.
   const command = name.includes('/') ? resolve(dirname(user.file ?? ''), name) : name;
   const hasTerminal = isatty(0);
   if (interactiveMode === 'Always' && !hasTerminal) {

@@ -2,7 +2,7 @@ import { BlockList, isIP } from 'node:net';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The proxy for a URL that `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` ask for, read as kubectl reads them. */
+/** Returns the proxy for a URL, interpreting `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` as kubectl does. */
 export function proxyInEnvironment(url: URL, env: Environment): string | undefined {
   const scheme = url.protocol === 'https:' ? 'HTTPS' : 'HTTP';
   const proxy = inEitherCase(env, `${scheme}_PROXY`);

@@ -2,15 +2,15 @@ import { type KubeConnection, openConnection } from './kube-connection.ts';
 
 export interface InlineCredentials {
   readonly server: string;
-  /** PEM. */
+  /** The PEM-encoded CA certificate. */
   readonly ca: string;
   readonly token: string | undefined;
-  /** PEM, like its key. */
+  /** The client certificate. It and its key are PEM-encoded. */
   readonly certificate: string | undefined;
   readonly key: string | undefined;
 }
 
-/** Connects with nothing but this: no file, no program and no variable of this process has a say. */
+/** Connects with the given credentials only. No file, credential plugin or environment variable is used. */
 export function connectInline({ server, ca, token, certificate, key }: InlineCredentials): KubeConnection {
   const encode = (pem: string) => Buffer.from(pem).toString('base64');
   const name = 'inline';

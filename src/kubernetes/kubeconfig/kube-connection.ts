@@ -2,14 +2,17 @@ import type { ConnectionTerms } from './kubeconfig.ts';
 import { createLogin, impersonationOf } from './login.ts';
 import { PooledKubeConfig, type Prepared } from './pooled-kube-config.ts';
 
-/** An API server, with what it needs to know of us. */
+/** A connection to an API server, including the credentials. */
 export type KubeConnection = ReturnType<typeof openConnection>;
 
-/** @throws Error when the user has a login that no longer exists */
+/**
+ * Creates a connection to an API server.
+ * @throws Error if the user has an auth-provider that Kubernetes has removed
+ */
 export function openConnection(terms: ConnectionTerms) {
   const { namespace, cluster } = terms;
   const { server } = cluster;
-  // As kubectl, it shows no credentials to a server without TLS, such as `kubectl proxy`.
+  // Like kubectl, send no credentials to a server without TLS, such as `kubectl proxy`.
   const isAnonymous = server.startsWith('http:') && !cluster.skipTLSVerify;
   const user = isAnonymous ? { name: '' } : terms.user;
   const config = new PooledKubeConfig();
@@ -19,7 +22,7 @@ export function openConnection(terms: ConnectionTerms) {
       proxyUrl: cluster.proxyUrl || terms.proxyFor(new URL(server)) || '',
       skipTLSVerify: isAnonymous || cluster.skipTLSVerify,
     },
-    // Our login does these.
+    // `createLogin` handles credential plugins and auth-providers in place of client-node.
     { ...user, exec: undefined, authProvider: undefined },
   );
   const login = createLogin({ ...terms, user });
@@ -33,18 +36,18 @@ export function openConnection(terms: ConnectionTerms) {
     },
   });
   return {
-    /** Its URL, without a slash at the end. */
+    /** The API server's URL, without a trailing slash. */
     server,
-    /** That of the context. */
+    /** The namespace of the kubeconfig's context. */
     namespace,
-    /** What the next request needs. A credential plugin may ask a person first. */
+    /** Returns the headers and the dispatcher for the next request. A credential plugin may prompt first. */
     async prepare(): Promise<Prepared> {
       const { headers, dispatcher } = await config.prepare();
       return { headers: { ...headers, ...impersonation }, dispatcher };
     },
-    /** The API server did not accept the credentials, so a credential plugin is asked again. */
+    /** Discards credentials that the API server rejected, so that the credential plugin runs again. */
     forgetCredentials: login.forget,
-    /** Ends all connections, even those in use. */
+    /** Closes all connections, including those in use. */
     close: () => config.close(),
   };
 }

@@ -3,34 +3,34 @@ import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
 import { parse } from 'yaml';
 import { type Fields, fieldsOf, listOf } from '../../lib/fields.ts';
 
-/** `written` has the fields as they are in the kubeconfig, because the library drops some. */
+/** A kubeconfig's cluster entry. `written` holds the raw fields, because client-node drops some of them. */
 export interface KubeCluster extends Cluster {
   readonly written?: Fields;
 }
 
 export interface KubeUser extends User {
   readonly written?: Fields;
-  /** The kubeconfig that it is from. */
+  /** The path of the kubeconfig that defines this user. */
   readonly file?: string;
 }
 
-/** What it takes to connect to an API server and to log in there. */
+/** The settings needed to connect and authenticate to an API server. */
 export interface ConnectionTerms {
   readonly cluster: KubeCluster;
   readonly user: KubeUser;
   readonly namespace: string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
   proxyFor(url: URL): string | undefined;
-  /** Called with a sentence about something that does no harm yet. */
+  /** Reports a problem that does not prevent the connection. */
   warn(message: string): void;
 }
 
-/** A name may look like a number. */
+/** The keys whose values are always strings, even if they look like numbers. */
 const NAMES = ['name', 'cluster', 'user', 'namespace', 'current-context'];
 
 /**
- * A kubeconfig as the library reads it, with absolute paths.
- * @throws Error when it is not YAML, or names something twice
+ * Parses a kubeconfig into client-node's model, and makes its paths absolute.
+ * @throws Error if the text is not YAML or has duplicate names
  */
 export function parseKubeconfig(text: string, path: string): KubeConfig {
   const file = resolve(path);
@@ -42,12 +42,12 @@ export function parseKubeconfig(text: string, path: string): KubeConfig {
       .map(fieldsOf)
       .find((entry) => entry.name === name);
   const config = new KubeConfig();
-  // JSON is YAML, too.
+  // The loader expects YAML, of which JSON is a subset.
   config.loadFromString(JSON.stringify(root), { onInvalidEntry: 'filter' });
   config.makePathsAbsolute(dirname(file));
-  // This finds names that appear twice.
+  // Merging throws on duplicate names.
   new KubeConfig().mergeConfig(config);
-  // Of a file and its content, the content counts.
+  // Inline data takes precedence over a file path.
   config.clusters = config.clusters.map((cluster) => ({
     ...cluster,
     caFile: cluster.caData ? '' : (cluster.caFile ?? ''),
@@ -61,7 +61,7 @@ export function parseKubeconfig(text: string, path: string): KubeConfig {
       password: user.password ?? '',
       certFile: user.certData ? '' : (user.certFile ?? ''),
       keyFile: user.keyData ? '' : (user.keyFile ?? ''),
-      // As the library has it in a pod.
+      // This is also how client-node represents a pod's ServiceAccount token.
       ...(tokenFile && { token: '', authProvider: { name: 'tokenFile', config: { tokenFile } } }),
       written: fields,
       file,
@@ -70,7 +70,7 @@ export function parseKubeconfig(text: string, path: string): KubeConfig {
   return config;
 }
 
-/** As kubectl does: of two entries with one name, the first file's counts, and so does the first current context. */
+/** Merges kubeconfigs as kubectl does: the first file that defines an entry or the current context wins. */
 export function mergeKubeconfigs(files: readonly KubeConfig[]): KubeConfig {
   const merged = new KubeConfig();
   for (const { currentContext, clusters, users, contexts } of files) {

@@ -9,14 +9,16 @@ import { type KubeCluster, type KubeUser, mergeKubeconfigs, parseKubeconfig } fr
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface KubeConfigSource {
-  /** A kubeconfig file. Default: those in `KUBECONFIG`, `~/.kube/config`, or the ServiceAccount of the pod. */
+  /**
+   * The kubeconfig's path. Without it, `KUBECONFIG`, `~/.kube/config` or the pod's ServiceAccount is used.
+   */
   readonly kubeconfig?: string;
   readonly context?: string;
-  /** Default: that of this process. */
+  /** The environment variables. Defaults to `process.env`. */
   readonly env?: Environment;
-  /** Whether `HTTPS_PROXY` and `NO_PROXY` hold, as for kubectl. */
+  /** Whether to honour `HTTPS_PROXY` and `NO_PROXY`, as kubectl does. */
   readonly usesProxyOfEnvironment?: boolean;
-  /** Called with a sentence about something that does no harm yet. */
+  /** Reports a problem that does not prevent the connection. */
   readonly warn?: (message: string) => void;
 }
 
@@ -48,7 +50,10 @@ export function loadKubeConfig(source: KubeConfigSource): KubeConnection {
   }
 }
 
-/** An operator gets its `kubeconfig` from `KUBECONFIG` too, which may name several files. */
+/**
+ * Returns the kubeconfig files to load. The operator's `--kubeconfig` defaults to `KUBECONFIG`, so a value
+ * equal to that variable is treated as a list of paths.
+ */
 function filesOf({ kubeconfig }: KubeConfigSource, env: Environment): readonly string[] {
   if (kubeconfig !== undefined && kubeconfig !== env.KUBECONFIG) return [kubeconfig];
   if (env.KUBECONFIG) return [...new Set(env.KUBECONFIG.split(':'))].filter((file) => file !== '');

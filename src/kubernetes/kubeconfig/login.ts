@@ -6,15 +6,16 @@ import { isValidToken, renewToken } from './oidc-token.ts';
 import type { Prepared } from './pooled-kube-config.ts';
 
 interface Source<T> {
-  /** For the next request. Files are read again each time, because others renew them. */
+  /** Returns the value for the next request. Token files are read each time, because they are rotated. */
   get(): Promise<T>;
-  /** Forgets what a plugin gave, because the API server did not accept it. */
+  /** Discards the cached value after the API server has rejected it. */
   forget(): void;
 }
 
 /**
- * Logs in as kubectl does. Tokens, passwords and certificates in the kubeconfig itself are left to the library.
- * @throws Error when the user has an auth-provider that no longer exists
+ * Creates a source of credentials that behaves like kubectl. client-node handles the static tokens, passwords
+ * and certificates of the kubeconfig.
+ * @throws Error if the user has an auth-provider that Kubernetes has removed
  */
 export function createLogin(terms: ConnectionTerms): Source<Login> {
   const { user } = terms;
@@ -23,7 +24,7 @@ export function createLogin(terms: ConnectionTerms): Source<Login> {
   let config = fieldsOf(provider.config);
   const tokenFile = textOf(config.tokenFile);
   if (tokenFile !== undefined) return source(async () => ({ token: readFileSync(tokenFile, 'utf8').trim() }));
-  // As in kubectl, what is written in the file wins.
+  // As in kubectl, static credentials take precedence over a plugin.
   if (user.token || user.username || user.certData || user.certFile) return source(async () => ({}));
   if (user.exec) {
     return remembered(
@@ -46,8 +47,8 @@ export function createLogin(terms: ConnectionTerms): Source<Login> {
 }
 
 /**
- * The headers for what the library drops, or sends as one value.
- * @throws Error when there is something to add, but no user
+ * Returns the impersonation headers that client-node omits or joins into one value.
+ * @throws Error if a UID, groups or extras are impersonated without a user
  */
 export function impersonationOf({ impersonateUser, written = {} }: KubeUser): Prepared['headers'] {
   const uid = textOf(written['as-uid']);
@@ -65,14 +66,14 @@ export function impersonationOf({ impersonateUser, written = {} }: KubeUser): Pr
   };
 }
 
-/** Escapes what no name of a header can have. */
+/** Percent-encodes the characters that are not allowed in a header name. */
 function headerName(key: string): string {
   return key.replace(/[^!#$&'*+.^_`|~\w-]/gu, (character) =>
     Buffer.from(character).toString('hex').replace(/../g, '%$&'),
   );
 }
 
-/** Gets something once for all requests that need it at the same time, and again when it no longer holds. */
+/** Caches the result of `get` while that result is valid. Concurrent requests share one call. */
 function remembered<T>(get: () => Promise<T>, holds: (value: T) => boolean): Source<T> {
   let known: Promise<T> | undefined;
   return {
@@ -80,7 +81,7 @@ function remembered<T>(get: () => Promise<T>, holds: (value: T) => boolean): Sou
       const asked = known;
       const value = await asked?.catch(() => undefined);
       if (value !== undefined && holds(value)) return value;
-      // Another request may have asked in the meantime.
+      // Another request may have started a refresh in the meantime.
       const next = known === undefined || known === asked ? get() : known;
       known = next;
       return next;

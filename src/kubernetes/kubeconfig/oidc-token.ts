@@ -7,17 +7,20 @@ import { trimEndOf } from '../../lib/trim-end.ts';
 import type { ConnectionTerms, KubeUser } from './kubeconfig.ts';
 import { PooledKubeConfig } from './pooled-kube-config.ts';
 
-/** Time for a request with the token, and for clocks that differ. */
+/** How long before its expiry a token is renewed, to allow for request latency and clock skew. */
 const MARGIN_MS = 10_000;
 
-/** Whether the id-token of the auth provider `oidc` still holds. */
+/** Whether the id-token of the `oidc` auth-provider is still valid. */
 export function isValidToken(token: unknown): boolean {
   const [, payload = ''] = textOf(token)?.split('.') ?? [];
   const { exp } = fieldsIn(Buffer.from(payload, 'base64url').toString());
   return typeof exp === 'number' && exp * 1_000 > Date.now() + MARGIN_MS;
 }
 
-/** Gets a new id-token from the issuer, which may replace the refresh token too, and stores both where kubectl finds them. */
+/**
+ * Gets a new id-token from the issuer, which may also rotate the refresh token, and writes both to the
+ * kubeconfig.
+ */
 export async function renewToken(config: Fields, terms: ConnectionTerms): Promise<Fields> {
   const server = trimEndOf(textOf(config['idp-issuer-url']) ?? '', '/');
   const caData = textOf(config['idp-certificate-authority-data']) ?? '';
@@ -61,7 +64,7 @@ async function refresh(issuer: string, config: Fields, dispatcher: Dispatcher): 
       body: new URLSearchParams(fields).toString(),
     });
   const basic = `Basic ${Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`).toString('base64')}`;
-  // The standard wants the secret in a header, but some issuers take it only in the body.
+  // OAuth 2.0 puts the client secret in a header, but some issuers accept it only in the body.
   const answer =
     secret === ''
       ? await ask({}, { ...form, ...inBody })
@@ -79,7 +82,8 @@ async function answerOf(url: string, options: Parameters<typeof request>[1]): Pr
 }
 
 /**
- * Stores the new tokens where kubectl finds them, because an issuer may accept a refresh token only once. Respects kubectl's lock.
+ * Writes the new tokens to the kubeconfig under kubectl's lock, because an issuer may accept a refresh token
+ * only once.
  * @throws Error
  */
 async function storeTokens({ name, file = '' }: KubeUser, config: Fields): Promise<void> {
