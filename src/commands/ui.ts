@@ -18,7 +18,7 @@ import { PAGE_OPTIONS, type PageValues, portOf, showPage } from './ui/show-page.
 
 const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...PAGE_OPTIONS } as const;
 
-/** Reading a large cluster takes some seconds, and costs its nodes something. */
+/** The polling interval. Reading a large cluster takes seconds and puts load on its nodes. */
 const REFRESH_MS = 30_000;
 
 export const ui: Command = {
@@ -56,7 +56,7 @@ Examples:
   },
 };
 
-/** Plans anew again and again, as long as the page is there. */
+/** Serves the web UI for a live cluster, and refreshes the plan until the command ends. */
 async function showLive(
   cluster: LiveCluster,
   wanted: WantedPlan,

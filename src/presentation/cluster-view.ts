@@ -2,27 +2,27 @@ import type { BlockedEntry, HistoryEntry, MigrationEntry } from '../api/generate
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 
 /**
- * What the page shows of one cluster, as plain JSON. The server makes it, and the browser draws it. Times are RFC 3339, because
- * only the browser knows how late it is when the user reads them.
+ * The web UI's view model of one cluster, as plain JSON. The server builds it and the browser renders it.
+ * Times are absolute (RFC 3339), because only the browser knows when the user reads them.
  */
 export interface ClusterView {
-  /** Of this and no other view; does not change. */
+  /** A unique, stable ID. */
   readonly id: string;
   readonly name: string;
   readonly sign: Sign;
-  /** One sentence: how the cluster is. */
+  /** The cluster's state in one sentence. */
   readonly headline: string;
-  /** Why it is so. */
+  /** The explanation below the headline. */
   readonly why: string;
   /** When the next evaluation is due. */
   readonly next?: string | undefined;
-  /** More sentences, about what limits the plan. */
+  /** Notes on what limits the plan. */
   readonly notes?: readonly string[];
   /** Undefined unless the policy has `placement.failures`. */
   readonly failover?: FailoverView | undefined;
   /** Undefined for a cluster that no policy balances. */
   readonly policy?: PolicyView;
-  /** When its nodes were read. Undefined when they never were. */
+  /** When the nodes were last read. Undefined if they never were. */
   readonly evaluated?: string | undefined;
   readonly scales: readonly Scale[];
   readonly nodes: readonly NodeView[];
@@ -34,8 +34,9 @@ export interface ClusterView {
 }
 
 /**
- * How urgent a look is: `Good`: nothing to do. `Working`: guests migrate, or nodes reboot. `Paused`: nothing will happen by
- * itself. `Asking`: a plan waits for a person. `Wrong`: a person has to act. `Unknown`: no operator has looked yet.
+ * The status icon. `Good`: nothing to do. `Working`: guests are migrating or nodes are rebooting. `Paused`:
+ * nothing will happen automatically. `Asking`: a plan awaits approval. `Wrong`: the user must act. `Unknown`:
+ * there is no current data.
  */
 export type Sign = 'Good' | 'Working' | 'Paused' | 'Asking' | 'Wrong' | 'Unknown';
 
@@ -49,9 +50,9 @@ export interface PolicyView {
   readonly namespace: string;
   readonly name: string;
   readonly suspended: boolean;
-  /** `Automatic, tolerance 20%` */
+  /** The main settings, such as `Optimize, Automatic, tolerance 20%`. */
   readonly summary: string;
-  /** The object as people write it. */
+  /** The policy's manifest, without its status. */
   readonly yaml: string;
 }
 
@@ -86,28 +87,31 @@ export interface NodeLoadView {
 
 export interface PlanView {
   readonly count: number;
-  /** `61.5% → 8.1%` */
+  /** The predicted change in imbalance, such as `61.5% → 8.1%`. */
   readonly effect: string | undefined;
-  /** At most as many as the status has. */
+  /** The migrations that the status lists, which may be fewer than `count`. */
   readonly steps: readonly StepView[];
-  /** What to approve, and until when. Undefined when the plan does not wait for it. */
+  /** The plan's ID and the approval deadline. Undefined unless the plan awaits approval. */
   readonly approvable: { readonly id: string; readonly expires: string } | undefined;
 }
 
-/** A migration of the plan, with what has become of it. */
+/** A planned migration with its current state. */
 export interface StepView extends Omit<MigrationEntry, 'id' | 'state' | 'identity' | 'intentTime'> {
   readonly state: MigrationEntry['state'] | 'Waiting' | 'Succeeded' | 'Failed';
 }
 
 export interface HistoryView {
-  /** The newest first. */
+  /** Finished migrations, newest first. */
   readonly entries: readonly PastMigration[];
-  /** How many earlier ones the record no longer has. */
+  /** The number of older migrations that were dropped from the history. */
   readonly forgotten: number;
 }
 
 export interface PastMigration extends HistoryEntry {
-  /** The command that migrates the guest back, for root on the target. Only for its last migration. */
+  /**
+   * The command that migrates the guest back, to run as root on the target. Set only on the guest's last
+   * migration.
+   */
   readonly undo?: string;
 }
 
@@ -116,17 +120,17 @@ export interface MaintenanceView {
   readonly name: string;
   readonly action: 'Reboot' | 'Drain';
   readonly sign: Sign;
-  /** What it does, or waits for. */
+  /** What the maintenance is doing or waiting for. */
   readonly message: string;
-  /** Which one it works on. */
+  /** The node that is in maintenance now. */
   readonly node: string | undefined;
   readonly nodes: readonly MaintainedNodeView[];
 }
 
 export interface MaintainedNodeView extends Pick<MaintainedNode, 'name' | 'since' | 'message'> {
-  /** `is being emptied, guests left: 3` */
+  /** The node's state in words, such as `is draining, guests left: 3`. */
   readonly state: string;
-  /** How many of the steps of its action it has behind it, and how many there are. */
+  /** The number of completed steps, out of `steps`. */
   readonly done: number;
   readonly steps: number;
   readonly isFailed: boolean;

@@ -8,7 +8,7 @@ export function readVmid(text: string | undefined): number {
   throw new OperatorError('Usage', `'${text}' is no VMID: name the guest by its number, such as 104.`);
 }
 
-/** Whether a migration is that of the guest, or takes it along. */
+/** Whether a migration moves the guest, either directly or as an HA companion. */
 export function concerns(
   vmid: number,
   { vmid: moved, companions = [] }: Pick<HistoryEntry, 'vmid' | 'companions'>,
@@ -17,8 +17,9 @@ export function concerns(
 }
 
 /**
- * The command that migrates a guest back, for root on its node. `qm` and `pct` hand a guest of Proxmox HA over to it by themselves, with all that HA keeps together. They find a guest only on the
- * node that it is on.
+ * Returns the command that migrates a guest back. It must run as root on the guest's current node, because
+ * `qm` and `pct` only find local guests. Both tools delegate an HA guest to Proxmox HA, which also moves its
+ * companions.
  */
 export function wayBack({ type, vmid, source }: HistoryEntry, { spec }: Pick<StoredPolicy, 'spec'>): string {
   if (type === 'lxc') return `pct migrate ${vmid} ${source} --restart`;

@@ -6,25 +6,28 @@ export { meaningOf } from '../api/block-reasons.ts';
 export type { ExplainedGuest, ExplainedGuests } from '../balancing/explained-guests.ts';
 export { type ReportContents, readReports } from '../controllers/guest-report/report-contents.ts';
 
-/** Why a guest stays, for people. */
+/** A human-readable explanation of why a guest stays on its node. */
 export interface GuestAnswer {
-  /** One sentence or two. */
+  /** The reason, in one or two sentences. */
   readonly why: string;
-  /** The rules that hold it: `rule 'db'`, `HA rule 'apart'`. */
+  /** The rules that apply to the guest, such as `rule 'db'` or `HA rule 'apart'`. */
   readonly rules: readonly string[];
-  /** The nodes that it could go to, if there is room for its memory. */
+  /** The nodes that could take the guest, given enough free memory. */
   readonly possible: readonly string[];
-  /** Set instead of `possible` if the guest's configuration has not been read. A sentence. */
+  /** A message that replaces `possible` if the possible targets are unknown. */
   readonly uncertainty?: string;
-  /** Why it could not go to the others, as parts of a sentence. Says once what is the same for several nodes. */
+  /** Why the other nodes cannot take the guest. Nodes with the same obstacle share one entry. */
   readonly obstacles: readonly { readonly nodes: readonly string[]; readonly why: string }[];
 }
 
-/** @param mostNamed How many nodes to name that have the same obstacle. */
+/**
+ * Explains why a guest stays and where it could go.
+ * @param maxNamed The maximum number of nodes to name per obstacle.
+ */
 export function answerFor(
   guest: ExplainedGuest,
   nodes: ExplainedGuests['nodes'],
-  mostNamed = nodes.length,
+  maxNamed = nodes.length,
 ): GuestAnswer {
   const { rules, haRules } = guest;
   const others = nodes.filter(({ name }) => name !== guest.node);
@@ -41,7 +44,7 @@ export function answerFor(
       uncertainty: `Its configuration has not been read yet, so it is unknown whether ${someOf(open)} can take it.`,
     }),
     obstacles: found.flatMap(([detail, names]) =>
-      detail === undefined ? [] : { nodes: names, why: describeObstacle(detail, names, mostNamed) },
+      detail === undefined ? [] : { nodes: names, why: describeObstacle(detail, names, maxNamed) },
     ),
   };
 }
@@ -64,15 +67,15 @@ function whyItStays(explained: ExplainedGuest): string {
     : `${guest} stays on ${node}: ${detail}.`;
 }
 
-/** The same text for all nodes that have the same obstacle. */
+/** Returns why a node cannot take the guest. Equal obstacles have equal text, so callers can group by it. */
 function obstacleAt({ obstacles }: ExplainedGuest, { name, closed }: ExplainedGuests['nodes'][number]) {
   if (closed !== undefined) return `${name} ${closed}`;
   return obstacles.find(({ nodes }) => nodes.includes(name))?.detail;
 }
 
-function describeObstacle(detail: string, nodes: readonly string[], mostNamed: number): string {
+function describeObstacle(detail: string, nodes: readonly string[], maxNamed: number): string {
   const [node = '', ...others] = nodes;
   return others.length === 0
     ? detail.replaceAll('this node', node)
-    : `${detail} (${someOf(nodes, mostNamed)})`;
+    : `${detail} (${someOf(nodes, maxNamed)})`;
 }

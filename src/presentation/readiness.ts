@@ -7,7 +7,7 @@ type Conditioned = Pick<StoredPolicy | StoredCluster | StoredMaintenance, 'kind'
 
 const NOUNS = { BalancePolicy: 'policy', PveCluster: 'cluster', NodeMaintenance: 'maintenance' } as const;
 
-/** The condition Ready, with words for an object that no operator has seen. */
+/** Returns the Ready condition, or a placeholder if no operator has reconciled the object. */
 export function readyOf({ kind, status }: Conditioned): Pick<Condition, 'status' | 'reason' | 'message'> {
   return (
     findCondition(status?.conditions, 'Ready') ?? {
@@ -18,7 +18,10 @@ export function readyOf({ kind, status }: Conditioned): Pick<Condition, 'status'
   );
 }
 
-/** What Ready says, without the command for kubectl at its end: the reader is offered a shorter way. */
+/**
+ * Returns the Ready message without its trailing kubectl command, because callers offer an easier way to
+ * approve.
+ */
 export function whyOf(policy: StoredPolicy): string {
   return readyOf(policy).message.split(` ${APPROVE_ADVICE} `)[0] ?? '';
 }

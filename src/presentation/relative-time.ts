@@ -3,25 +3,25 @@ import { formatDuration } from '../lib/duration.ts';
 
 export const DAY_MS = 86_400_000;
 
-/** `is in 4m30s` or `was due 3d ago`, of an RFC 3339 time. */
+/** Formats an RFC 3339 time relative to now, such as `is in 4m30s` or `was due 3d ago`. */
 export function relativeTime(time: string, now: number, future: string, past: string): string {
   const distance = Date.parse(time) - now;
   return distance > 0 ? `${future} in ${span(distance)}` : `${past} ${span(-distance)} ago`;
 }
 
-/** Without small units next to large ones. */
+/** Formats a duration, dropping the small units from long ones. */
 function span(milliseconds: number): string {
   if (milliseconds >= 2 * DAY_MS) return `${Math.floor(milliseconds / DAY_MS)}d`;
   const unit = milliseconds >= 3_600_000 ? 60_000 : 1_000;
   return formatDuration(Math.floor(milliseconds / unit) * unit);
 }
 
-/** How long the migration took in the cluster's time; empty when its start is unknown. */
+/** Returns the migration's duration by the Proxmox clock, or an empty string if its start is unknown. */
 export function durationOf({ startTime, endTime }: Pick<HistoryEntry, 'startTime' | 'endTime'>): string {
   return startTime === undefined ? '' : formatDuration(Date.parse(endTime) - Date.parse(startTime));
 }
 
-/** `The next evaluation is in 4m30s.` */
+/** Returns a message such as `The next evaluation is in 4m30s.` */
 export function nextEvaluation(time: string, now: number): string {
   return `${relativeTime(time, now, 'The next evaluation is', 'The next evaluation was due')}.`;
 }

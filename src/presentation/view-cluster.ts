@@ -8,14 +8,14 @@ import { viewFailover } from './view-failover.ts';
 import { viewMaintenance } from './view-maintenance.ts';
 import { viewHistory, viewPlan } from './view-migrations.ts';
 
-/** Everything that the user may see. */
+/** The objects that the user may read. */
 export interface SeenObjects {
   readonly policies: readonly StoredPolicy[];
   readonly clusters: readonly StoredCluster[];
   readonly maintenances: readonly StoredMaintenance[];
 }
 
-/** A view for each policy, and for each cluster without one; by name. */
+/** Returns a view for each policy and for each cluster without a policy, sorted by name. */
 export function viewClusters(
   { policies, clusters, maintenances }: SeenObjects,
   now: number,
@@ -86,7 +86,7 @@ function viewSettings({ apiVersion, kind, metadata, spec }: StoredPolicy): Polic
   };
 }
 
-/** Several policies may be about one cluster, and several namespaces may use one name. */
+/** Makes names unique. Several policies may refer to one cluster, and namespaces may reuse a cluster name. */
 function withoutNamesakes(views: readonly ClusterView[]): readonly ClusterView[] {
   const named = Map.groupBy(views, ({ name }) => name);
   return views.map((view) =>

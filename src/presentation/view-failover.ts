@@ -26,7 +26,7 @@ export function viewFailover(
   return { answer: ANSWERS[condition.status], message: condition.message };
 }
 
-/** `No: if pve1 is lost, ...` */
+/** Returns the verdict as one line, such as `No: if pve1 is lost, ...`. */
 export function failoverHeadline({ answer, message }: FailoverView): string {
   return `${answer}: ${message.replace(/^(?:If|The|Only|An)\b/, (word) => word.toLowerCase())}`;
 }

@@ -27,7 +27,10 @@ export const approve = policyCommand({
   },
 });
 
-/** @throws OperatorError `InvalidInput` when an approval would have no effect */
+/**
+ * Returns the plan that awaits approval.
+ * @throws OperatorError `InvalidInput` if an approval would have no effect
+ */
 function waitingPlan(policy: StoredPolicy, now: number) {
   const { mode, suspend } = policy.spec;
   const refuse = (why: string) => invalidInput(`${titleOf(policy)} ${why}`);

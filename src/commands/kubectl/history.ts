@@ -25,7 +25,7 @@ Times are those of the Proxmox VE cluster, in UTC.`,
   },
 });
 
-/** @param ended The newest first, as in the status. */
+/** @param ended Finished migrations, newest first. */
 function historyLines(ended: readonly HistoryEntry[], style: Style): readonly string[] {
   if (ended.length === 0) return ['No migration has ended in this time.'];
   const columns: readonly (ItemColumn<HistoryEntry> | false)[] = [
@@ -46,7 +46,7 @@ function historyLines(ended: readonly HistoryEntry[], style: Style): readonly st
   );
 }
 
-/** In milliseconds. Days are allowed, which Go's durations do not have. */
+/** Parses a Go duration into milliseconds. Unlike Go, it also accepts days. */
 function durationIn(text: string): number {
   const [, days = '0', rest = ''] = /^(?:(\d+)d)?(.*)$/.exec(text) ?? [];
   const milliseconds = rest === '' && text !== '' ? 0 : parseDuration(rest);

@@ -14,7 +14,7 @@ import type { OptionValues } from '../option-table.ts';
 import { printable } from '../terminal/table.ts';
 import { createTerminalLogger } from '../terminal/terminal-logger.ts';
 
-/** How to reach Kubernetes, as in kubectl. */
+/** The connection options, which match kubectl's. */
 export const KUBERNETES_OPTIONS = {
   namespace: {
     value: 'NAME',
@@ -26,27 +26,29 @@ export const KUBERNETES_OPTIONS = {
   kubeconfig: { value: 'FILE', help: 'default: what KUBECONFIG names, or ~/.kube/config' },
 } as const;
 
-/** Kubernetes notes it as the owner of what we change. Flux removes what an owner called kubectl… has set. */
+/**
+ * The field manager name. It must not start with `kubectl`, because Flux removes the fields of such managers.
+ */
 const MANAGER = 'cslb';
 
 export interface CommandClient extends ApiClient {
-  /** Gives up what we have changed in an object: see `disownFields`. */
+  /** Gives up ownership of the fields that this command changed. See `disownFields`. */
   disown(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void>;
-  /** Whether the user has a right. */
+  /** Whether the user has an RBAC permission. */
   may(right: Right, signal: AbortSignal): Promise<boolean>;
 }
 
 export type KubernetesValues = OptionValues<typeof KUBERNETES_OPTIONS>;
 
 const REQUEST_TIMEOUT_MS = 15_000;
-/** As kubectl does. */
+/** The retry limit, which matches kubectl's. */
 const RETRIES = 10;
-/** A credential plugin may send the person to a browser. */
+/** The login timeout is long because a credential plugin may wait for a login in the browser. */
 const LOGIN_TIMEOUT_MS = 600_000;
 
 /**
- * Connects to Kubernetes, uses it, and closes the connection.
- * @param use Gets the chosen namespace, or else that of the context.
+ * Runs `use` with a Kubernetes client, and then closes the connection.
+ * @param use Receives the namespace from `--namespace`, or else from the context.
  * @throws OperatorError
  */
 export async function withKubernetes<T>(
@@ -84,7 +86,7 @@ export async function withKubernetes<T>(
   }
 }
 
-/** Runs a credential plugin before anything else, so that its failure is not taken for one of the API server. */
+/** Runs the credential plugin up front, so that its failure is not reported as an API server error. */
 async function logIn({ prepare, server }: KubeConnection): Promise<void> {
   try {
     await prepare();

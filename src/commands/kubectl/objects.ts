@@ -15,12 +15,12 @@ import { invalidInput } from '../../lib/errors.ts';
 import type { CommandClient } from './kubernetes-options.ts';
 import { explainRefusal } from './refusal.ts';
 
-/** The objects of a kind for a command. Every call throws `Forbidden` when the caller may not do this. */
+/** Access to the objects of one kind. Every method throws `Forbidden` if the user lacks the permission. */
 export interface Objects<T> {
   list(): Promise<readonly T[]>;
-  /** Changes an object by a JSON merge patch. */
+  /** Applies a JSON merge patch. */
   change(object: T, patch: object): Promise<T>;
-  /** Writes the value even if the object has it already, because another client may be changing it. */
+  /** Sets `spec.suspend`, even if it already has that value, because another client may be changing it. */
   setSuspend(object: T, suspend: boolean): Promise<T>;
 }
 
@@ -39,7 +39,8 @@ export function createObjects<T extends KubernetesObject>(
     change,
     async setSuspend(object, suspend) {
       const changed = await change(object, { spec: { suspend } });
-      // What counts is done. Without this, the next release of Helm 4 that has the field fails.
+      // Owning the field would make the next Helm 4 upgrade that sets it fail. This is best effort, because
+      // the patch has already succeeded.
       await client.disown(kind, changed.metadata, signal).catch(() => undefined);
       return changed;
     },
@@ -54,18 +55,21 @@ async function explained<T>(answer: Promise<T>): Promise<T> {
   }
 }
 
-/** The BalancePolicies that a command is about. Every call throws `Forbidden` when the caller may not do this. */
+/** The BalancePolicies that the command line selects. */
 export interface Policies extends Objects<StoredPolicy> {
   /**
-   * All of them, or those with the name that was given.
-   * @throws OperatorError `InvalidInput` when there is none
+   * Returns the selected policies.
+   * @throws OperatorError `InvalidInput` if there are none
    */
   all(): Promise<readonly StoredPolicy[]>;
-  /** @throws OperatorError `InvalidInput` when there is none, or more than one to choose from */
+  /**
+   * Returns the selected policy.
+   * @throws OperatorError `InvalidInput` unless there is exactly one
+   */
   one(): Promise<StoredPolicy>;
 }
 
-/** Those of all namespaces and with any name, unless they are given. */
+/** Selects policies by namespace and name. An omitted argument matches everything. */
 export function createPolicies(client: CommandClient, namespace?: string, name?: string): Policies {
   const objects = createObjects<StoredPolicy>(client, BALANCE_POLICIES, namespace);
   const place = namespace === undefined ? 'any namespace' : `namespace '${namespace}'`;
@@ -102,8 +106,8 @@ function namesOf(policies: readonly StoredPolicy[]): string {
 }
 
 /**
- * The GuestReports of a policy, which say why each guest stays. None where the operator, the CustomResourceDefinitions or the roles are
- * older.
+ * Lists a policy's GuestReports, which explain why each guest stays. Returns none if the operator, the CRDs
+ * or the RBAC roles predate GuestReports.
  */
 export async function listGuestReports(
   client: Pick<ApiClient, 'list'>,

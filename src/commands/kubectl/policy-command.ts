@@ -25,31 +25,34 @@ export const SHARED_OPTIONS = {
 
 /** The input of a subcommand of `kubectl cslb`. */
 export interface PolicyRequest<T extends OptionTable> {
-  /** The word GUEST, where the subcommand takes one. */
+  /** The GUEST argument, if the subcommand takes one. */
   readonly guest: string | undefined;
   readonly values: OptionValues<T>;
-  /** The policies in the namespaces that the options name. */
+  /** The policies that the command line selects. */
   readonly policies: Policies;
-  /** The objects of a kind. `Here` is the namespace of the context, or the one that an option names. `Everywhere` is all, or that one. */
+  /**
+   * Accesses the objects of a kind. `Here` is the context's namespace and `Everywhere` is all namespaces.
+   * `--namespace` overrides both.
+   */
   objects<O extends KubernetesObject>(kind: ResourceKind, where: 'Here' | 'Everywhere'): Objects<O>;
-  /** Why each guest of the policy stays. Empty where there are no GuestReports. */
+  /** Returns why each guest of the policy stays. The result is empty if there are no GuestReports. */
   guestsOf(policy: StoredPolicy): Promise<ExplainedGuests>;
   readonly io: CommandIo;
   readonly style: Style;
-  /** Breaks a text, also a foreign one, into lines that fit on the terminal. */
+  /** Sanitizes untrusted text and wraps it to the terminal's width. */
   wrap(text: string): readonly string[];
-  /** A command line about a policy, to be pasted: `kubectl cslb approve lab --namespace proxmox`. */
+  /** Returns a command that can be pasted, such as `kubectl cslb approve lab --namespace proxmox`. */
   commandFor(subcommand: string, policy: StoredPolicy): string;
-  /** Options with which kubectl too speaks to this cluster, each after a blank. */
+  /** The `--context` and `--kubeconfig` options to repeat in printed commands, each with a leading space. */
   readonly clusterOptions: string;
 }
 
-/** Its answer. */
+/** The output of a subcommand. */
 export interface Answer {
   readonly lines: readonly string[];
   /** The items of `policies` in the JSON output. */
   readonly reports: readonly PolicyReport[];
-  /** The items of `maintenances` there. */
+  /** The items of `maintenances` in the JSON output. */
   readonly maintenances?: readonly PolicyReport[];
   readonly exitCode?: ExitCode;
 }
@@ -61,7 +64,7 @@ interface PolicyReport {
 
 interface Definition<T extends OptionTable> {
   readonly name: string;
-  /** What it takes besides options; default: a policy. A word in brackets may be missing. */
+  /** The positional arguments, with optional ones in brackets. The default is `[POLICY]`. */
   readonly words?: readonly ('GUEST' | '[POLICY]')[];
   readonly about: string;
   readonly options?: T;
@@ -69,7 +72,7 @@ interface Definition<T extends OptionTable> {
   answer(request: PolicyRequest<T>): Promise<Answer>;
 }
 
-/** A subcommand of `kubectl cslb`. */
+/** Defines a subcommand of `kubectl cslb`. */
 export function policyCommand<const T extends OptionTable>(definition: Definition<T>): Command {
   const { name, words = ['[POLICY]'], about, examples } = definition;
   const options = { ...definition.options, ...SHARED_OPTIONS };
@@ -128,7 +131,7 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
   };
 }
 
-/** Answers for each policy, with its name above the lines if there are several. */
+/** Combines the output for each policy, with a title above each if there are several. */
 export function answerEach(
   policies: readonly StoredPolicy[],
   style: Style,
@@ -153,7 +156,7 @@ export function titleOf({ kind, metadata }: Pick<KubernetesObject, 'kind' | 'met
   return `${kind} ${metadata.name} in namespace ${metadata.namespace}`;
 }
 
-/** For a shell. */
+/** Quotes text for a POSIX shell. */
 function quoted(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,17 +1,19 @@
 import { ApiError } from '../../kubernetes/api-error.ts';
 import { OperatorError } from '../../lib/errors.ts';
 
-/** The words of Kubernetes' RBAC: `… cannot patch resource "balancepolicies" in API group "pve-cslb.io" in the namespace "lab"`. */
+/** Matches an RBAC denial, such as `… cannot patch resource "balancepolicies" in API group "pve-cslb.io"`. */
 const MISSING_RIGHT = / cannot ([a-z]{1,20}) resource "([a-z]{1,40})/;
 const KINDS: Readonly<Record<string, string>> = {
   balancepolicies: 'BalancePolicies',
   nodemaintenances: 'NodeMaintenances',
 };
 const NAMESPACE = / in the namespace "([a-z0-9-]{1,63})"/;
-/** How `ApiError` begins, which tells a person nothing. */
+/** Matches the request prefix of an `ApiError` message, which does not help the user. */
 const REQUEST = /^[A-Z]{1,10} \S{1,500} was answered \d{3}: /;
 
-/** Says what only a person can change when Kubernetes refuses a request. Gives any other error as it is. */
+/**
+ * Turns a 401 or 403 response into an error that tells the user what to do. Returns other errors unchanged.
+ */
 export function explainRefusal(error: unknown): unknown {
   if (!(error instanceof ApiError)) return error;
   const refuse = (message: string) => new OperatorError('Forbidden', message, { cause: error });
@@ -22,14 +24,17 @@ export function explainRefusal(error: unknown): unknown {
   const [isRight, verb, resource = ''] = MISSING_RIGHT.exec(error.message) ?? [];
   const namespace = NAMESPACE.exec(error.message)?.[1];
   if (isRight === undefined) {
-    // An admission policy has a sentence for people, behind the names of everything that was involved.
+    // An admission policy's own message follows the names of the policy and its binding.
     const message = error.message.split(' denied request: ').at(-1) ?? error.message;
     return refuse(message.replace(REQUEST, ''));
   }
   return refuse(describeLack(verb, resource, namespace));
 }
 
-/** @param verb As Kubernetes says it: `list`, `patch`. */
+/**
+ * Describes a missing RBAC permission.
+ * @param verb The RBAC verb, such as `list` or `patch`.
+ */
 export function describeLack(
   verb: string | undefined,
   resource: string,

@@ -25,11 +25,11 @@ const OPTIONS = {
 } as const;
 type StopRequest = PolicyRequest<typeof OPTIONS>;
 
-/** An overloaded API server gets no more requests at once, and a quick one gets one after the other. */
+/** The concurrency limit for a slow API server. A fast one receives the requests sequentially. */
 const MOST_REQUESTS = 10;
 const PATIENCE_MS = 200;
 
-/** Repeats a request that does no harm twice, as long as the API server cannot answer it. */
+/** Retries an idempotent request while the API server is unavailable. */
 type Persistence = <T>(request: () => Promise<T>) => Promise<T>;
 
 const RETRY_LIMIT_MS = 300_000;
@@ -80,7 +80,7 @@ Exit code: 1 when something could not be suspended.`,
       maintenances: maintenances.suspensions.map(({ object, error }) =>
         suspensionReport(object, { reboot: object.status?.reboot?.node ?? null, error }),
       ),
-      // What you may not see is not yours to stop.
+      // Objects that the user may not list do not count as failures.
       exitCode: failed.length > 0 || errors.some(({ code }) => code !== 'Forbidden') ? 1 : 0,
     };
   },
@@ -88,13 +88,13 @@ Exit code: 1 when something could not be suspended.`,
 
 interface Found<T> {
   readonly found: readonly T[];
-  /** Whether there may be more in other namespaces. */
+  /** Whether other namespaces may have more objects. */
   readonly isPartial: boolean;
-  /** Why none could be read. */
+  /** Why the objects could not be listed. */
   readonly error?: OperatorError;
 }
 
-/** Suspends one after the other, whatever fails on the way. */
+/** Suspends every object of a kind, continuing after failures. */
 async function suspendAll<T extends StoredPolicy | StoredMaintenance>(
   { objects }: StopRequest,
   kind: ResourceKind,
@@ -124,7 +124,7 @@ async function suspendAll<T extends StoredPolicy | StoredMaintenance>(
   return { ...rest, suspensions: await Promise.all(suspensions) };
 }
 
-/** Of more objects of a kind, one command resumes all. */
+/** The maximum number of resume commands to print per kind. More objects get one pipeline instead. */
 const MOST_COMMANDS = 10;
 
 function wayBack(
@@ -150,14 +150,14 @@ function wayBack(
   ];
 }
 
-/** The beginning of a command line. The command that follows it gets the name and the namespace of each suspended object. */
+/** Returns the start of a pipeline that passes each suspended object's name and namespace to a command. */
 function forEachSuspended(
   kind: 'bpol' | 'nmaint',
   objects: readonly (StoredPolicy | StoredMaintenance)[],
   clusterOptions: string,
 ): string {
   const [namespace, ...others] = new Set(objects.map(({ metadata }) => metadata.namespace));
-  // The user may lack the right to look at all namespaces.
+  // The user may lack permission to list all namespaces.
   const where = others.length === 0 ? `--namespace ${namespace}` : '--all-namespaces';
   const words = '{.metadata.name} --namespace {.metadata.namespace} ';
   const list = `jsonpath='{range .items[?(@.spec.suspend==true)]}${words}{end}'`;
@@ -173,7 +173,7 @@ function reboot({ metadata, status }: StoredMaintenance): readonly string[] {
   ];
 }
 
-/** For an emergency: all requests together get five minutes. Says so once. */
+/** Returns a retry function whose requests share a five-minute deadline. It warns on the first retry. */
 function persistently({ clock, stderr }: Pick<CommandIo, 'clock' | 'stderr'>): Persistence {
   const endsAt = clock.monotonic() + RETRY_LIMIT_MS;
   let hasTold = false;

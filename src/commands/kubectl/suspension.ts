@@ -58,7 +58,10 @@ export function underWay(objects: readonly (StoredPolicy | StoredMaintenance)[])
 const GITOPS_MARK = /^(kustomize\.toolkit\.fluxcd\.io|helm\.toolkit\.fluxcd\.io|argocd\.argoproj\.io)\//;
 const POLICIES_CHART = /^pve-cslb-policies-/;
 
-/** What to write where the objects come from. Otherwise Flux and Argo CD undo a change within minutes, and Helm at the next release. */
+/**
+ * Returns advice on repeating the change in Git. Otherwise Flux and Argo CD revert it within minutes, and
+ * Helm reverts it at the next upgrade.
+ */
 export function gitAdvice(objects: readonly (StoredPolicy | StoredMaintenance)[]): readonly string[] {
   const entries = objects.flatMap(({ metadata, spec }) => {
     const { name, namespace, labels = {}, annotations = {} } = metadata;

@@ -78,13 +78,16 @@ function similarNames(text: string, guests: readonly ExplainedGuest[]): readonly
   return longer.length > 0 ? longer : present([similarName(text, names)]);
 }
 
-/** Something that a policy says of a guest. */
+/** One statement about a guest, taken from a policy's status or reports. */
 interface GuestFact {
   readonly kind: string;
   readonly message: string;
 }
 
-/** The most important fact comes first. GuestReports explain every guest, and the status names only some. */
+/**
+ * Returns the facts about a guest, most important first. GuestReports cover every guest, while the status
+ * names only some.
+ */
 function factsAbout(
   vmid: number,
   status: BalancePolicyStatus,
@@ -114,10 +117,10 @@ function factsAbout(
         failures > 0 ? `its last migrations failed (${failures})` : 'it was migrated lately'
       }.`,
     }));
-  // What is reported of a guest that the plan has migrated since is out of date.
+  // A guest's report is stale once the plan has migrated the guest.
   const guest = moving.length === 0 && !isDone && guests.find((each) => each.vmid === vmid);
   const staying = guest
-    ? // The status says more of a guest that rests.
+    ? // The status explains a cooldown better than the report does.
       reportedFacts(guest, nodes).slice(resting.length === 0 ? 0 : 1)
     : blockedFacts(vmid, plan);
   const found = [...moving, ...resting, ...staying];
@@ -129,10 +132,10 @@ function factsAbout(
   ];
 }
 
-/** A terminal has less room than the page, which names all that have the same obstacle. */
+/** The maximum number of nodes to name per obstacle. The web UI has space to name them all. */
 const MOST_NODES = 5;
 
-/** The last one is about where the guest could go. */
+/** Returns two facts from the guest's report: why it stays, and where it could go. */
 function reportedFacts(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): readonly GuestFact[] {
   const { why, rules, possible, uncertainty, obstacles } = answerFor(guest, nodes, MOST_NODES);
   const held = rules.length === 0 ? '' : ` Rules that apply to it: ${rules.join(', ')}.`;
@@ -162,7 +165,10 @@ function describePlanned(vmid: number, entry: PlanEntry): string {
   return `The plan migrates guest ${vmid} from ${entry.source} to ${entry.target}${along}: ${entry.reason}`;
 }
 
-/** The status names only some of the guests that stay for one reason. */
+/**
+ * Describes a guest that neither the reports nor the status mention. The status lists only examples for each
+ * reason.
+ */
 function describeUnnamed(
   vmid: number,
   { plan, conditions }: BalancePolicyStatus,

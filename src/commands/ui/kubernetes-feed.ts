@@ -19,15 +19,15 @@ import { listGuestReports } from '../kubectl/objects.ts';
 import { describeLack, explainRefusal } from '../kubectl/refusal.ts';
 import { type PageFeed, publishState } from './page-feed.ts';
 
-/** How often to see whether the API server still answers. A watch may be silent for minutes, and so may a broken one. */
+/** How often to probe the API server. A broken watch looks the same as an idle one for minutes. */
 const CONTACT_MS = 5_000;
-/** Several objects often change together. */
+/** The debounce delay, because several objects often change together. */
 const PAUSE_MS = 50;
 
 /**
- * Keeps the page up to date with the objects that the user may see, until the signal is aborted.
- * @param home The namespace that was named, or else that of the context.
- * @throws OperatorError when there is nothing that the user may see
+ * Watches the objects that the user may read and feeds them to the web UI, until the signal is aborted.
+ * @param home The namespace from `--namespace`, or else from the context.
+ * @throws OperatorError if the user may not list BalancePolicies
  */
 export async function followObjects(
   client: CommandClient,
@@ -95,7 +95,7 @@ export async function followObjects(
         await client.getDocument('/version', signal).catch(unlessAnswered);
         lastAnswer = clock.now();
         publish({ trouble: null });
-        // Time alone changes some of it: a plan expires.
+        // Views also depend on the time: plans expire and statuses go stale.
         await refresh();
       } catch (error) {
         if (signal.aborted) return;
@@ -108,14 +108,14 @@ export async function followObjects(
     }
   }
 
-  // The next contact tells whether something is wrong.
+  // Errors can be ignored here, because the next probe reports them.
   const leaveIt = () => undefined;
   for (const reflector of all) reflector.onChange(() => void refreshSoon().catch(leaveIt));
   keepContact().catch(leaveIt);
   return {
     state,
     follow(listener) {
-      // A user who has been given a right loads the page again.
+      // Permissions are checked again on each page load, so a reload picks up a newly granted role.
       rights.clear();
       refreshRights().catch(leaveIt);
       return published.follow(listener);
@@ -127,7 +127,10 @@ export async function followObjects(
   };
 }
 
-/** Undefined for all namespaces, which are shown if the user may see them and has not named one. */
+/**
+ * Returns the namespace to watch, or undefined for all. The default is all namespaces if the user may list
+ * them.
+ */
 async function visibleNamespace(
   client: CommandClient,
   home: string,
@@ -152,7 +155,7 @@ async function visibleNamespace(
   }
 }
 
-/** A refusal is an answer too, but not of a login that has expired. */
+/** Rethrows an error unless it proves that the API server is usable, as any 4xx response but 401 does. */
 function unlessAnswered(error: unknown): void {
   const { status = 0 } = error instanceof ApiError ? error : {};
   if (status < 400 || status === 401 || status >= 500) throw error;

@@ -8,7 +8,8 @@ export interface PageAssets {
 }
 
 /**
- * The built program has neither `src/page` nor a bundler: scripts/build/bundle.ts replaces this module with one that contains the result.
+ * Returns the bundled web UI. The built program has neither its sources nor a bundler, so the build replaces
+ * this module with one that contains the result.
  */
 export async function pageAssets(): Promise<PageAssets> {
   return (await bundlePage()).assets;

@@ -15,24 +15,24 @@ const HEAD = `<!doctype html>
 <link rel="icon" href="${ICON}">
 `;
 
-/** Has no data: those need the secret. */
+/** The HTML shell. It is served without authentication, so it contains no data. */
 export const LIVE_DOCUMENT = `${HEAD}<link rel="stylesheet" href="/page.css">
 <div id="page"></div>
 <script src="/page.js"></script>
 </html>
 `;
 
-/** What a page may load: its own script and style, and nothing from elsewhere. */
+/** Returns a Content Security Policy that allows only the given script and style. */
 function contentPolicy(script: string, style: string): string {
   return `default-src 'none'; script-src ${script}; style-src ${style}; img-src data:; base-uri 'none'; form-action 'none'`;
 }
 
-/** Only the served page has a server to ask, and only headers can keep it out of the frames of others. */
+/** The Content Security Policy of the served UI, which may call its own server and must not be framed. */
 export const LIVE_POLICY = `${contentPolicy("'self'", "'self'")}; connect-src 'self'; frame-ancestors 'none'`;
 
-/** The whole page in one file, which needs no server. Names of guests are data in it, and never markup. */
+/** Returns the web UI as one self-contained HTML file. Guest names are embedded as JSON, never as markup. */
 export function savedDocument({ script, style }: PageAssets, page: SavedPage): string {
-  // Otherwise a name could end the element.
+  // Escaping `<` keeps a name from closing the script element.
   const data = JSON.stringify(page).replaceAll('<', '\\u003c');
   const code = script.replaceAll('</script', '<\\/script');
   const policy = contentPolicy(digestOf(code), digestOf(style));

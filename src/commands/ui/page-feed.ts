@@ -2,20 +2,20 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ReportContents } from '../../presentation/guest-reasons.ts';
 import type { ActionResult, PageAction, PageChanges, PageState } from '../../presentation/page-data.ts';
 
-/** What the page shows, and what it may do. */
+/** The web UI's backend: its data and its actions. */
 export interface PageFeed {
   state(): PageState;
-  /** Calls `listener` with every change from now on. Gives a function that ends this. */
+  /** Calls `listener` on every change, and returns a function that unsubscribes. */
   follow(listener: (changes: PageChanges) => void): () => void;
-  /** The reasons for all guests of a cluster. */
+  /** Returns the guest reports of a cluster. */
   guests(cluster: string): Promise<readonly ReportContents[]>;
-  /** Absent where the page only shows. */
+  /** Executes an action. Undefined if the UI is read-only. */
   readonly act?: (action: PageAction) => Promise<ActionResult>;
 }
 
-/** The part of a feed that changes. */
+/** The observable state of a feed. */
 export interface PublishedState extends Pick<PageFeed, 'state' | 'follow'> {
-  /** Tells the listeners what of it is new. */
+  /** Updates the state, and sends the changed fields to the listeners. */
   publish(found: Partial<PageState>): void;
 }
 

@@ -10,9 +10,9 @@ import { LIVE_DOCUMENT, LIVE_POLICY } from './page-document.ts';
 import type { PageFeed } from './page-feed.ts';
 
 export interface PageServer {
-  /** With the secret behind the `#`, which browsers never send. */
+  /** The URL to open. The secret is in the fragment, which browsers never send. */
   readonly address: string;
-  /** Resolves when a browser has shown the secret. */
+  /** Resolves on the first authenticated request. */
   readonly opened: Promise<void>;
   close(): Promise<void>;
 }
@@ -26,15 +26,15 @@ const HEADERS = {
   'cross-origin-resource-policy': 'same-origin',
   'cross-origin-opener-policy': 'same-origin',
 };
-/** An action is one small object. */
+/** The maximum request body size. An action is one small object. */
 const LONGEST_ACTION_BYTES = 4_096;
 
 /**
- * Serves the page on loopback. Another website cannot read it: its requests have another `Origin`, or another `Host` where a name of its own
- * leads here. Another user of this machine cannot either, because data and actions need the secret.
+ * Serves the web UI on loopback. The `Origin` check rejects other websites, and the `Host` check rejects DNS
+ * rebinding. Data and actions also require the secret, which keeps out other local users.
  *
- * @param port 0 for any free one
- * @throws OperatorError `Usage` when the port cannot be used
+ * @param port 0 picks a free port.
+ * @throws OperatorError `Usage` if the port cannot be used
  */
 export async function servePage(assets: PageAssets, feed: PageFeed, port: number): Promise<PageServer> {
   const secret = randomBytes(32).toString('base64url');
@@ -95,7 +95,7 @@ export async function servePage(assets: PageAssets, feed: PageFeed, port: number
   return { address: `http://${HOST}:${bound}/#secret=${secret}`, opened: opened.promise, close };
 }
 
-/** Digests have the same length whatever was sent. */
+/** Compares in constant time. Hashing first gives both values the same length. */
 function isSecret(given: string | readonly string[] | undefined, secret: string): boolean {
   const digest = (value: string) => createHash('sha256').update(value).digest();
   return typeof given === 'string' && timingSafeEqual(digest(given), digest(secret));

@@ -16,7 +16,7 @@ import { type PageFeed, publishState } from './page-feed.ts';
 
 export type ShownPlan = ExplainedPlan & { readonly failover?: FailoverView | undefined };
 
-/** The web UI does not respond during the failover check. */
+/** The CPU time limit of the failover check, which blocks the web UI's server. */
 const FAILOVER_CPU_MS = 2_000;
 
 /**
@@ -47,7 +47,7 @@ export async function explainForPage(
 /** Shows plans for one cluster without Kubernetes. */
 export interface PlanFeed extends PageFeed {
   show(plan: ShownPlan): void;
-  /** The figures are old from now on. */
+  /** Marks the data as stale until the next `show`. */
   fail(message: string, now: number): void;
 }
 
@@ -74,7 +74,7 @@ export function createPlanFeed(source: string, first: ShownPlan): PlanFeed {
   };
 }
 
-/** A page with a plan in one file, to be kept or sent to a colleague. */
+/** Renders a plan as a self-contained HTML file. */
 export async function planPage(plan: ShownPlan): Promise<string> {
   const date = new Date(plan.time).toISOString().slice(0, 16).replace('T', ' ');
   const state = createPlanFeed(`Read ${date} UTC`, plan).state();
@@ -86,7 +86,7 @@ function contentsOf({ name, guests }: ShownPlan): ReportContents {
   return reportContents(name, guests.nodes, guests.guests);
 }
 
-/** Shows a plan as the page shows a policy that the operator has evaluated. */
+/** Builds the view of an offline plan by presenting it as the status of an evaluated policy. */
 function viewOfflinePlan({ name, policy, made, notes, time, failover }: ShownPlan): ClusterView {
   const evaluated = formatTime(time);
   const activity = { kind: 'DryRun' } as const;

@@ -7,7 +7,7 @@ import { pageAssets } from './page-assets.ts';
 import type { PageFeed } from './page-feed.ts';
 import { servePage } from './page-server.ts';
 
-/** The options of every command that shows the page. */
+/** The options shared by the commands that serve the web UI. */
 export const PAGE_OPTIONS = {
   'no-browser': { help: 'print the address of the page, and open no browser' },
   port: { value: 'PORT', help: 'the port on 127.0.0.1; default: any free one' },
@@ -24,7 +24,7 @@ export function portOf({ port = '0' }: OptionValues<typeof PAGE_OPTIONS>): numbe
   throw new OperatorError('Usage', `--port '${port}': must be a number from 1 to 65535.`);
 }
 
-/** Shows the page until Ctrl-C. */
+/** Serves the web UI until Ctrl-C. */
 export async function showPage(feed: PageFeed, values: PageValues, io: CommandIo): Promise<void> {
   const signal = io.stopSignal();
   const server = await servePage(await pageAssets(), feed, values.port);
