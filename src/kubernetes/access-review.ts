@@ -8,7 +8,7 @@ export interface Right {
   readonly namespace: string | undefined;
 }
 
-/** Whether the user has a right. Asking changes nothing, and every user may ask. */
+/** Whether the user has an RBAC permission. The review has no side effects, and any user may request it. */
 export async function hasRight(
   exchange: ApiExchange,
   { verb, kind, namespace = '' }: Right,

@@ -17,9 +17,10 @@ export type WatchEvent<T> =
   | { readonly type: 'Bookmark'; readonly resourceVersion: string };
 
 /**
- * Checks only what every Kubernetes object has. The API server itself ensures that the rest fits the CRD, and so `T`.
+ * Parses an object, validating only the fields common to all kinds. The API server ensures that the rest
+ * matches the CRD, and therefore `T`.
  *
- * @throws ApiError ApiServerUnavailable when something else answered, such as a proxy
+ * @throws ApiError ApiServerUnavailable if the response came from something else, such as a proxy
  */
 export function toObject<T extends KubernetesObject>(kind: ResourceKind, answer: ApiAnswer): T {
   return asObject<T>(kind, answer, toDocument(answer));
@@ -28,7 +29,7 @@ export function toObject<T extends KubernetesObject>(kind: ResourceKind, answer:
 export function toList<T extends KubernetesObject>(kind: ResourceKind, answer: ApiAnswer): ObjectList<T> {
   const { metadata, items } = toDocument(answer);
   const { resourceVersion, continue: more } = fieldsOf(metadata);
-  // The API server writes an empty list of metadata as null.
+  // In a metadata-only list, the API server encodes empty `items` as null.
   if (typeof resourceVersion !== 'string' || !(Array.isArray(items) || items === null)) {
     throw errorOfContent(answer, `something that is no list of ${kind.plural}`);
   }
@@ -69,20 +70,21 @@ export function toWatchEvent<T extends KubernetesObject>(
   return change && { type: change, object: asObject<T>(kind, answer, object) };
 }
 
-/** Any JSON object. Throws like `toObject`. */
+/** Parses any JSON object. Throws like `toObject`. */
 export function toDocument(answer: ApiAnswer): Fields {
   try {
     const value: unknown = JSON.parse(answer.text);
     if (isRecord(value)) return value;
   } catch {
-    // It is no JSON.
+    // Invalid JSON is reported below.
   }
   throw errorOfContent(answer, 'something that is no JSON object');
 }
 
 function asObject<T extends KubernetesObject>(kind: ResourceKind, answer: ApiAnswer, value: unknown): T {
   const object = fieldsOf(value);
-  // Who owns which field takes more memory than the object itself. An update without it changes no owner.
+  // Drop `managedFields`, which takes more memory than the rest of the object. An update that omits it leaves
+  // field ownership unchanged.
   const { managedFields: _, ...metadata } = fieldsOf(object.metadata);
   if (!['name', 'uid', 'resourceVersion'].every((name) => typeof metadata[name] === 'string')) {
     throw errorOfContent(answer, `something that is no ${kind.kind}`);
@@ -96,7 +98,7 @@ function asObject<T extends KubernetesObject>(kind: ResourceKind, answer: ApiAns
   } as unknown as T;
 }
 
-/** A quarter of a megabyte of each object may be annotations of others. */
+/** Drops the labels and all but the named annotations. Annotations can take 256 KiB per object. */
 function withOnly(names: readonly string[], metadata: Fields): Fields {
   const { annotations, labels: _, ...others } = metadata;
   const kept = Object.entries(fieldsOf(annotations)).filter(([name]) => names.includes(name));

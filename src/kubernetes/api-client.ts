@@ -21,9 +21,9 @@ export interface ListOptions {
   readonly limit?: number;
   /** The token from the previous page. */
   readonly continue?: string;
-  /** `name=value` */
+  /** A selector such as `name=value`. */
   readonly labelSelector?: string;
-  /** `spec.nodeName=name` */
+  /** A selector such as `spec.nodeName=name`. */
   readonly fieldSelector?: string;
   /** Leaves out everything but the metadata of the objects. */
   readonly metadataOnly?: boolean;
@@ -36,15 +36,18 @@ export interface WatchOptions {
   readonly timeoutSeconds: number;
 }
 
-/** For the way of the last bytes. */
+/** Extra time after a watch's server-side timeout, so that its last bytes can arrive. */
 const GRACE_SECONDS = 10;
 const METADATA_LIST = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
 export const PODS: ResourceKind = { apiVersion: 'v1', plural: 'pods', kind: 'Pod' };
 
 /**
- * The API server. Every call but `watch` ends within the client's request timeout. All calls throw an `ApiError`:
- * `Conflict` (409), `ObjectGone` (404 on a write), `ApiServerRefused` (any other refusal, with the server's message) or
- * `ApiServerUnavailable` (no answer, timeout, 429, 5xx; see `mayHaveTakenEffect`). Once the signal is aborted, they throw its reason.
+ * A client for the API server. Every call except `watch` ends within the request timeout. An aborted call
+ * throws the signal's reason. Any other failure is an `ApiError`:
+ * - `Conflict`: 409.
+ * - `ObjectGone`: 404 on a write.
+ * - `ApiServerUnavailable`: no response, timeout, 429 or 5xx. See `mayHaveTakenEffect`.
+ * - `ApiServerRefused`: any other rejection, with the server's message.
  */
 export type ApiClient = ReturnType<typeof createApiClient>;
 
@@ -61,7 +64,7 @@ export function createApiClient(options: ApiClientOptions) {
   }
 
   return {
-    /** Undefined when there is no such object. */
+    /** Returns the object, or undefined if it does not exist. */
     async get<T extends KubernetesObject>(
       kind: ResourceKind,
       namespace: string,
@@ -72,7 +75,7 @@ export function createApiClient(options: ApiClientOptions) {
       return answer && toObject<T>(kind, answer);
     },
 
-    /** What the API server publishes about itself. Undefined when there is no such document. */
+    /** Returns a discovery or OpenAPI document, or undefined if it does not exist. */
     async getDocument(path: string, signal: AbortSignal): Promise<unknown> {
       const answer = await find(path, signal);
       return answer && toDocument(answer);
@@ -89,7 +92,10 @@ export function createApiClient(options: ApiClientOptions) {
       return toList<T>(kind, await exchange.answer({ method: 'GET', path, query, ...accept }, signal));
     },
 
-    /** Ends when the server ends the stream. An ERROR event is thrown as an `ApiError` with the event's code as `status`. */
+    /**
+     * Yields events until the server ends the stream. An ERROR event is thrown as an `ApiError` with the
+     * event's code as `status`.
+     */
     async *watch<T extends KubernetesObject>(
       kind: ResourceKind,
       { namespace, resourceVersion, timeoutSeconds }: WatchOptions,
@@ -103,7 +109,10 @@ export function createApiClient(options: ApiClientOptions) {
       }
     },
 
-    /** A forced server-side apply of `/status`. Fails with `Conflict` when `metadata.resourceVersion` is no longer current. */
+    /**
+     * A forced server-side apply of `/status`. Fails with `Conflict` when `metadata.resourceVersion` is no
+     * longer current.
+     */
     async applyStatus<T extends KubernetesObject>(
       kind: ResourceKind,
       object: KubernetesObject & { readonly status: object },
@@ -140,18 +149,19 @@ export function createApiClient(options: ApiClientOptions) {
       return toObject<T>(kind, await exchange.answer(request, signal));
     },
 
-    /** Fails with `ObjectGone` when there is no such object. */
+    /** Deletes an object. Fails with `ObjectGone` if it does not exist. */
     async delete(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void> {
       await exchange.answer({ method: 'DELETE', path: pathOf(kind, object) }, signal);
     },
 
-    /** Asks a pod to leave its node. Fails with the status 429 while a PodDisruptionBudget forbids it. */
+    /** Evicts a pod. Fails with status 429 while a PodDisruptionBudget forbids the eviction. */
     async evict(
       { namespace, name, uid }: NamespacedName & { readonly uid: string },
       signal: AbortSignal,
       { dryRun = false } = {},
     ): Promise<void> {
-      // A StatefulSet's next pod has the same name, and may run on another node.
+      // Require the UID, because a StatefulSet's replacement pod has the same name and may run on another
+      // node.
       const deleteOptions = { preconditions: { uid }, ...(dryRun && { dryRun: ['All'] }) };
       const body = {
         apiVersion: 'policy/v1',

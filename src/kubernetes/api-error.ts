@@ -3,11 +3,11 @@ import { fieldsIn } from '../lib/fields.ts';
 
 /** The API server refused a request or could not be reached. */
 export class ApiError extends OperatorError {
-  /** The HTTP status. Undefined when no answer came. */
+  /** The HTTP status. Undefined if no response came. */
   readonly status: number | undefined;
   /**
-   * Whether the API server may have carried out a write although it failed. True for timeouts, resets and 5xx: read the object to
-   * find out. False when the server refused the write or was never reached.
+   * Whether the API server may have applied the write despite the error. True for timeouts, resets and 5xx:
+   * read the object to find out. False if the server rejected the write or was never reached.
    */
   readonly mayHaveTakenEffect: boolean;
 
@@ -30,7 +30,10 @@ export interface RequestSummary {
 
 const LONGEST_MESSAGE = 2_000;
 
-/** The error for an answer that is not 2xx. Quotes the message in the server's `Status` object, or else the whole text. */
+/**
+ * The error for a response that is not 2xx. Quotes the message in the server's `Status` object, or else the
+ * whole text.
+ */
 export function errorOfAnswer(request: RequestSummary, status: number, body: string): ApiError {
   const isWrite = request.method !== 'GET';
   // `ApiClient.get` does not report the 404 of a missing object, so here the kind is missing.
@@ -42,7 +45,7 @@ export function errorOfAnswer(request: RequestSummary, status: number, body: str
   });
 }
 
-/** The error for a request that got no answer, or only part of one. */
+/** The error for a request that got no response, or only part of one. */
 export function errorOfFault(request: RequestSummary, fault: unknown): ApiError {
   const cause = rootCause(fault);
   return new ApiError('ApiServerUnavailable', `${describe(request)} got no answer: ${messageOf(cause)}`, {
@@ -51,7 +54,7 @@ export function errorOfFault(request: RequestSummary, fault: unknown): ApiError 
   });
 }
 
-/** The error for a 2xx answer with the wrong content, such as a proxy's login page. */
+/** The error for a 2xx response with the wrong content, such as a proxy's login page. */
 export function errorOfContent(
   { request, status }: { readonly request: RequestSummary; readonly status: number },
   what: string,

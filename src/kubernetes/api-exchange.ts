@@ -23,7 +23,7 @@ export interface ApiAnswer {
 }
 
 export interface ApiClientObserver {
-  /** Without a status when no answer came. The time is from the request until the answer began. */
+  /** Reports a request and its time to first byte. `status` is undefined if there was no response. */
   requestEnded(request: {
     readonly method: string;
     readonly status: number | undefined;
@@ -35,9 +35,9 @@ export interface ApiClientOptions {
   readonly kubeConfig: KubeConnection;
   readonly userAgent: string;
   readonly requestTimeoutMs: number;
-  /** How long a credential plugin may take. Default: as long as a request. */
+  /** The timeout of a credential plugin. Defaults to the request timeout. */
   readonly credentialsTimeoutMs?: number;
-  /** How often to send a request again that an overloaded API server asks for later (`Retry-After`). Default: never. */
+  /** The maximum number of retries if an overloaded API server sends `Retry-After`. Defaults to 0. */
   readonly retries?: number;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -91,7 +91,7 @@ export function createApiExchange(options: ApiClientOptions) {
         body: body ? JSON.stringify(body) : null,
         dispatcher,
         signal,
-        // The caller has its own time limit. A watch may be silent for longer.
+        // The caller has its own timeout. A watch may be silent for longer.
         headersTimeout: 0,
         bodyTimeout: 0,
       });
@@ -103,7 +103,7 @@ export function createApiExchange(options: ApiClientOptions) {
     }
   }
 
-  /** Reads of an answer what has to come within the time for a request. */
+  /** Sends a request and runs `read` on the response, both within the request timeout. */
   async function exchange<T>(
     request: ApiRequest,
     signal: AbortSignal,
@@ -121,7 +121,7 @@ export function createApiExchange(options: ApiClientOptions) {
   }
 
   return {
-    /** The whole answer of a request that the server has carried out. */
+    /** Sends a request and returns the whole response. Throws unless the status is 2xx. */
     async answer(request: ApiRequest, signal: AbortSignal): Promise<ApiAnswer> {
       for (let attempt = 0; ; attempt += 1) {
         const { status, text, retryAfter } = await exchange(request, signal, async (response, startedAt) => {
@@ -140,7 +140,10 @@ export function createApiExchange(options: ApiClientOptions) {
       }
     },
 
-    /** The answer line by line as it arrives. Ends after `limitMs`, which is the only sign of a dead connection where little happens. */
+    /**
+     * Yields the response line by line. Ends after `timeoutMs`, because a dead connection cannot be
+     * distinguished from a quiet watch.
+     */
     async *lines(request: ApiRequest, limitMs: number, signal: AbortSignal): AsyncGenerator<ApiAnswer> {
       const stream = await exchange(request, signal, async ({ statusCode: status, body }) => {
         if (status !== 200) throw errorOfAnswer(request, status, await body.text());

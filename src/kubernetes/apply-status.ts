@@ -11,8 +11,8 @@ import { type ResourceKind, resourcePath } from './resource-kind.ts';
  * Writes a status with a forced server-side apply.
  *
  * An apply cannot remove fields that another manager owns, such as a tool that restored a backup. It leaves
- * them in place, or fails with 422 if the remainder is invalid. For kinds with `conditionTypes`, a merge patch
- * then removes them.
+ * them in place, or fails with 422 if the remainder is invalid. For kinds with `conditionTypes`, a merge
+ * patch then removes them.
  */
 export async function applyStatus<T extends KubernetesObject>(
   exchange: ApiExchange,

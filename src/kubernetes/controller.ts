@@ -8,27 +8,27 @@ import type { WorkQueue } from './work-queue.ts';
 
 export type ReconcileResult =
   | { readonly kind: 'Done' }
-  /** Look again later. Not a failure by itself: something else must happen first, or it is simply not time yet. */
+  /** Reconcile again after a delay. This is not a failure unless `failure` is set. */
   | {
       readonly kind: 'RequeueAfter';
       readonly milliseconds: number;
-      /** Set when the reconcile did not do its job. The reconciler has already reported why. */
+      /** Set if the reconcile failed. The reconciler has already reported why. */
       readonly failure?: 'Failed' | 'Stalled';
     }
-  /** Try again after a growing pause. An error given here is logged as if it had been thrown. */
+  /** Retry with exponential backoff. An error given here is logged as if it had been thrown. */
   | {
       readonly kind: 'Retry';
       readonly error?: unknown;
-      /** Limits the pause. */
+      /** The maximum delay before the retry. */
       readonly withinMs?: number;
-      /** `Failed` when absent and there is no error. */
+      /** The failure to report if there is no `error`. Defaults to `Failed`. */
       readonly failure?: 'Failed' | 'Stalled';
     };
 
 export interface ReconcileContext {
-  /** Aborted when the time for the reconcile is up (with `DeadlineExceeded`), or when the operator is to stop. */
+  /** Aborted when the reconcile times out (with `DeadlineExceeded`) or the operator shuts down. */
   readonly signal: AbortSignal;
-  /** Aborted only when the operator is to stop. For saying in the status that the time was up. */
+  /** Aborted only on shutdown, so a reconcile that timed out can still write its status. */
   readonly stopSignal: AbortSignal;
   /** Adds controller, object and reconcileID to each line. */
   readonly logger: Logger;
@@ -45,19 +45,23 @@ export interface EndedReconcile {
   readonly result: ReconcileResult['kind'];
   readonly failure: ReconcileFailure | undefined;
   readonly milliseconds: number;
-  /** Its time was up. */
+  /** Whether the reconcile exceeded its deadline. */
   readonly isLate: boolean;
 }
 
 export interface Deadline {
   readonly milliseconds: number;
-  /** Says in a sentence what was ended, and what to do. */
+  /** The error message on a timeout: what was aborted, and what to do. */
   readonly message: string;
 }
 
 /**
- * Why a reconcile did not do its job. `Failed`: a network or server fault. `Stalled`: a person must act. `Conflict`: another client
- * wrote first. `CutShort`: the operator is stopping. `Unforeseen`: a bug.
+ * Why a reconcile failed:
+ * - `Failed`: a network or server error.
+ * - `Stalled`: a user must act.
+ * - `Conflict`: another client wrote first.
+ * - `CutShort`: the operator is shutting down.
+ * - `Unforeseen`: a bug.
  */
 export type ReconcileFailure = 'Failed' | 'Stalled' | 'Conflict' | 'CutShort' | 'Unforeseen';
 
@@ -65,9 +69,9 @@ export interface ControllerOptions {
   readonly name: string;
   readonly queue: WorkQueue;
   readonly workers: number;
-  /** So that no key keeps a worker for ever. */
+  /** The deadline of one reconcile, so that no key blocks a worker forever. */
   readonly deadline: Deadline;
-  /** Gets only the key, never the event, because it must compare the whole desired state with reality each time. */
+  /** Reconciles one object. It is level-triggered, so it receives only the key and never the event. */
   readonly reconcile: (key: string, context: ReconcileContext) => Promise<ReconcileResult>;
   readonly logger: Logger;
   readonly clock: Clock;
@@ -76,8 +80,8 @@ export interface ControllerOptions {
 }
 
 /**
- * Runs reconciles until `signal` is aborted. Then it shuts the queue down and resolves once the running reconciles have ended;
- * they have the signal too and should end soon. Never rejects.
+ * Runs reconciles until `signal` is aborted. Then it shuts the queue down and resolves once the running
+ * reconciles have ended; they have the signal too and should end soon. Never rejects.
  */
 export async function runController(options: ControllerOptions): Promise<void> {
   const { queue, signal } = options;
@@ -92,7 +96,8 @@ async function work(options: ControllerOptions): Promise<void> {
     try {
       requeue(queue, key, await reconcileOnce(options, key));
     } catch (error) {
-      // `reconcileOnce` catches the reconciler's errors, so the observer or the logger failed. The worker must survive that.
+      // `reconcileOnce` catches the reconciler's errors, so the observer or the logger failed. The worker
+      // must survive that.
       options.logger.error(
         { controller: options.name, key, err: error },
         'Controller failed round a reconcile',
@@ -125,7 +130,7 @@ async function reconcileOnce(options: ControllerOptions, key: string): Promise<R
   return result;
 }
 
-/** What kept a reconcile from its job. Logs it, unless the reconciler has reported it. */
+/** Classifies a reconcile's failure, and logs it unless the reconciler has already reported it. */
 function failureOf(
   result: ReconcileResult,
   logger: Logger,

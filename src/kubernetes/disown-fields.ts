@@ -4,8 +4,8 @@ import type { NamespacedName } from './kubernetes-object.ts';
 import { type ResourceKind, resourcePath } from './resource-kind.ts';
 
 /**
- * Gives up the fields that a manager has changed in an object. Their values stay. The tool that applies the object next, such as Helm 4, then
- * owns them without a conflict.
+ * Releases a field manager's ownership of the fields it has updated, and keeps their values. The next tool to
+ * apply the object, such as Helm 4, can then take them over without a conflict.
  */
 export async function disownFields(
   exchange: ApiExchange,

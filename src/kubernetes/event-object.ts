@@ -8,9 +8,9 @@ export const EVENT_KIND: ResourceKind = { apiVersion: 'events.k8s.io/v1', plural
 
 export interface ObjectEvent {
   readonly type: 'Normal' | 'Warning';
-  /** Why it happened, in CamelCase for machines: `MigrationSucceeded`. */
+  /** The machine-readable reason in CamelCase: `MigrationSucceeded`. */
   readonly reason: string;
-  /** For people. Cut at 1024 bytes. */
+  /** The human-readable message. It is truncated to 1024 bytes. */
   readonly message: string;
   /** What was done or attempted, in CamelCase: `Migrate`. */
   readonly action: string;
@@ -54,12 +54,12 @@ export function eventObject(series: Series, component: string, instance: string)
   };
 }
 
-/** The count must be at least 2. */
+/** Returns an Event's `series` field. The count must be at least 2. */
 export function counted({ count, lastSeen }: Series): Json<EventsV1EventSeries> {
   return { count, lastObservedTime: microTime(lastSeen) };
 }
 
-/** The API server counts bytes, not characters. Never cuts a character in two. */
+/** Truncates text at a character boundary. The API server's limit is in bytes, not characters. */
 function cutToBytes(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text;
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(bytes - Buffer.byteLength('…')));

@@ -11,9 +11,9 @@ export type { ObjectEvent } from './event-object.ts';
 
 export interface EventRecorderOptions {
   readonly client: ApiClient;
-  /** Who reports, as a qualified name: `pve-cslb.io/operator`. */
+  /** The reporting controller, as a qualified name: `pve-cslb.io/operator`. */
   readonly component: string;
-  /** Which process of the component reports: the name of its pod. */
+  /** The reporting instance: the name of the pod. */
   readonly instance: string;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -27,16 +27,15 @@ interface SentSeries extends Series {
 const SERIES_WINDOW_MS = 600_000;
 const BURST_PER_OBJECT = 25;
 const REFILL_MS = 5_000;
-// These two limit memory while the API server is away.
+// These two limits bound memory use while the API server is unavailable.
 const LONGEST_QUEUE = 500;
 const MOST_SERIES = 1_000;
 const ATTEMPTS = 10;
 const BACKOFF_MS = { base: 1_000, cap: 30_000 } as const;
 
 /**
- * Records events of `events.k8s.io/v1`, which `kubectl describe` and `kubectl get events` show with age and count. The recorder
- * sends them one by one in the background. Identical events become one Event with a count. Each object has a budget; events
- * beyond it are dropped.
+ * Records `events.k8s.io/v1` Events, sending them one by one in the background. Identical events become one
+ * Event with a count. Each object has a rate limit, and events beyond it are dropped.
  */
 export type EventRecorder = ReturnType<typeof createEventRecorder>;
 
@@ -51,7 +50,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
   // Set while the queue is being sent.
   let sending: Promise<void> | undefined;
 
-  /** Counts an event and gives its series, a new one if no identical event came lately. */
+  /** Counts an event and returns its series. Starts a new series if there was no recent identical event. */
   function seriesOf(object: KubernetesObject, event: ObjectEvent): SentSeries {
     const key = JSON.stringify([object.metadata.uid, event.type, event.reason, event.action, event.message]);
     const present = clock.now();
@@ -82,7 +81,8 @@ export function createEventRecorder({ client, component, instance, clock, logger
         logger.warn({ ...fieldsOf(series), error: messageOf(error) }, 'Event was not stored');
       }
     }
-    // No await since the queue was found empty: an event queued from here on starts a new sender.
+    // Nothing was awaited since the queue became empty, so no event is missed. The next one starts a new
+    // sender.
     sending = undefined;
   }
 
@@ -94,7 +94,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
       } catch (error) {
         stopping.signal.throwIfAborted();
         if (isOperatorError(error, 'Conflict') && !series.isStored) {
-          // The name is ours, so an earlier attempt created the Event and its answer was lost.
+          // The name is ours, so an earlier attempt created the Event and its response was lost.
           series.isStored = true;
           return;
         }
@@ -123,7 +123,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
   }
 
   return {
-    /** Returns at once and never throws. An event may be dropped, so nothing may depend on it. */
+    /** Queues an event without blocking or throwing. Events may be dropped, so nothing may depend on them. */
     record(object: KubernetesObject, event: ObjectEvent): void {
       if (stopped) return;
       const series = seriesOf(object, event);
@@ -148,9 +148,9 @@ export function createEventRecorder({ client, component, instance, clock, logger
   };
 }
 
-/** Takes one event from the budget of the object with this uid; false when the budget is used up. */
+/** Creates a token bucket per object UID. The returned function takes a token, or returns false. */
 function createBudgets(clock: Clock): (uid: string) => boolean {
-  // When each budget will be full again. It then equals a new one, so it need not be remembered.
+  // The time at which each bucket will be full again. Full buckets are not stored.
   const refilled = new Map<string, number>();
 
   return (uid) => {
@@ -163,7 +163,7 @@ function createBudgets(clock: Clock): (uid: string) => boolean {
   };
 }
 
-/** Endings of names that sort by time, because `kubectl describe` lists such Events by name. */
+/** Generates name suffixes that sort by time, because `kubectl describe` lists these Events by name. */
 function createSuffixes(clock: Clock): () => string {
   let last = 0;
   return () => {

@@ -1,6 +1,6 @@
 export interface Fairness {
   readonly workers: number;
-  /** How many more there are, for owners that have none while the others keep all busy. */
+  /** The number of extra workers for owners that have no worker while all regular ones are busy. */
   readonly reserve: number;
   /** The owners of a key, from the widest to the narrowest: a namespace, and a cluster in it. */
   readonly ownersOf: (key: string) => readonly string[];
@@ -12,19 +12,23 @@ export const NO_SHARES: Fairness = { workers: Number.POSITIVE_INFINITY, reserve:
 interface Owner {
   busy: number;
   readonly keys: string[];
-  /** Those with keys that wait or are worked on. The first of them is next. */
+  /** The child owners that have waiting or active keys, in round-robin order. */
   readonly parts: Map<string, Owner>;
 }
 
 /**
- * The keys of a work queue that wait for a worker. No owner gets more workers than are left for others, so one that needs them for long
- * cannot take them all: of eight workers one owner gets at most four, the next two, then one each. Among those who may get a
- * worker, the owner with the fewest comes first, and then the one that has waited longest for a turn. When all are busy, an owner without
- * any worker gets one of the reserve.
+ * Holds the keys that wait for a worker, and shares the workers fairly among their owners.
+ *
+ * An owner gets another worker only while it has fewer than are free, so a slow owner cannot take them all.
+ * With eight workers, the first owner gets at most four, the second two, and the others one each. The
+ * eligible owner with the fewest workers goes first, and ties go to the one that has waited longest. If all
+ * workers are busy, an owner that has none gets a reserve worker.
  */
 export function createFairBacklog({ workers, reserve, ownersOf }: Fairness) {
   const root = newOwner();
-  /** Of each key that waits or is worked on: what `ownersOf` says may change meanwhile. */
+  /**
+   * The owners of each waiting or active key. They are stored because the result of `ownersOf` may change.
+   */
   const paths = new Map<string, readonly string[]>();
   let length = 0;
 
@@ -45,15 +49,15 @@ export function createFairBacklog({ workers, reserve, ownersOf }: Fairness) {
       ownerAt(path).keys.push(key);
       length += 1;
     },
-    /** The key whose turn it is. Undefined when no key waits, or when those that wait have their share. */
+    /** Takes the next key. Returns undefined if no key is waiting whose owner may have another worker. */
     take(): string | undefined {
       const free = workers - root.busy;
-      // If only one is free, only an owner without any worker gets it.
+      // Treat the reserve as one free worker, which only an owner without any worker can get.
       const key = takeFrom(root, free + reserve > 0 ? Math.max(free, 1) : 0);
       if (key !== undefined) length -= 1;
       return key;
     },
-    /** Call it when the work on a key that was taken has ended. */
+    /** Releases the worker of a key that `take` returned. */
     done(key: string): void {
       const path = paths.get(key);
       if (path) release(root, path);
@@ -70,7 +74,7 @@ function newOwner(): Owner {
   return { busy: 0, keys: [], parts: new Map() };
 }
 
-/** @param free How many workers are left, for this owner and all others of its kind. */
+/** Takes the next key of `owner` or its children. `free` is the number of workers available to them. */
 function takeFrom(owner: Owner, free: number): string | undefined {
   const key = owner.keys.shift();
   if (key !== undefined) {
@@ -82,7 +86,7 @@ function takeFrom(owner: Owner, free: number): string | undefined {
       const found = part.busy === busy ? takeFrom(part, free - busy) : undefined;
       if (found === undefined) continue;
       owner.busy += 1;
-      // To the end of the line.
+      // Move the child to the back of the round-robin order.
       owner.parts.delete(name);
       owner.parts.set(name, part);
       return found;

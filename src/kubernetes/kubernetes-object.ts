@@ -1,18 +1,18 @@
 import type { V1ObjectMeta } from '@kubernetes/client-node';
 
-/** A type of the library as the API server sends it: plain JSON, with times as RFC 3339 strings. */
+/** The wire form of a client library type: plain JSON, with times as RFC 3339 strings. */
 export type Json<T> = T extends Date
   ? string
   : T extends object
     ? { readonly [K in keyof T]: Json<T[K]> }
     : T;
 
-/** Without `managedFields`, which the client drops. */
+/** Object metadata without `managedFields`, which the client drops. */
 type Metadata = Json<Omit<V1ObjectMeta, 'managedFields'>>;
 
 export type ObjectMeta = Metadata & NamespacedName & Readonly<Record<'uid' | 'resourceVersion', string>>;
 
-/** What it takes to create an object. The API server adds the rest. */
+/** The fields required to create an object. The API server adds the rest. */
 export interface NewKubernetesObject {
   readonly apiVersion: string;
   readonly kind: string;

@@ -11,7 +11,7 @@ export interface LeaderObserver {
 
 /** The identity must be unique to this process. */
 export interface LeaderElectorOptions extends LeaseOptions {
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly logger: Logger;
   readonly observer?: LeaderObserver;
@@ -20,12 +20,13 @@ export interface LeaderElectorOptions extends LeaseOptions {
 const RELEASE_MS = 3_000;
 
 /**
- * Lets only one of several processes act, by a Lease like client-go's leader election. It is no fence: a process that was paused
- * may continue for a moment after another took over. So ask `isCertain` right before each act that must not happen twice.
+ * Elects one leader among several processes with a Lease, like client-go. It provides no fencing: a paused
+ * process may briefly continue after another has taken over. Check `isCertain` right before each action that
+ * must not happen twice.
  */
 export type LeaderElector = ReturnType<typeof createLeaderElector>;
 
-/** @throws OperatorError Usage when the times contradict each other */
+/** Creates an elector. Throws a `Usage` error if the lease timing is inconsistent. */
 export function createLeaderElector(options: LeaderElectorOptions) {
   const { identity, timing, clock, random, observer } = options;
   const { renewDeadlineMs, retryPeriodMs } = timing;
@@ -46,7 +47,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
     if (hasChanged) observer?.leadershipChanged(since !== undefined);
   }
 
-  /** Undefined when the attempt failed. */
+  /** Makes one attempt to acquire or renew the lease. Returns undefined on an error or a conflict. */
   async function tryOnce(keepOnly: boolean, signal: AbortSignal): Promise<Attempt | undefined> {
     try {
       return await record.attempt(keepOnly, signal);
@@ -58,7 +59,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
     }
   }
 
-  /** Tries until the lease is renewed, or taken by another. Gives why it is lost, if it is. */
+  /** Retries until the lease is renewed or lost. Returns the reason if it was lost. */
   async function renew(signal: AbortSignal): Promise<string | undefined> {
     for (;;) {
       const attempt = await tryOnce(true, signal);
@@ -88,10 +89,16 @@ export function createLeaderElector(options: LeaderElectorOptions) {
   }
 
   return {
-    /** Aborted with `LeadershipLost` when the lease is lost: the process must then end. `release` does not abort it. */
+    /**
+     * Aborted with `LeadershipLost` when the lease is lost: the process must then end. `release` does not
+     * abort it.
+     */
     lost: lost.signal,
 
-    /** Call it once. Resolves when this process leads, and from then on renews the lease. Rejects with the signal's reason. */
+    /**
+     * Resolves when this process becomes the leader, and then keeps renewing the lease. Rejects with the
+     * signal's reason. Must be called only once.
+     */
     async acquire(signal: AbortSignal): Promise<void> {
       signal.throwIfAborted();
       tried = true;
@@ -113,8 +120,9 @@ export function createLeaderElector(options: LeaderElectorOptions) {
     },
 
     /**
-     * Whether the lease was renewed within the renew deadline, so that no other operator can have taken it yet. Both clocks must say so:
-     * the wall clock notices when the machine slept, the monotonic clock when the wall clock was set back.
+     * Whether the lease was renewed within the renew deadline, so that no other operator can have taken it
+     * yet. Both clocks must agree, because the monotonic clock stops while the machine is suspended and the
+     * wall clock can be set back.
      */
     isCertain(): boolean {
       if (!renewedAt) return false;
@@ -126,8 +134,9 @@ export function createLeaderElector(options: LeaderElectorOptions) {
     renewalAgeMs: () => (renewedAt ? clock.monotonic() - renewedAt.monotonic : undefined),
 
     /**
-     * Stops renewing, and gives the lease back if it is ours. First stop everything that the lease protects, and abort a waiting
-     * `acquire`. Never rejects: a lease that cannot be given back expires by itself.
+     * Stops renewing, and releases the lease if we hold it. The caller must first stop everything that the
+     * lease protects and abort a pending `acquire`. Never rejects, because an unreleased lease expires
+     * anyway.
      */
     async release(): Promise<void> {
       const wasLost = lost.signal.aborted;

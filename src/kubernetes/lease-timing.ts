@@ -8,18 +8,19 @@ export interface LeaseTiming {
   readonly retryPeriodMs: number;
 }
 
-/** The same as in controller-runtime. */
+/** The same defaults as in controller-runtime. */
 export const DEFAULT_LEASE_TIMING: LeaseTiming = {
   leaseDurationMs: 15_000,
   renewDeadlineMs: 10_000,
   retryPeriodMs: 2_000,
 };
 
-/** Candidates wait up to this many retry periods longer, so that they do not all ask at once. */
+/** Candidates wait up to this many extra retry periods, so that they do not all poll at the same time. */
 export const RETRY_JITTER = 1.2;
 
 /**
- * The holder must give up before others may take over, and must have time to try more than once before it gives up.
+ * Validates the timing. The holder must give up before others may take over, and must have time for more than
+ * one renewal attempt.
  *
  * @throws OperatorError Usage
  */

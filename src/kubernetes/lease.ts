@@ -24,9 +24,9 @@ export interface Lease extends KubernetesObject {
 
 /** The result of an attempt to take or keep the lease. */
 export type Attempt =
-  /** `writtenAt` is from right before the write was sent, so the lease lasts at least as long as counted from there. */
+  /** `writtenAt` is taken before the write is sent, so an expiry computed from it is never too late. */
   | { readonly kind: 'Held'; readonly writtenAt: Moment }
-  /** `holder` is undefined when the lease was given back. */
+  /** `holder` is undefined if the lease was released. */
   | { readonly kind: 'HeldByOther'; readonly holder: string | undefined };
 
 /** One moment on both clocks. */
@@ -45,12 +45,13 @@ export interface LeaseOptions {
 }
 
 /**
- * The Lease on the API server, and when this process last saw it change. Another's lease has expired when it did not change for
- * its whole duration. The times written in the Lease are never used for this, because the clocks of machines differ and jump.
+ * Reads and writes the Lease, and tracks when this process last saw it change. Another holder's lease has
+ * expired if it has not changed for its whole duration. The timestamps in the Lease are ignored, because
+ * clocks differ between machines and can jump.
  */
 export function createLeaseRecord({ client, lease: metadata, identity, timing, clock }: LeaseOptions) {
   const { leaseDurationMs, renewDeadlineMs } = timing;
-  // Half the deadline, so that there is time for a second request when the first gets no answer.
+  // Half the deadline, so that there is time for a second request when the first gets no response.
   const limit = { clock, milliseconds: Math.max(1_000, renewDeadlineMs / 2) };
   let seen: Lease | undefined;
   let changedAt = 0;
@@ -69,7 +70,7 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
     return seen;
   }
 
-  /** Undefined when another client has changed the lease since it was read. */
+  /** Writes this process as the holder. Returns undefined if the lease has changed since it was read. */
   async function hold(lease: Lease | undefined, signal: AbortSignal): Promise<Attempt | undefined> {
     const writtenAt = { monotonic: clock.monotonic(), wall: clock.now() };
     const time = microTime(writtenAt.wall);
@@ -99,11 +100,12 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
 
   return {
     /**
-     * Takes the lease if it is free, or renews it if it is ours. With `keepOnly` it never takes over a lease that exists, but creates a
-     * deleted one again. Undefined when another client changed the lease in between. It may have been written even if this throws.
+     * Acquires the lease if it is free, or renews it if we hold it. With `renewOnly`, an existing lease is
+     * never taken over, but a deleted one is recreated. Returns undefined on a conflict. The lease may have
+     * been written even if this call throws.
      */
     async attempt(keepOnly: boolean, signal: AbortSignal): Promise<Attempt | undefined> {
-      // Needs no read: the write fails if another client changed the lease.
+      // A renewal needs no read, because the write fails if another client has changed the lease.
       const kept = holderOf(seen) === identity ? await hold(seen, signal) : undefined;
       if (kept) return kept;
       const lease = await read(signal);
@@ -115,7 +117,7 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
       return await hold(lease, signal);
     },
 
-    /** Gives the lease back if it is ours. Anyone may take it at once. */
+    /** Releases the lease if we hold it, so that another candidate can acquire it immediately. */
     async release(signal: AbortSignal): Promise<void> {
       const lease = await read(signal);
       if (!lease || holderOf(lease) !== identity) return;
@@ -127,7 +129,7 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
   };
 }
 
-/** Undefined when it has no holder. */
+/** Returns the holder's identity, or undefined if the lease is free. */
 function holderOf(lease: Lease | undefined): string | undefined {
   return lease?.spec?.holderIdentity || undefined;
 }

@@ -15,7 +15,8 @@ export function createObjectStore<T extends KubernetesObject>() {
     objects.set(key, object);
     if (!previous) return [{ kind: 'Added', object }];
     if (previous.metadata.uid !== object.metadata.uid) {
-      // The object was deleted and another was created under its name. Handlers must learn of the deletion too.
+      // The object was deleted and another was created under its name. Handlers must learn of the deletion
+      // too.
       return [
         { kind: 'Deleted', object: previous },
         { kind: 'Added', object },
@@ -65,7 +66,7 @@ function isOlder(object: KubernetesObject, known: KubernetesObject): boolean {
   return isOlderVersion(object.metadata.resourceVersion, known.metadata.resourceVersion);
 }
 
-/** Versions of one kind compare as whole numbers. If they are anything else, the later arrival counts as newer. */
+/** Compares two resource versions as integers. If either is not an integer, `version` counts as newer. */
 export function isOlderVersion(version: string, known: string): boolean {
   return /^\d+$/.test(version) && /^\d+$/.test(known) && BigInt(version) < BigInt(known);
 }

@@ -18,23 +18,23 @@ export interface ReflectorOptions {
   readonly namespace?: string;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random?: () => number;
-  /** Whether `waitForSync` also ends when the API server does not serve the kind, or not to us. */
+  /** Whether `waitForSync` also resolves if the kind is not installed (404) or is forbidden (403). */
   readonly optional?: boolean;
 }
 
-/** Small, because an object may have a megabyte, and a page is in memory as a whole. */
+/** Pages are small, because an object can be a megabyte in size and a whole page is held in memory. */
 const PAGE_SIZE = 20;
 const WATCH_SECONDS = { least: 300, most: 600 } as const;
 const BACKOFF_MS = { base: 800, cap: 30_000 } as const;
-// A watch that lasted this long was healthy, so the next pause is the shortest again.
+// A watch that lasted this long was healthy and resets the backoff.
 const HEALTHY_MS = 10_000;
 
 /**
- * Keeps a local copy of all objects of a kind: it lists them, then watches from the version of the list, for ever. It survives
- * every fault of the API server and the network. After a fault it resumes from the last version it saw, with growing pauses; if
- * that version is too old (410), it lists again. Changes arrive in order and each state at most once. States may be skipped, so
+ * Keeps a local copy of all objects of a kind by listing and then watching them. After an API server or
+ * network error, it resumes from the last version it saw, with exponential backoff. If that version is too
+ * old (410), it lists again. Changes arrive in order, and each state at most once. States may be skipped, so
  * a handler must not rely on seeing every one.
  */
 export type Reflector<T extends KubernetesObject> = ReturnType<typeof createReflector<T>>;
@@ -50,7 +50,7 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
   const handlers: ((change: ObjectChange<T>) => void)[] = [];
   let hasSynced = false;
   let isServed = true;
-  // Where the next watch starts; undefined when a list is due. Only a new list may set it back.
+  // The version that the next watch starts from, or undefined if a list is due. Only a list may lower it.
   let version: string | undefined;
 
   function deliver(changes: readonly ObjectChange<T>[], to = handlers): void {
@@ -93,7 +93,7 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
     }
   }
 
-  /** Says whether it failed. That a stream ended, or a version expired, is normal. */
+  /** Lists if necessary, then watches. Returns true on failure. A closed stream or a 410 is not a failure. */
   async function listAndWatch(signal: AbortSignal): Promise<boolean> {
     try {
       version ??= await list(signal);
@@ -115,7 +115,7 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
     }
   }
 
-  /** Goes on until the signal is aborted, with growing pauses after failures. */
+  /** Lists and watches until the signal is aborted, with exponential backoff after failures. */
   async function follow(signal: AbortSignal): Promise<never> {
     let failures = 0;
     for (;;) {
@@ -133,7 +133,10 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
   }
 
   return {
-    /** Call it once. After the signal is aborted, nothing more is requested or delivered; `get` and `list` still work. */
+    /**
+     * Starts the reflector, and must be called only once. After the signal is aborted, nothing more is
+     * requested or delivered, but `get` and `list` still work.
+     */
     start(signal: AbortSignal): void {
       follow(signal).catch((error: unknown) => {
         synced.reject(error);
@@ -144,20 +147,29 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
     /** Whether a complete list was delivered since the start. Stays true through outages. */
     hasSynced: () => hasSynced,
 
-    /** False while the API server answers 404, which means that the kind is not installed. */
+    /** False while the API server returns 404, which means that the kind is not installed. */
     isServed: () => isServed,
 
-    /** Resolves once `hasSynced` is true, and for an optional kind also once it cannot be read. Rejects with the reason of the first signal to abort, this one or that of `start`. */
+    /**
+     * Resolves once `hasSynced` is true, or an optional kind turns out to be unreadable. Rejects if this
+     * signal or the one passed to `start` is aborted.
+     */
     async waitForSync(signal: AbortSignal): Promise<void> {
       signal.throwIfAborted();
       await orAborted(synced.promise, signal);
     },
 
-    /** By `namespace/name`. The copy may be outdated, so act on it only with a `resourceVersion` precondition. */
+    /**
+     * Returns an object by `namespace/name`. It may be stale, so writes need a `resourceVersion`
+     * precondition.
+     */
     get: store.get,
     list: store.list,
 
-    /** Delivers known objects at once as Added. An error that the handler throws is logged and harms no other handler. */
+    /**
+     * Registers a handler and immediately passes it all known objects as `Added`. An error that the handler
+     * throws is logged and does not affect other handlers.
+     */
     onChange(handler: (change: ObjectChange<T>) => void): void {
       handlers.push(handler);
       deliver(
@@ -168,7 +180,7 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
   };
 }
 
-/** Reads all pages. `limit` is for small objects, of which a page may have more. */
+/** Reads all pages. Set `limit` to use larger pages for small objects. */
 export async function listAll<T extends KubernetesObject>(
   client: Pick<ApiClient, 'list'>,
   kind: ResourceKind,
@@ -178,7 +190,8 @@ export async function listAll<T extends KubernetesObject>(
   const items: T[] = [];
   let next: { readonly continue?: string } = {};
   for (;;) {
-    // No resourceVersion: the server then reads from etcd, not from a cache that may be older than what we know.
+    // No resourceVersion: the server then reads from etcd, not from a cache that may be older than what we
+    // know.
     const page: ObjectList<T> = await client.list<T>(kind, { limit: PAGE_SIZE, ...scope, ...next }, signal);
     signal.throwIfAborted();
     items.push(...page.items);

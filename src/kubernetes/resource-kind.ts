@@ -8,15 +8,18 @@ export interface ResourceKind {
   readonly plural: string;
   /** The name in objects: `BalancePolicy`. */
   readonly kind: string;
-  /** The only annotations that are kept of an object, and then no labels either. All where absent. */
+  /** If set, the client keeps only these annotations and drops all labels. By default it keeps everything. */
   readonly annotations?: readonly string[];
-  /** Set if we own the whole status of the kind: our condition types. A write keeps all other conditions. */
+  /** Our condition types, set only if we own the kind's whole status. A write keeps all other conditions. */
   readonly conditionTypes?: readonly string[];
-  /** Makes of an object as the API server sends it what is kept of it, while `metadata.managedFields` are still there. */
+  /** Transforms each received object. It runs before `metadata.managedFields` is dropped. */
   readonly read?: (object: Fields) => Fields;
 }
 
-/** The request path of all objects of the kind, of those in one namespace, or of one object. Objects of kinds such as Node have the namespace ''. */
+/**
+ * Returns the request path for a kind, a namespace or a single object. Cluster-scoped objects such as Nodes
+ * have the namespace ''.
+ */
 export function resourcePath(kind: ResourceKind, namespace?: string, name?: string): string {
   const root = kind.apiVersion.includes('/') ? `/apis/${kind.apiVersion}` : `/api/${kind.apiVersion}`;
   const scope = !namespace ? '' : `/namespaces/${encodeURIComponent(namespace)}`;

@@ -12,7 +12,7 @@ import type { ResourceKind } from './resource-kind.ts';
 export interface StatusWrite<T extends KubernetesObject> {
   readonly client: ApiClient;
   readonly kind: ResourceKind;
-  /** The object that the status was computed from. The write fails if it has changed since, by its `resourceVersion`. */
+  /** The object that the status was computed from. The write fails if its `resourceVersion` is stale. */
   readonly object: T;
   /** The complete status. Fields that are missing here are removed. */
   readonly status: object;
@@ -21,10 +21,12 @@ export interface StatusWrite<T extends KubernetesObject> {
 }
 
 /**
- * Writes the whole status with one forced server-side apply. If nothing changes, the `resourceVersion` stays the same.
+ * Writes the whole status with one forced server-side apply. If nothing changes, the `resourceVersion` stays
+ * the same.
  *
  * @throws ApiError Conflict: the object has changed and nothing was written. ObjectGone. ApiServerRefused.
- *   ApiServerUnavailable: if it says `mayHaveTakenEffect`, read the object to find out whether it was written.
+ *   ApiServerUnavailable: if it says `mayHaveTakenEffect`, read the object to find out whether it was
+ *   written.
  */
 export async function writeStatus<T extends KubernetesObject>(options: StatusWrite<T>): Promise<T> {
   const { client, kind, object, status, fieldManager, signal } = options;
@@ -42,8 +44,8 @@ export async function writeStatus<T extends KubernetesObject>(options: StatusWri
 }
 
 /**
- * Whether two statuses are equal once stored. An undefined field counts as absent, and the order of fields does not matter. It makes no
- * copies: every reconcile asks, and most of a status is the very object it was before.
+ * Whether two statuses are equal once stored. Undefined fields count as absent, and field order is ignored.
+ * This runs on every reconcile, so it copies nothing and skips parts that are identical by reference.
  */
 export function statusEquals(left: unknown, right: unknown): boolean {
   if (left === right) return true;
@@ -56,10 +58,13 @@ export function statusEquals(left: unknown, right: unknown): boolean {
 
 /** The object is identified by name and `uid`. It need not be the latest version. */
 export interface StatusChange<T extends KubernetesObject> extends Omit<StatusWrite<T>, 'status'> {
-  /** Gives the new status for the current object, or undefined when there is nothing left to store. May be called often. */
+  /**
+   * Returns the new status for the current object, or undefined when there is nothing left to store. May be
+   * called often.
+   */
   readonly change: (current: T) => object | undefined;
   readonly clock: Clock;
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random?: () => number;
   readonly logger?: Logger;
 }
@@ -67,12 +72,13 @@ export interface StatusChange<T extends KubernetesObject> extends Omit<StatusWri
 const BACKOFF_MS = { base: 200, cap: 15_000 } as const;
 
 /**
- * Reads the object, applies the change and writes it. Repeats this after conflicts and through outages until the change is stored.
- * Returns the changed object, or undefined when the object is gone or another one has its name. If the answer to a write was
- * lost, the next attempt reads the object first; so `change` must recognize that it was already made.
+ * Reads the object, applies the change and writes it. Repeats this after conflicts and through outages until
+ * the change is stored. Returns the changed object, or undefined when the object is gone or another one has
+ * its name. If the response to a write was lost, the next attempt reads the object first; so `change` must
+ * recognize that it was already made.
  *
- * @throws ApiError ApiServerRefused, except for 401 and 403: the API server will never accept this status. When aborted, the
- *   signal's reason.
+ * @throws ApiError ApiServerRefused, except for 401 and 403: the API server will never accept this status.
+ *   When aborted, the signal's reason.
  */
 export async function persistStatusChange<T extends KubernetesObject>(
   options: StatusChange<T>,
@@ -111,7 +117,7 @@ function mayPass(error: unknown): boolean {
   return error instanceof ApiError && (error.status === 401 || error.status === 403);
 }
 
-/** Undefined when it has none. */
+/** Returns the object's status, or undefined if it has none. */
 export function statusOf(object: KubernetesObject): Fields | undefined {
   return 'status' in object && isRecord(object.status) ? object.status : undefined;
 }

@@ -3,38 +3,39 @@ import { exponentialBackoff, withJitter } from '../lib/backoff.ts';
 import type { Clock } from '../lib/clock.ts';
 import { createFairBacklog, type Fairness, NO_SHARES } from './fair-backlog.ts';
 
-/** Learns what happens to keys, to count and time it. */
+/** Observes the queue for metrics. */
 export interface WorkQueueObserver {
-  /** The key needs work and did not before. */
+  /** Called when a key is added that was not already waiting. */
   added(key: string): void;
   taken(key: string): void;
   done(key: string): void;
-  /** The key failed and will be tried again after a pause. */
+  /** Called when a failed key is requeued with backoff. */
   retried(key: string): void;
 }
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly observer?: WorkQueueObserver;
-  /** Shares the workers among the owners of keys. Without it, the first key is served first. */
+  /** Shares the workers among the owners of keys. Without it, the queue is first in, first out. */
   readonly fairness?: Fairness;
 }
 
-/** The longest one limits how long it takes to notice that the cause of a failure is gone. */
+/** The retry backoff. The cap bounds how long it takes to notice that the cause of a failure is gone. */
 const PAUSE_MS = { base: 1_000, cap: 60_000 } as const;
 
 /** Keys of objects that need work. Behaves like client-go's rate limiting work queue. */
 export type WorkQueue = ReturnType<typeof createWorkQueue>;
 
 export function createWorkQueue({ clock, random, observer, fairness = NO_SHARES }: WorkQueueOptions) {
-  // Keys that need work. Invariant: `ready` holds exactly the keys of `dirty` that are not in `processing`, each once. So two
-  // workers never have the same key, and a key that is added while a worker has it is worked on once more.
+  // Keys that need work. Invariant: `ready` holds exactly the keys of `dirty` that are not in `processing`,
+  // each once. So two workers never have the same key, and a key that is added while a worker has it is
+  // worked on once more.
   const dirty = new Set<string>();
   const processing = new Set<string>();
   const ready = createFairBacklog(fairness);
-  // Invariant: no worker waits while there is a key to take. Undefined tells a worker that nothing comes any more.
+  // Invariant: no worker waits while there is a key to take. A worker that receives undefined must exit.
   const waiters = new Set<(key: string | undefined) => void>();
   const timers = new Map<string, { readonly due: number; readonly controller: AbortController }>();
   const failures = new Map<string, number>();
@@ -49,7 +50,10 @@ export function createWorkQueue({ clock, random, observer, fairness = NO_SHARES 
     serveWaiters();
   }
 
-  /** Adds the key after this time. Of several calls for one key the earliest time wins; an `add` in between cancels none. */
+  /**
+   * Adds the key after a delay. If the key is already scheduled, the earlier time wins. A call to `add` does
+   * not cancel the timer.
+   */
   function addAfter(key: string, milliseconds: number): void {
     if (shuttingDown) return;
     if (milliseconds <= 0) {
@@ -97,16 +101,16 @@ export function createWorkQueue({ clock, random, observer, fairness = NO_SHARES 
     add,
     addAfter,
 
-    /** Adds the key after a pause that grows with every call until `forget`. */
+    /** Adds the key with exponential backoff, which grows with every call until `forget`. */
     addRateLimited(key: string): void {
       const count = failures.get(key) ?? 0;
       failures.set(key, count + 1);
       observer?.retried(key);
-      // Jitter, so that keys that failed for the same reason do not all return at once.
+      // Add jitter, so that keys that failed for the same reason are not all retried at the same time.
       addAfter(key, withJitter(exponentialBackoff(count, PAUSE_MS.base, PAUSE_MS.cap), 0.1, random));
     },
 
-    /** Makes the key's next pause the shortest again. Does not remove it from the queue. */
+    /** Resets the key's backoff. Does not remove the key from the queue. */
     forget(key: string): void {
       failures.delete(key);
     },
@@ -115,8 +119,8 @@ export function createWorkQueue({ clock, random, observer, fairness = NO_SHARES 
     retries: (key: string) => failures.get(key) ?? 0,
 
     /**
-     * The next key whose owners may have another worker. No other worker gets it until `done`. Undefined when the signal is
-     * aborted, or when the queue is empty after `shutDown`.
+     * The next key whose owners may have another worker. No other worker gets it until `done`. Undefined if
+     * the signal is aborted, or when the queue is empty after `shutDown`.
      */
     async next(signal: AbortSignal): Promise<string | undefined> {
       if (signal.aborted) return undefined;
@@ -139,7 +143,7 @@ export function createWorkQueue({ clock, random, observer, fairness = NO_SHARES 
       serveWaiters();
     },
 
-    /** Accepts no more keys and drops those whose time has not come. */
+    /** Stops accepting keys and drops the delayed ones. */
     shutDown(): void {
       shuttingDown = true;
       for (const { controller } of timers.values()) controller.abort();

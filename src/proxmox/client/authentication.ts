@@ -8,11 +8,11 @@ import type { Redaction } from './redaction.ts';
 
 /** Authenticates each request (docs/proxmox-api.md §2). */
 export interface Authentication {
-  /** Gives valid headers, after a login if necessary. Throws an `OperatorError` when there are none. */
+  /** Returns valid headers, logging in if necessary. Throws an `OperatorError` if authentication fails. */
   headers(signal: AbortSignal): Promise<LoginHeaders>;
-  /** Call it when PVE refused headers, so that they are not used again. True when new ones may work. */
+  /** Records that PVE rejected the headers, so they are not reused. Returns whether new headers may work. */
   refused(headers: LoginHeaders, error: OperatorError): boolean;
-  /** Call it when PVE accepted them. */
+  /** Records that PVE accepted the headers. */
   accepted(): void;
   /** `user@realm` or `user@realm!token`, as in UPIDs. */
   readonly user: string;
@@ -24,7 +24,7 @@ export interface LoginHeaders {
   readonly write: Readonly<Record<string, string>>;
 }
 
-/** An API token needs no login and does not expire while we use it. */
+/** Authenticates with an API token, which needs neither a login nor renewal. */
 export function createTokenAuthentication(
   token: { readonly id: string; readonly secret: string },
   refusedLogin: RefusedLogin,
@@ -44,7 +44,7 @@ export function createTokenAuthentication(
   };
 }
 
-/** Short, because the first refusal may come from a node whose `/etc/pve` is just being mounted again. */
+/** The first delay is short, because the rejection may come from a node that is remounting `/etc/pve`. */
 const FIRST_PAUSE_MS = 5_000;
 const LONGEST_PAUSE_MS = 300_000;
 const JITTER = 0.1;
@@ -52,8 +52,9 @@ const JITTER = 0.1;
 type RefusedLogin = ReturnType<typeof createRefusedLogin>;
 
 /**
- * Remembers that PVE refused our credentials, and keeps them back for a growing pause: directories lock an account after a few
- * wrong passwords, and firewalls ban an address. It is forgotten with the client, so new credentials are tried at once.
+ * Backs off exponentially after PVE rejects our credentials, because directory services lock an account after
+ * a few wrong passwords and firewalls ban the address. The state is per client, so new credentials are tried
+ * immediately.
  */
 export function createRefusedLogin(clock: Pick<Clock, 'monotonic'>, random: () => number) {
   let refusal: { readonly error: OperatorError; readonly until: number } | undefined;
@@ -64,12 +65,12 @@ export function createRefusedLogin(clock: Pick<Clock, 'monotonic'>, random: () =
   }
 
   return {
-    /** Throws the refusal while its pause lasts. */
+    /** Throws the last rejection until the backoff has expired. */
     check(): void {
       if (refusal && isPausing()) throw refusal.error;
     },
     refused(error: OperatorError): void {
-      // Requests that were sent together are refused together.
+      // Concurrent requests are all rejected, but count as one failure.
       if (isPausing()) return;
       // 5 s, 20 s, 80 s, 5 minutes.
       const pause = exponentialBackoff(2 * times, FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
@@ -85,18 +86,21 @@ export function createRefusedLogin(clock: Pick<Clock, 'monotonic'>, random: () =
 
 export type TicketAnswer = AnswerOf<typeof ticketAnswer>;
 
-/** POST /access/ticket (docs/proxmox-api.md §2.3, §2.6). Ticket and token are sent back in headers, so they must not contain line breaks. */
+/**
+ * The response to POST /access/ticket (docs/proxmox-api.md §2.3, §2.6). The ticket and the CSRF token are
+ * sent back in headers, so they must not contain line breaks.
+ */
 export const ticketAnswer = object(
   // The name is spelled as in the realm.
   { username: text(), ticket: text({ pattern: '^PVE:[\\x21-\\x7e]+$', maxLength: 8192 }) },
   {
     CSRFPreventionToken: text({ pattern: '^[\\x21-\\x7e]+$', maxLength: 8192 }),
-    /** The ticket is only valid for sending a second factor. */
+    /** Set if the ticket is only valid for sending a second factor. */
     NeedTFA: schema<number | boolean>({ type: ['number', 'boolean'] }),
   },
 );
 
-/** POST /access/ticket. Throws `Unauthorized` when PVE refuses. */
+/** Sends POST /access/ticket. Throws `Unauthorized` if PVE rejects the credentials. */
 export type Login = (username: string, password: string) => Promise<TicketAnswer>;
 
 interface TicketAuthenticationOptions {
@@ -107,24 +111,27 @@ interface TicketAuthenticationOptions {
   readonly refusedLogin: RefusedLogin;
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly logger: Logger;
-  /** Where the user can set an API token instead. */
+  /** The name of the API token setting, for error messages. */
   readonly tokenSetting: string;
 }
 
 /** PVE accepts a ticket for two hours (docs/proxmox-api.md §2.5). We renew it after one. */
 const LIFETIME_MS = 7_200_000;
 const RENEWAL_MS = LIFETIME_MS / 2;
-/** The pause after a failed renewal. */
+/** The delay before a failed renewal is retried. */
 const RENEWAL_PAUSE_MS = 60_000;
 
 interface Ticket extends LoginHeaders {
   readonly value: string;
-  /** Both on the clock's monotonic scale. */
+  /** `renewAt` and `expiresAt` are on the monotonic clock. */
   readonly renewAt: number;
   readonly expiresAt: number;
 }
 
-/** Logs in with a password. All callers share one login, because a ticket is valid on every node of the cluster. */
+/**
+ * Logs in with a password. All callers share one login, because a ticket is valid on every node of the
+ * cluster.
+ */
 export function createTicketAuthentication(options: TicketAuthenticationOptions): Authentication {
   const { username, password, clock, logger, redaction, refusedLogin } = options;
   let user = username;
@@ -149,7 +156,7 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
     }
   }
 
-  /** Undefined when PVE no longer accepts the ticket. */
+  /** Renews the ticket. Returns undefined if PVE no longer accepts it. */
   async function renew(held: Ticket): Promise<Ticket | undefined> {
     try {
       ticket = await request(held.value);
@@ -159,7 +166,8 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
         return undefined;
       }
       if (!isOperatorError(error)) throw error;
-      // The old ticket is still valid, unless PVE refused it meanwhile. Callers will notice themselves if PVE does not answer.
+      // Keep the old ticket unless PVE has rejected it meanwhile. If PVE is down, the callers' own requests
+      // will report that.
       const renewAt = Math.min(held.expiresAt, clock.monotonic() + RENEWAL_PAUSE_MS);
       if (ticket === held) ticket = { ...held, renewAt };
       logger.debug({ user, code: error.code }, 'Could not renew the Proxmox VE ticket');
@@ -167,7 +175,7 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
     return ticket;
   }
 
-  /** @param proof The password, or a ticket that is still valid. */
+  /** Requests a ticket. `secret` is the password, or a ticket that is still valid. */
   async function request(proof: string): Promise<Ticket> {
     const start = clock.monotonic();
     const answer = await options.login(username, proof);
@@ -203,11 +211,11 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
       return await orAborted(obtaining, signal);
     },
     refused({ read }) {
-      // Another call may have replaced it already.
+      // Another call may have replaced the ticket already.
       if (ticket?.read === read) ticket = undefined;
       return true;
     },
-    // The login was accepted before.
+    // The successful login has already reset the backoff.
     accepted: () => undefined,
     get user() {
       return user;

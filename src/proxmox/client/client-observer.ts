@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../lib/errors.ts';
 
-/** Learns of every request to the endpoints of a cluster, and of the client's start and end. */
+/** Observes every request to a cluster's endpoints, and the opening and closing of the client. */
 export interface ProxmoxClientObserver {
   opened(endpoints: readonly string[]): void;
   requestEnded(request: EndedRequest): void;
@@ -10,7 +10,7 @@ export interface ProxmoxClientObserver {
 export interface EndedRequest {
   readonly endpoint: string;
   readonly method: 'GET' | 'POST';
-  /** Undefined when the request succeeded. */
+  /** Undefined if the request succeeded. */
   readonly failure: ErrorCode | undefined;
   readonly milliseconds: number;
 }

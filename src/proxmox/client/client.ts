@@ -45,8 +45,8 @@ import { isUnverified } from './tls-agent.ts';
 /** The Proxmox API, over HTTPS or through `pvesh`. */
 export interface ProxmoxClient extends ProxmoxReader {
   /**
-   * Sends a POST at most once. It tries another endpoint only when no connection was made. A login or a full queue may delay the
-   * request, so `maySend` is asked right before it is sent. Never throws.
+   * Sends a POST at most once, and tries another endpoint only if no connection was made. A login or a full
+   * queue may delay the request, so `maySend` is checked right before sending. Never throws.
    */
   post(path: string, form: Query, signal?: AbortSignal, maySend?: () => boolean): Promise<PostOutcome>;
   /** Sends a PUT, like a POST. */
@@ -55,24 +55,24 @@ export interface ProxmoxClient extends ProxmoxReader {
   delete(path: string, query: Query, signal?: AbortSignal): Promise<PostOutcome>;
   /** `user@realm` or `user@realm!token`, as in UPIDs. */
   readonly user: string;
-  /** The endpoint in use. Undefined until one has answered. */
+  /** The endpoint in use. Undefined until one has responded. */
   readonly activeEndpoint: string | undefined;
   close(): Promise<void>;
 }
 
-/** Sends one POST for one caller: its signal and its `maySend` are known already. */
+/** Sends one POST, with the caller's signal and `maySend` already bound. */
 export type Post = (path: string, form: Query) => Promise<PostOutcome>;
 
 export type PostOutcome =
   | { readonly kind: 'Done'; readonly answer: HttpAnswer }
-  /** As in `RequestAnswer`. */
+  /** These kinds mean the same as in `WriteResult`. */
   | { readonly kind: 'Refused' | 'NotSent' | 'Unknown'; readonly error: Error };
 
-/** What every client needs, however it reaches the cluster. */
+/** The options common to all transports. */
 export interface ClientOptions extends FailoverOptions {
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random?: () => number;
-  /** Where the memory for answers comes from. By default, it is not shared with other clients. */
+  /** Opens an account in the memory budget for responses. By default, clients do not share a budget. */
   readonly openAccount?: OpenAccount;
 }
 
@@ -88,8 +88,8 @@ const SLOW_FAULT_MS = 10_000;
 const REFUSALS = ['InvalidRequest', 'Unauthorized', 'Forbidden', 'ServerError', 'NotImplemented'] as const;
 
 /**
- * The client over HTTPS. Throws `InvalidSpec`, `CredentialsInvalid` or `CertificateUntrusted` when the options cannot work. No error
- * and no log line of the client contains a token's secret, a password or a ticket.
+ * Creates the HTTPS client. Throws `InvalidSpec`, `CredentialsInvalid` or `CertificateUntrusted` for invalid
+ * options. The client's errors and log lines never contain a token secret, a password or a ticket.
  */
 export function createProxmoxClient(options: ProxmoxClientOptions): ProxmoxClient {
   const { clock, logger, credentials, settingNames = PVE_CLUSTER_SETTINGS } = options;
@@ -123,7 +123,7 @@ interface ClientParts extends ClientOptions {
   readonly authenticate: (login: Login) => Authentication;
 }
 
-/** Everything that is the same for all ways to the cluster: failover, retries, errors, and POSTs that are sent once. */
+/** Creates a client on top of any transport. It adds failover, retries, errors and at-most-once writes. */
 export function createClient(parts: ClientParts): ProxmoxClient {
   const { endpoints, exchanger, redaction, observer } = parts;
   const { openAccount = (maxBytes) => createAnswerMemory().open('', maxBytes) } = parts;
@@ -135,12 +135,12 @@ export function createClient(parts: ClientParts): ProxmoxClient {
     return errorOf(answer, authentication.user, redaction.clean);
   }
 
-  /** Parts of an answer end up in messages, so an answer that repeats a secret is refused before it is read. */
+  /** Rejects a response that echoes a secret, because parts of responses end up in messages. */
   function refuseEcho(answer: HttpAnswer): void {
     if (redaction.isIn(answer.body)) throw notProxmox(answer, 'it repeats the credentials it was sent');
   }
 
-  /** Logs in again, once, when PVE no longer accepts the ticket. */
+  /** Sends a GET. If PVE no longer accepts the ticket, logs in again and retries once. */
   async function getOnce(
     call: { readonly path: string; readonly query: Query; readonly account: AnswerAccount },
     signal: AbortSignal,
@@ -158,7 +158,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
     return contentOf(answer);
   }
 
-  /** A login changes nothing, so unlike other POSTs it may go to several endpoints. */
+  /** Logs in. A login changes nothing, so unlike other POSTs it may be sent to several endpoints. */
   async function login(username: string, password: string): Promise<TicketAnswer> {
     const form = { username, password };
     const call = {
@@ -228,7 +228,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   };
 }
 
-/** The endpoints in their normal form, each once. */
+/** Validates the options and returns the normalised endpoints without duplicates. */
 function checkOptions(options: ProxmoxClientOptions, names: SettingNames): readonly string[] {
   const endpoints = [...new Set(options.endpoints.map(parseEndpoint))];
   if (endpoints.length === 0) throw new OperatorError('InvalidSpec', 'No endpoint is given.');
@@ -242,7 +242,7 @@ function checkOptions(options: ProxmoxClientOptions, names: SettingNames): reado
   return endpoints;
 }
 
-/** Repeats a read that failed quickly for a reason that may be gone a moment later: no answer, or none from Proxmox VE. */
+/** Retries a read that failed quickly with a transient error: no response, or one not from Proxmox VE. */
 async function withRetries<T>(
   read: () => Promise<T>,
   { clock, random = Math.random }: ClientOptions,
@@ -277,24 +277,26 @@ function anySignal(one: AbortSignal | undefined, other: AbortSignal): AbortSigna
   return one ? AbortSignal.any([one, other]) : other;
 }
 
-/** What became of a request that is sent at most once. `T` is what Proxmox says when it accepts the request. */
+/** The result of a request that is sent at most once. `T` is the data of an accepted request. */
 export type RequestAnswer<T extends object = object> =
   | SentAnswer<T>
-  /** `maySend` said no: nothing happens. */
+  /** `maySend` returned false, so the request was not sent. */
   | { readonly kind: 'NotSent'; readonly message: string };
 
 export type SentAnswer<T extends object = object> =
   | ({ readonly kind: 'Accepted' } & T)
-  /** Proxmox itself refused (400, 401, 403, 500, 501): nothing happens. */
+  /** Proxmox itself rejected the request (400, 401, 403, 500, 501), so it has no effect. */
   | { readonly kind: 'Refused'; readonly message: string }
-  /** No answer came, or one that is not from Proxmox: it may happen. */
+  /** No response came from Proxmox, so the request may or may not take effect. */
   | { readonly kind: 'Unknown'; readonly message: string };
 
 export const NOT_AS_PROXMOX = 'not as Proxmox VE does';
 
 /**
+ * Converts the outcome of a write to its result.
+ *
  * @param what Names the request: `the reboot of pve1`.
- * @param accept Reads the data of the answer. Gives what is wrong with it, such as `without a task`, when Proxmox does not answer so.
+ * @param accept Parses the response data. For unexpected data, returns a phrase such as `without a task`.
  */
 export function answerTo<T extends object>(
   outcome: PostOutcome,

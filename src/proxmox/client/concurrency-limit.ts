@@ -1,6 +1,6 @@
 /**
- * Runs one task after the other, in order. One that takes longer than `nextAfterMs` lets the next one begin, until `limit` run at
- * once.
+ * Runs tasks one after another, in order. If a task takes longer than `nextAfterMs`, the next one starts
+ * anyway, up to `limit` concurrent tasks.
  */
 export function createConcurrencyLimit(
   limit: number,

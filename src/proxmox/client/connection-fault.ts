@@ -5,14 +5,19 @@ import type { RequestLine } from './http-answer.ts';
 import type { SettingNames } from './settings.ts';
 import { FingerprintError } from './tls-agent.ts';
 
-/** Why a request got no usable answer. */
+/** Why a request got no usable response. */
 export interface ConnectionFault {
   readonly kind: 'Failed';
-  /** No part of the request can have reached the other side. */
+  /** Whether it is certain that no part of the request reached the server. */
   readonly neverConnected: boolean;
-  /** Whether to try another endpoint. False when the answer itself was bad, or when the node in the path did not answer. */
+  /**
+   * Whether to try another endpoint. False if the response was invalid, or the node in the path timed out.
+   */
   readonly endpointFails: boolean;
-  /** The request went out on a kept connection, which the server may just have closed. So the endpoint may still work. */
+  /**
+   * Whether the request used a keep-alive connection. The server may just have closed that connection, so the
+   * endpoint may still work.
+   */
   readonly connectionWasKept?: boolean;
   readonly error: OperatorError;
 }
@@ -70,8 +75,8 @@ const TIMEOUTS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Classifies an error of the HTTP library. The library's error is never kept as a cause, because it contains the request's
- * headers with the credentials.
+ * Classifies an error of the HTTP library. The library's error is never kept as a cause, because it contains
+ * the request's headers with the credentials.
  */
 export function connectionFaultOf(
   error: unknown,
@@ -92,7 +97,8 @@ export function connectionFaultOf(
   }
   const node = nodeOfPath(path);
   if (node !== undefined && error instanceof TimeoutError && error.event === 'request') {
-    // The connection was made, and the endpoint forwards the call to that node. So the endpoint itself may be fine.
+    // The connection was made, and the endpoint forwards the call to that node. So the endpoint itself may be
+    // fine.
     const advice = `Check whether node ${node} hangs; an answer may take 30 seconds.`;
     const message = `${endpoint} did not answer ${method} ${path} in time. ${advice}`;
     return answerFault(new OperatorError('NodeUnreachable', message));
@@ -107,12 +113,12 @@ export function connectionFaultOf(
   return endpointFault(new OperatorError('Unreachable', message), isBeforeConnection(error, code));
 }
 
-/** The endpoint does not work, so another one may. */
+/** Returns a failure of the endpoint itself. Another endpoint may work. */
 export function endpointFault(error: OperatorError, neverConnected: boolean): ConnectionFault {
   return { kind: 'Failed', neverConnected, endpointFails: true, error };
 }
 
-/** The request was sent, but its answer is missing or useless. The endpoint is not to blame. */
+/** Returns a failure in which the endpoint works, but the response is missing or unusable. */
 export function answerFault(error: OperatorError): ConnectionFault {
   return { kind: 'Failed', neverConnected: false, endpointFails: false, error };
 }
@@ -147,7 +153,7 @@ function isBeforeConnection(error: unknown, code: string): boolean {
   return roots.length > 0 && roots.every((root) => Object(root).syscall === 'connect');
 }
 
-/** The system errors at the root. There are several when a name has several addresses, because Node tries each. */
+/** Returns the root causes. A host name with several addresses has several, because Node tries each. */
 function rootsOf(error: unknown): readonly unknown[] {
   const { cause, errors } = Object(error);
   if (Array.isArray(errors)) return errors.flatMap(rootsOf);
@@ -155,8 +161,8 @@ function rootsOf(error: unknown): readonly unknown[] {
 }
 
 /**
- * The first code in the chain of causes that says why a request failed. Codes are constants of Node, zlib or OpenSSL, never
- * foreign text.
+ * Returns the first specific error code in the chain of causes. Codes are constants of Node, zlib or OpenSSL,
+ * never untrusted text.
  */
 function codeOf(error: unknown): string {
   const { code, cause } = Object(error);

@@ -6,7 +6,7 @@ interface Fault {
   readonly error: OperatorError;
   readonly mark: number;
   attempts: number;
-  /** On the monotonic clock. */
+  /** When to try the endpoint again, on the monotonic clock. */
   retryAt: number;
 }
 
@@ -33,7 +33,10 @@ export function createEndpointChoice(endpoints: readonly string[], clock: Pick<C
     fault.attempts += 1;
   }
 
-  /** Whether an endpoint is worth asking. After its pause, one that failed is, for one call: the next pause starts at once. */
+  /**
+   * Whether to try an endpoint. A failed endpoint gets one call when its backoff expires, and the next
+   * backoff starts immediately.
+   */
   function isWorthAsking(endpoint: string): boolean {
     const fault = faults.get(endpoint);
     if (!fault) return true;
@@ -47,7 +50,10 @@ export function createEndpointChoice(endpoints: readonly string[], clock: Pick<C
   }
 
   return {
-    /** The endpoints in the order to ask them. After its pause, a better one that failed is first again for one call. */
+    /**
+     * Returns the endpoints in the order to try. A preferred endpoint that failed comes first again for one
+     * call when its backoff expires.
+     */
     forRead(): readonly string[] {
       const [best] = working();
       // None works, so try them all.
@@ -57,13 +63,13 @@ export function createEndpointChoice(endpoints: readonly string[], clock: Pick<C
     isWorthAsking,
     /** The order for a call that must be sent only once. It starts with an endpoint that is known to work. */
     forWrite: () => beginningWith(known()),
-    /** Records an answer. True when the endpoint did not work before. */
+    /** Records a response. Returns whether the endpoint has recovered from a failure. */
     answered(endpoint: string): boolean {
       heard.add(endpoint);
       lastHeard = endpoint;
       return faults.delete(endpoint);
     },
-    /** Records a failure. True when it is the first since the endpoint last worked. */
+    /** Records a failure. Returns whether it is the first since the endpoint last worked. */
     failed(endpoint: string, error: OperatorError): boolean {
       mark += 1;
       const before = faults.get(endpoint);
@@ -72,14 +78,14 @@ export function createEndpointChoice(endpoints: readonly string[], clock: Pick<C
       faults.set(endpoint, fault);
       return before === undefined;
     },
-    /** A number that grows with every failure, for `failedSince`. */
+    /** Returns the sequence number of the latest failure, for `failedSince`. */
     mark: () => mark,
-    /** The error of an endpoint that has failed after `since` was marked and has not answered since. */
+    /** Returns the endpoint's error if it failed after sequence number `since` and has not recovered. */
     failedSince(endpoint: string, since: number): OperatorError | undefined {
       const fault = faults.get(endpoint);
       return fault && fault.mark > since ? fault.error : undefined;
     },
-    /** The endpoint in use. Undefined until one has answered. */
+    /** The endpoint in use. Undefined until one has responded. */
     get active(): string | undefined {
       return known() ?? lastHeard;
     },

@@ -9,7 +9,7 @@ import { createJsonMeter } from './json-meter.ts';
 import { PVE_CLUSTER_SETTINGS, type SettingNames } from './settings.ts';
 import { createTlsAgents, shownCertificate, type TlsTrust, verifiesChain } from './tls-agent.ts';
 
-/** The result of one request to one endpoint: any answer, or none. */
+/** The result of one request to one endpoint: a response with any status, or a connection failure. */
 export type Exchange = { readonly kind: 'Answered'; readonly answer: HttpAnswer } | ConnectionFault;
 
 export interface ExchangeRequest extends RequestLine {
@@ -17,42 +17,48 @@ export interface ExchangeRequest extends RequestLine {
   readonly form?: Query;
   /** The headers that authenticate us. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Counts the memory that the answer takes. */
+  /** The account that is charged for the response's memory. */
   readonly account: AnswerAccount;
 }
 
 export interface Exchanger {
-  /** Never retries. Throws only the signal's reason. A GET reuses a kept connection unless `fresh` is true. */
+  /**
+   * Sends a request without retries. Throws only the signal's reason. A GET reuses a keep-alive connection
+   * unless `fresh` is true.
+   */
   send(request: ExchangeRequest, signal: AbortSignal, fresh?: boolean): Promise<Exchange>;
   close(): Promise<void>;
-  /** It answers many GETs at the cost of one, so that none waits for another. */
+  /** Whether the transport batches concurrent GETs, which then bypass the concurrency limit. */
   readonly joinsReads?: boolean;
 }
 
 export interface ConnectionOptions extends TlsTrust {
-  /** For one request. More than 30 s, because PVE waits that long for another node's answer (docs/proxmox-api.md §1.13). */
+  /**
+   * The timeout of one request. It should exceed the 30 s that PVE waits for another node's response
+   * (docs/proxmox-api.md §1.13).
+   */
   readonly requestTimeoutMs: number;
-  /** When to close an idle connection. PVE does it after 5 s, and we must be first. */
+  /** The idle timeout of a connection. It must be shorter than PVE's own, which is 5 s. */
   readonly idleSocketMs?: number;
   /** The URL of an HTTP proxy. */
   readonly proxy?: string | undefined;
-  /** Those of a PveCluster where absent. */
+  /** The setting names to use in messages. Defaults to the fields of a PveCluster. */
   readonly settingNames?: SettingNames;
 }
 
 const LONGEST_CONNECT_TIMEOUT_MS = 10_000;
 
-/** HTTP/1.1 over TLS, without any retry or redirect. */
+/** Creates a transport that uses HTTP/1.1 over TLS, without retries or redirects. */
 export function createExchanger(options: ConnectionOptions, clean: (text: string) => string): Exchanger {
   const { requestTimeoutMs, idleSocketMs = 4_000, settingNames = PVE_CLUSTER_SETTINGS } = options;
-  // Each POST gets its own connection: if PVE closed a kept one at that moment, the outcome would be unknown.
+  // Each write gets a new connection. If PVE closed a reused one just then, the outcome would be unknown.
   const { kept, single } = createTlsAgents(options, idleSocketMs, options.proxy);
-  // Much shorter than the request timeout, which tells a host that does not answer at all from a slow one.
+  // A much shorter connect timeout distinguishes an unreachable host from a slow one.
   const connectTimeoutMs = Math.min(LONGEST_CONNECT_TIMEOUT_MS, requestTimeoutMs / 3);
   const http = got.extend({
     headers: {
       accept: 'application/json',
-      // Most answers are small, and unpacking them would cost more than it saves. Proxies may pack them all the same.
+      // Most responses are small, so compression costs more than it saves. Proxies may compress anyway.
       'accept-encoding': 'identity',
       'user-agent': 'pve-cslb-operator',
     },
@@ -82,9 +88,9 @@ export function createExchanger(options: ConnectionOptions, clean: (text: string
         ...(query && Object.keys(query).length > 0 ? { searchParams: query } : {}),
         ...(form ? { form } : {}),
       });
-      // got would wait for a body.
+      // Otherwise the `got` library would wait for a request body.
       if (method === 'DELETE') stream.end();
-      // Node takes the connection away from the answer when it ends.
+      // Read the certificate now, because Node detaches the socket when the response ends.
       stream.once('response', ({ socket }) => {
         certificate = shownCertificate(socket);
       });
@@ -114,7 +120,8 @@ export function createExchanger(options: ConnectionOptions, clean: (text: string
       const connectionWasKept = stream?.reusedSocket === true && stream.response === undefined;
       return { ...connectionFaultOf(error, request, settingNames), connectionWasKept };
     } finally {
-      // got listens to the signal until then, and throws an uncaught error when it aborts after the answer was read.
+      // The stream listens to the signal until it is destroyed, so a later abort would cause an uncaught
+      // error.
       stream?.destroy();
     }
   }
@@ -128,10 +135,10 @@ export function createExchanger(options: ConnectionOptions, clean: (text: string
   };
 }
 
-/** The message of an error needs no more. What a proxy's error page says after that does not matter. */
+/** How much of an error response is read. This is enough for any error message. */
 const LONGEST_ERROR = 64 * 1024;
 
-/** Throws what `account` throws, before the answer is parsed. */
+/** Reads the body and charges `account` for it, so an oversized response throws before it is parsed. */
 async function readBody(stream: Request, account: AnswerAccount): Promise<string> {
   const chunks: Uint8Array[] = [];
   const meter = createJsonMeter();

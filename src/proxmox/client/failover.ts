@@ -11,15 +11,15 @@ import { type HttpAnswer, isSuccess } from './http-answer.ts';
 
 /** A request to whichever endpoint works. */
 export interface Call extends Omit<ExchangeRequest, 'endpoint'> {
-  /** Asked right before sending. If it says no, nothing is sent. */
+  /** Called right before sending. If it returns false, nothing is sent. */
   readonly maySend?: (() => boolean) | undefined;
 }
 
-/** `maySend` said no, so nothing was sent. */
+/** Thrown if `maySend` returned false, so nothing was sent. */
 export class NotSentError extends Error {}
 
 export interface FailoverOptions {
-  /** In order of preference: `https://host:8006`, or what the shell of `pvesh` takes. */
+  /** The endpoints in order of preference: `https://host:8006`, or the hosts on which `pvesh` runs. */
   readonly endpoints: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
@@ -28,7 +28,10 @@ export interface FailoverOptions {
 
 /** A pveproxy has three workers (docs/proxmox-api.md §1.10). */
 const IN_FLIGHT = 3;
-/** Opening a connection takes as much CPU time as ten requests. So a call waits a moment for the one before it. */
+/**
+ * How long a call waits to reuse the previous call's connection. Opening another connection takes as much CPU
+ * time as ten requests.
+ */
 const NEXT_AFTER_MS = 500;
 
 /** Sends calls to the endpoints of one cluster, and to the next endpoint when one does not work. */
@@ -48,12 +51,13 @@ export function createFailover(
     if (endpoints.failed(endpoint, error)) logger.warn({ endpoint, code, detail: message }, 'Lost endpoint');
   }
 
-  /** One request with its log line and metrics. */
+  /** Sends one request, logs it and records its metrics. */
   async function exchangeObserved(request: ExchangeRequest, signal: AbortSignal): Promise<Exchange> {
     const { endpoint, method, path } = request;
     const start = clock.monotonic();
     let exchange = await exchanger.send(request, signal);
-    // PVE closes idle connections and sometimes ends a worker, so a kept connection may be dead. A GET may simply be repeated.
+    // PVE closes idle connections and restarts workers, so a reused connection may be dead. A GET is safe to
+    // retry.
     if (exchange.kind === 'Failed' && exchange.connectionWasKept && method === 'GET') {
       exchange = await exchanger.send(request, signal, true);
     }
@@ -74,7 +78,7 @@ export function createFailover(
     return isSuccess(exchange.answer) ? undefined : toError(exchange.answer).code;
   }
 
-  /** Sends a call to one endpoint when it is the call's turn. Sends nothing if the endpoint has failed since `mark`. */
+  /** Queues a call for one endpoint. Sends nothing if the endpoint has failed since `sequence`. */
   async function send(endpoint: string, call: Call, mark: number, signal: AbortSignal): Promise<Exchange> {
     const limit = limits.get(endpoint) ?? createConcurrencyLimit(IN_FLIGHT, NEXT_AFTER_MS);
     const inTurn: typeof limit = exchanger.joinsReads && call.method === 'GET' ? (task) => task() : limit;
@@ -95,7 +99,7 @@ export function createFailover(
 
   return {
     endpoints,
-    /** Asks one endpoint after the other until one has an answer to the path. Throws an `OperatorError` when none answers. */
+    /** Tries the endpoints in order until one serves the path. Throws an `OperatorError` if none responds. */
     async read(call: Call, signal: AbortSignal): Promise<HttpAnswer> {
       const failures: OperatorError[] = [];
       const mark = endpoints.mark();
@@ -117,8 +121,8 @@ export function createFailover(
       throw failureOfAll(failures);
     },
     /**
-     * Sends a call at most once. It tries another endpoint only when no connection was made, so that nothing can have arrived.
-     * Throws `NotSentError` when `maySend` says no, and an `OperatorError` when no answer came.
+     * Sends a call at most once, and tries another endpoint only if no connection was made. Throws
+     * `NotSentError` if `maySend` returns false, and an `OperatorError` if there is no response.
      */
     async write(call: Call, signal: AbortSignal): Promise<HttpAnswer> {
       const failures: OperatorError[] = [];
@@ -134,17 +138,26 @@ export function createFailover(
   };
 }
 
-/** A status of 595 to 599 normally means that another node did not answer. Without such a node, the endpoint itself failed. */
+/**
+ * Whether the endpoint itself failed. A status of 595 to 599 normally means that the node in the path did not
+ * respond, so it counts against the endpoint only if the path names no node.
+ */
 function isFromFailedEndpoint({ status, path }: HttpAnswer): boolean {
   return status >= 595 && status <= 599 && nodeOfPath(path) === undefined;
 }
 
-/** During an upgrade another endpoint may have a newer release that knows the path. A path of a node is that node's to answer. */
+/**
+ * Whether another endpoint may know the path, because it runs a newer release during an upgrade. This does
+ * not apply to node paths, which every endpoint forwards to the same node.
+ */
 function isUnknownPath({ status, path }: HttpAnswer): boolean {
   return status === 501 && nodeOfPath(path) === undefined;
 }
 
-/** Takes the code of the most telling error: first a wrong certificate, because it needs a person, and `Unreachable` last. */
+/**
+ * Combines the errors of all endpoints under the most useful code. An untrusted certificate ranks first,
+ * because a user must fix it, and `Unreachable` ranks last.
+ */
 function failureOfAll(failures: readonly OperatorError[]): OperatorError {
   const worst =
     failures.find((error) => error.code === 'CertificateUntrusted') ??

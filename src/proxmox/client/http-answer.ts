@@ -4,14 +4,14 @@ import { printableJson } from '../../lib/foreign-text.ts';
 import type { ProxmoxAnswer } from '../answers/reader.ts';
 import { ANYTHING, type AnswerOf, integer, matches, object, record, text } from '../answers/schema.ts';
 
-/** What is asked, and of which endpoint. */
+/** The endpoint, method and path of a request. */
 export interface RequestLine {
   readonly endpoint: string;
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
 }
 
-/** An HTTP answer. It need not come from Proxmox VE. */
+/** An HTTP response. It need not come from Proxmox VE. */
 export interface HttpAnswer extends RequestLine {
   readonly status: number;
   readonly reason: string;
@@ -19,7 +19,7 @@ export interface HttpAnswer extends RequestLine {
   readonly contentType: string | undefined;
   /** `Date` header in milliseconds since the epoch. */
   readonly date: number | undefined;
-  /** The endpoint has proven to hold its private key, whether or not we trust it. */
+  /** The certificate that the endpoint presented. TLS proves that it holds the key, even if untrusted. */
   readonly certificate?: X509Certificate | undefined;
   readonly body: string;
 }
@@ -33,7 +33,7 @@ export function isSuccess({ status }: HttpAnswer): boolean {
   return status >= 200 && status < 300;
 }
 
-/** The JSON object that PVE wraps every answer in. Undefined when the body is something else. */
+/** Parses the JSON envelope that wraps every PVE response. Returns undefined for any other body. */
 export function envelopeOf(answer: HttpAnswer): AnswerOf<typeof envelopeSchema> | undefined {
   try {
     const json: unknown = JSON.parse(printableJson(answer.body));
@@ -44,9 +44,9 @@ export function envelopeOf(answer: HttpAnswer): AnswerOf<typeof envelopeSchema> 
 }
 
 /**
- * Whether Proxmox VE itself sent the answer, and not a proxy in front of it. PVE names itself in `Server`. Its body is the JSON
- * envelope, empty, or plain text without a content type for errors below the API layer (docs/proxmox-api.md §1.6, §2.7, §3.5).
- * A proxy puts its own name into `Server` or sends HTML.
+ * Whether Proxmox VE itself sent the response, and not a proxy in front of it. PVE names itself in `Server`.
+ * Its body is the JSON envelope, empty, or plain text without a content type for errors below the API layer
+ * (docs/proxmox-api.md §1.6, §2.7, §3.5). A proxy puts its own name into `Server` or sends HTML.
  */
 export function isFromProxmox(answer: HttpAnswer): boolean {
   if (answer.server !== undefined && !namesProxmox(answer)) return false;
@@ -58,7 +58,7 @@ export function namesProxmox({ server }: HttpAnswer): boolean {
   return server?.startsWith('pve-api-daemon') ?? false;
 }
 
-/** The content of a 2xx answer. Throws `UnexpectedAnswer` when it is not from PVE. */
+/** The content of a 2xx response. Throws `UnexpectedAnswer` when it is not from PVE. */
 export function contentOf(answer: HttpAnswer): ProxmoxAnswer {
   const envelope = envelopeOf(answer);
   if (!envelope) throw notProxmox(answer, bodyKind(answer));

@@ -1,40 +1,50 @@
 import { randomInt } from 'node:crypto';
 import { OperatorError } from '../../lib/errors.ts';
 
-/** Proxmox VE needs five. */
+/** The maximum nesting depth. Responses of Proxmox VE have at most five levels. */
 const DEEPEST = 50;
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-/** By byte. Measured with Node 24 for the texts that take most: `[[]]`, short strings, objects with a new key each. */
+/**
+ * The memory cost in bytes of each structural character, indexed by character code. Measured on Node 24 with
+ * the worst cases: `[[]]`, short strings, and objects that each have a new key.
+ */
 const COSTS = new Uint8Array(256);
 COSTS[','.charCodeAt(0)] = 32;
 COSTS['['.charCodeAt(0)] = 64;
 COSTS['{'.charCodeAt(0)] = 200;
-/** In strings: some are lists, and are taken apart. */
+/** The memory cost of a separator inside a string, because some strings are later split into lists. */
 const SEPARATOR_COSTS = new Uint8Array(256);
 for (const separator of ',; ') SEPARATOR_COSTS[separator.charCodeAt(0)] = 40;
-/** Objects with fewer keys than this share their keys with others of their kind. Those with more are tables, and pay for each. */
+/**
+ * Up to this many keys, V8 shares the key names among objects of the same shape. A larger object becomes a
+ * hash table, so each further key costs `KEY_COST` bytes.
+ */
 const FEW_KEYS = 64;
 const KEY_COST = 48;
 /**
- * Node's parser learns each new sequence of keys, which takes up to 10 µs. Perl writes the keys of each object in another order, so
- * 10,000 guests have 23,000 such sequences, and 45 privileges for each of them up to 120,000.
+ * The cost of a key order not seen before, for which V8 builds a new shape in up to 10 µs. Perl orders each
+ * object's keys differently, so 10,000 guests produce 23,000 key sequences, or up to 120,000 with 45
+ * privileges per guest.
  */
 const NEW_SEQUENCE_COST = 200;
-/** Random, so that no server can prepare keys with the same hash. */
+/** The hash multiplier. It is random so that a server cannot craft colliding keys. */
 const MULTIPLIER = randomInt(2 ** 30) * 2 + 1;
 const COLON = 0x3a;
 const OPENING_BRACE = 0x7b;
-/** Begins a character for which Latin-1 has no room. With one of them, each character of the text takes two bytes. */
+/**
+ * The lowest UTF-8 lead byte of a character outside Latin-1. One such character makes V8 store the whole text
+ * with two bytes per character.
+ */
 const WIDE = 0xc4;
-/** By byte: how much deeper it leads. */
+/** The change in nesting depth that a character causes, indexed by character code. */
 const STEPS = new Int8Array(256);
 for (const [character, step] of Object.entries({ '[': 1, '{': 1, ']': -1, '}': -1 })) {
   STEPS[character.charCodeAt(0)] = step;
 }
 
-/** Without the shift, some texts collide whatever the multiplier is (Thue–Morse). */
+/** Mixes a value into a hash. Without the shift, Thue–Morse strings collide for every multiplier. */
 function mix(hash: number, next: number): number {
   const product = Math.imul(hash ^ next, MULTIPLIER) + 1;
   return product ^ (product >>> 15);
@@ -43,17 +53,17 @@ function mix(hash: number, next: number): number {
 /** Estimates how much memory and time the values of a JSON text will take, while the text arrives. */
 export function createJsonMeter() {
   let depth = 0;
-  /** How many keys the present object has, by depth. */
+  /** The number of keys in the open object at each depth. */
   const keys = new Uint32Array(DEEPEST + 1);
-  /** The hash of these keys in their order, by depth. */
+  /** The hash of the open object's key sequence at each depth. */
   const sequences = new Int32Array(DEEPEST + 1);
   const knownSequences = new Set<number>();
   /** The hash of the last string. */
   let hash = 0;
   let isWide = false;
-  /** How much of the text was counted only once. */
+  /** The length of the text charged at one byte per character. It is charged again if the text is wide. */
   let countedOnce = 0;
-  /** Inside of a string, and whether its next character is escaped. */
+  /** Whether the scanner is inside a string, and whether the next character is escaped. */
   let state: 'Outside' | 'String' | 'Escaped' = 'Outside';
 
   function readStructure(byte: number): number {
@@ -92,7 +102,10 @@ export function createJsonMeter() {
   }
 
   return {
-    /** The bytes that this part of the text adds, itself included. Throws `UnexpectedAnswer` when it is nested too deeply. */
+    /**
+     * Returns the estimated bytes for a chunk: its own length plus the values parsed from it. Throws
+     * `UnexpectedAnswer` if the JSON is nested too deeply.
+     */
     read(part: Uint8Array): number {
       let bytes = part.length;
       for (const byte of part) bytes += state === 'Outside' ? readStructure(byte) : readText(byte);

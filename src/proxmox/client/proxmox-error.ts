@@ -1,14 +1,14 @@
 import { type ErrorCode, OperatorError } from '../../lib/errors.ts';
 import { bodyKind, envelopeOf, type HttpAnswer, namesProxmox, notProxmox } from './http-answer.ts';
 
-/** An error answer of Proxmox VE itself, with the details by which callers distinguish errors. */
+/** An error response of Proxmox VE itself, with the details by which callers distinguish errors. */
 export class ProxmoxError extends OperatorError {
   readonly status: number;
-  /** PVE's own words. */
+  /** PVE's own error message. */
   readonly text: string;
-  /** What a 400 says about each parameter, by its name. */
+  /** The parameter errors of a 400 response, by parameter name. */
   readonly fields: Readonly<Record<string, string>>;
-  /** The `Date` header in milliseconds since the epoch. Undefined when there was none. */
+  /** The `Date` header in milliseconds since the epoch. Undefined if there was none. */
   readonly proxmoxTime: number | undefined;
 
   constructor(
@@ -28,14 +28,14 @@ export class ProxmoxError extends OperatorError {
 const PERMISSION = /\((\/[^,()]*), ([^()]+)\)/;
 
 /**
- * The error for an answer that is not 2xx. PVE never answers 404, 409 or 429. It answers 500 for every error inside a method
- * (docs/proxmox-api.md §2.7, §2.8, §3, §1.15).
+ * Returns the error for a non-2xx response. PVE never returns 404, 409 or 429. It returns 500 for every error
+ * inside an API method (docs/proxmox-api.md §2.7, §2.8, §3, §1.15).
  *
- * Messages quote only Proxmox VE. A user who may create a PveCluster could otherwise name any server that the operator can reach, and
- * read its answers in the status.
+ * Messages quote only Proxmox VE. Otherwise, a user who may create a PveCluster could name any server that
+ * the operator can reach and read its responses in the status.
  *
- * @param user Whose credentials were used: `user@realm` or `user@realm!token`.
- * @param clean Removes secrets from foreign text.
+ * @param user The authenticated user: `user@realm` or `user@realm!token`.
+ * @param clean Removes secrets from untrusted text.
  */
 export function errorOf(answer: HttpAnswer, user: string, clean: (text: string) => string): OperatorError {
   const { status, endpoint, method, path } = answer;

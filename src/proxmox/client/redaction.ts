@@ -1,6 +1,9 @@
 import { oneLine } from '../../lib/foreign-text.ts';
 
-/** Tickets and CSRF tokens are valid for two hours and renewed after one, so older ones than this have expired. */
+/**
+ * How many tickets and CSRF tokens are remembered. They are renewed hourly and valid for two hours, so any
+ * older ones have expired.
+ */
 const PASSING = 8;
 const SHORTEST_UNLIKELY = 16;
 const LONGEST_READ = 64 * 1024;
@@ -8,21 +11,21 @@ const LONGEST_SHOWN = 1_000;
 
 export type Redaction = ReturnType<typeof createRedaction>;
 
-/** Removes secrets from foreign text, because a server may repeat what we sent it. */
+/** Removes secrets from untrusted text, because a server may repeat what we sent it. */
 export function createRedaction() {
   const lasting: string[] = [];
   const passing: (readonly string[])[] = [];
   return {
-    /** Hides a secret for good. */
+    /** Redacts a secret for the lifetime of the client. */
     hide(secret: string): void {
       lasting.push(...spellings(secret));
     },
-    /** Hides a ticket or CSRF token. It is forgotten after a few more, when it has long expired. */
+    /** Redacts a ticket or CSRF token until newer ones evict it, long after it has expired. */
     hideForNow(secret: string): void {
       passing.push(spellings(secret));
       if (passing.length > PASSING) passing.shift();
     },
-    /** Gives one line of limited length, without secrets and control characters. */
+    /** Returns one line of limited length, without secrets and control characters. */
     clean(text: string): string {
       let cleaned = text.slice(0, LONGEST_READ);
       // Longest first: otherwise a short secret could break up a longer one and leave parts of it.
@@ -39,7 +42,7 @@ export function createRedaction() {
   };
 }
 
-/** The secret itself, and how it looks in a cookie, in a form and in JSON. */
+/** Returns the secret as is, and as encoded in a cookie, a form and JSON. */
 function spellings(secret: string): readonly string[] {
   if (secret === '') return [];
   const form = new URLSearchParams([['', secret]]).toString().slice(1);

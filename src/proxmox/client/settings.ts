@@ -2,7 +2,10 @@ import { X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../lib/errors.ts';
 import { trimEndOf } from '../../lib/trim-end.ts';
 
-/** Gives `https://host:8006` without a trailing slash, and without the path of the API, which is added anyway. Throws `InvalidSpec` when the text is no endpoint. */
+/**
+ * Normalises an endpoint to `https://host:8006`, without a trailing slash or the API path. Throws
+ * `InvalidSpec` if the text is not a valid endpoint.
+ */
 export function parseEndpoint(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const complaint = complaintAboutUrl(url);
@@ -21,7 +24,7 @@ function complaintAboutUrl(url: URL | undefined): string | undefined {
   return hasMore ? 'it must not carry credentials, a query or a fragment' : undefined;
 }
 
-/** Throws `CertificateUntrusted`, with the `setting` to mend, when a PEM bundle has no certificate or a broken one. */
+/** Throws `CertificateUntrusted`, naming `setting`, if a PEM bundle has no certificate or a broken one. */
 export function checkCaCertificates(pem: string, setting: string): void {
   const certificates = certificatesIn(pem);
   try {
@@ -36,7 +39,7 @@ export function checkCaCertificates(pem: string, setting: string): void {
 const BEGIN = '-----BEGIN CERTIFICATE-----';
 const END = '-----END CERTIFICATE-----';
 
-/** Reads the text once, whatever is in it. Any user who may create a ConfigMap can have us read a megabyte. */
+/** Splits a PEM bundle in linear time, because any user who may create a ConfigMap can supply a megabyte. */
 function certificatesIn(pem: string): readonly string[] {
   return pem
     .split(BEGIN)
@@ -47,7 +50,7 @@ function certificatesIn(pem: string): readonly string[] {
     });
 }
 
-/** What the user calls the settings of a connection. Messages tell them to change one. */
+/** The user-facing names of the connection settings, for error messages. */
 export type SettingNames = Readonly<
   Record<'endpoints' | 'caCertificates' | 'fingerprints' | 'token', string>
 >;
@@ -63,7 +66,7 @@ export const PVE_CLUSTER_SETTINGS: SettingNames = {
 /** An API token or a login (docs/proxmox-api.md §2). */
 export type Credentials =
   | { readonly kind: 'Token'; readonly id: string; readonly secret: string }
-  /** `user@realm` */
+  /** `username` has the form `user@realm`. */
   | { readonly kind: 'Password'; readonly username: string; readonly password: string };
 
 const TOKEN_ID = /^[^\s:/]+@[A-Za-z][A-Za-z0-9.\-_]+![A-Za-z][A-Za-z0-9.\-_]+$/;
@@ -73,7 +76,7 @@ export function isTokenId(text: string): boolean {
   return TOKEN_ID.test(text);
 }
 
-/** Why credentials cannot work. Never contains a secret. */
+/** Returns why the credentials are invalid, if they are. The message never contains a secret. */
 export function complaintAboutLogin(login: Credentials): string | undefined {
   if (login.kind === 'Password') {
     if (!USERNAME.test(login.username))

@@ -8,8 +8,8 @@ export interface TlsTrust {
   /** A PEM bundle. When given, only these CAs are trusted. */
   readonly caCertificates?: string | undefined;
   /**
-   * SHA-256 fingerprints in upper-case hex with colons. When given, the certificate must match one of them. Its chain, name and
-   * dates are then verified only if there are `caCertificates` too.
+   * SHA-256 fingerprints in upper-case hex with colons. When given, the certificate must match one of them.
+   * Its chain, name and dates are then verified only if there are `caCertificates` too.
    */
   readonly fingerprints?: readonly string[] | undefined;
   /** Accepts any certificate, but only if neither of the other two is given. */
@@ -31,7 +31,7 @@ export function createTlsAgents(
   const common = {
     // A resumed TLS session has no certificate to compare with the fingerprints.
     maxCachedSessions: 0,
-    // Without it, Node makes one for each connection: it parses the CA again and takes 40 KiB.
+    // Without a shared context, Node parses the CA again and allocates 40 KiB for each connection.
     secureContext: createSecureContext({ ca: caCertificates, minVersion: 'TLSv1.2' }),
     ...(proxy === undefined ? {} : { proxyEnv: { HTTPS_PROXY: proxy } }),
   };
@@ -68,20 +68,21 @@ export class FingerprintError extends Error {
   }
 }
 
-/** Kept here, because a connection that was closed no longer tells. */
+/** The peer certificate of each socket. A closed socket no longer exposes its certificate. */
 const shownCertificates = new WeakMap<object, X509Certificate>();
 
-/** The certificate whose private key the other side of a connection has proven to hold, whether or not we trust it. */
+/** Returns the certificate that the peer presented. TLS proves that it holds the key, even if untrusted. */
 export function shownCertificate(socket: object): X509Certificate | undefined {
   return shownCertificates.get(socket);
 }
 
-// Requests are written only after `secureConnect`. Destroying the socket in that event keeps the credentials from being sent.
+// Requests are written only after `secureConnect`. Destroying the socket in that event keeps the credentials
+// from being sent.
 function pinned(agent: Agent, pins: ReadonlySet<string>): Agent {
   const createConnection = agent.createConnection.bind(agent);
   agent.createConnection = (options, callback) => {
     const socket = createConnection(options, (error, tunneled) => {
-      // Through a proxy, TLS begins later, on another socket.
+      // Through a proxy, TLS starts later, on another socket.
       const fault = error ?? (tunneled instanceof TLSSocket ? verify(tunneled) : undefined);
       if (fault) tunneled?.destroy();
       callback?.(fault ?? null, tunneled);
@@ -107,8 +108,8 @@ function pinned(agent: Agent, pins: ReadonlySet<string>): Agent {
 const TIMEOUT_MS = 10_000;
 
 /**
- * The SHA-256 fingerprint of the certificate that an endpoint shows, in upper-case hex with colons. Nothing is verified and nothing
- * is sent. Undefined when the endpoint cannot be reached.
+ * The SHA-256 fingerprint of the certificate that an endpoint shows, in upper-case hex with colons. Nothing
+ * is verified and nothing is sent. Undefined if the endpoint cannot be reached.
  */
 export function shownFingerprint(endpoint: string): Promise<string | undefined> {
   const { hostname, port } = new URL(endpoint);
