@@ -13,7 +13,7 @@ import { KUBECTL_COMMANDS, KUBECTL_CSLB } from './commands/kubectl/kubectl-comma
 import { systemClock } from './lib/clock.ts';
 
 const OUTPUTS = [process.stdout, process.stderr];
-/** A process with a fault must not go on for long, even if nobody reads its last lines. */
+/** How long a crashing process waits for its last output to be flushed. */
 const LONGEST_CRASH_MS = 1_000;
 
 let stop: AbortController | undefined;
@@ -53,8 +53,8 @@ const io: ProcessIo = {
   },
 };
 
-// Migrations are followed to their end even if nobody can read of them, because the disk of the log is full. That the reader of our
-// output stops early (`| head`) is no error at all.
+// An output error, such as a full log disk, must not stop a command from following its migrations. A reader
+// that closes the pipe early (`| head`) is not an error.
 let lostOutput: Error | undefined;
 for (const stream of OUTPUTS) {
   stream.on('error', (error: NodeJS.ErrnoException) => {
@@ -65,25 +65,25 @@ for (const stream of OUTPUTS) {
 const [, program = '', ...args] = process.argv;
 let exitCode = await run(basename(program));
 await whenWritten(OUTPUTS);
-// By then, the last output has failed if it does.
+// Wait one tick, so that a failure of the last write has been reported.
 await setImmediate();
 if (lostOutput) {
   process.stderr.write(`cslb: The output cannot be written: ${lostOutput.message}.\n`);
   exitCode ||= 1;
 }
-// The command has ended, so end the process at once: nothing left over may keep acting.
+// Exit immediately, so that no leftover task keeps acting after the command has returned.
 if (stop) process.exit(exitCode);
 process.exitCode = exitCode;
 
-/** Installed under another name, it is another program. */
+/** Runs the program that matches the name of the executable. */
 function run(name: string): Promise<ExitCode> {
   if (name === 'kubectl-cslb') return runCommandLine(args, io, KUBECTL_COMMANDS, KUBECTL_CSLB);
-  // It takes the options of the tool that it replaces.
+  // As `pve-cslb`, the program accepts the options of the tool that it replaces.
   const given = name === 'pve-cslb' ? pveCslbArguments(args, process.env, existsSync) : args;
   return runCommandLine(given, io, COMMANDS);
 }
 
-/** Asks for a line that is not shown while it is typed. Undefined when the input ends or is no terminal. */
+/** Prompts for a line without echoing it. Returns undefined if stdin ends or is not a terminal. */
 async function askSecret(question: string): Promise<string | undefined> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) return undefined;
@@ -101,8 +101,8 @@ async function askSecret(question: string): Promise<string | undefined> {
 }
 
 /**
- * Resolves once everything written to the streams has reached its reader, or cannot reach it any more. A pipe takes only 64 KiB at
- * once, and a process that exits before loses the rest.
+ * Resolves once the streams are flushed or have failed. A pipe buffers only 64 KiB, so exiting earlier would
+ * lose the remaining output.
  */
 async function whenWritten(streams: readonly Writable[]): Promise<void> {
   await Promise.all(

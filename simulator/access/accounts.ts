@@ -1,16 +1,18 @@
 import type { TokenSpecification, UserSpecification } from '../scenario/document.ts';
 import type { Caller } from './permissions.ts';
 
-/** Users and tokens, and whether their credentials are valid. */
+/** The users and tokens, with checks for their credentials. */
 export interface Accounts {
-  /** The caller, or why the token is not valid, in the words of releases before 9.1.5 (docs/proxmox-api.md §2.7). */
+  /**
+   * Returns the caller, or the rejection reason as worded before release 9.1.5 (docs/proxmox-api.md §2.7).
+   */
   verifyToken(user: string, token: string, secret: string, now: number): Caller | { readonly reason: string };
   hasPassword(user: string, password: string): boolean;
-  /** The code of the second factor; undefined when the user needs none. */
+  /** Returns the user's TOTP code, or undefined if the user has no second factor. */
   secondFactor(user: string): string | undefined;
   isEnabled(user: string): boolean;
   setEnabled(user: string, enabled: boolean): void;
-  /** Makes the token unknown. `id` is `user@realm!token`. */
+  /** Deletes a token. `id` is `user@realm!token`. */
   revoke(id: string): void;
 }
 

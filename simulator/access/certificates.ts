@@ -1,4 +1,4 @@
-// x509's dependency injection needs the Reflect polyfill to be there first (docs/decisions/x509.md).
+// The Reflect polyfill must load before x509, whose dependency injection needs it (docs/decisions/x509.md).
 import 'reflect-metadata';
 
 import { createHash, X509Certificate as NodeCertificate, webcrypto } from 'node:crypto';
@@ -19,7 +19,7 @@ export interface ClusterIdentity {
 
 export interface CertificateInformation {
   readonly authority: string;
-  /** PEM of a node's certificate. */
+  /** Returns a node's certificate as PEM. */
   ofNode(node: string): string;
 }
 
@@ -36,13 +36,19 @@ interface Authority {
   readonly keys: webcrypto.CryptoKeyPair;
 }
 
-/** Milliseconds since the epoch. Covers the simulated time and the real one, because clients judge by their own clock. */
+/**
+ * A validity period in milliseconds since the epoch. It covers both simulated and real time, because clients
+ * check certificates against their own clock.
+ */
 interface Validity {
   readonly earliest: number;
   readonly latest: number;
 }
 
-/** Makes a CA and a certificate for each node. The keys are ECDSA and not RSA as in PVE, because RSA keys take long to make. */
+/**
+ * Creates a CA and a certificate for each node. The keys are ECDSA rather than Proxmox's RSA, which is slow
+ * to generate.
+ */
 export async function createIdentity(
   clusterName: string,
   nodes: readonly NamedNode[],
@@ -112,7 +118,7 @@ async function createNodeCertificate(
   return toPem(certificate, keys);
 }
 
-/** SHA-256, upper-case hexadecimal with colons (docs/proxmox-api.md §1.17). */
+/** Returns the SHA-256 fingerprint in upper-case hexadecimal with colons (docs/proxmox-api.md §1.17). */
 export function fingerprintOf(pem: string): string {
   const digest = createHash('sha256').update(new NodeCertificate(pem).raw).digest('hex').toUpperCase();
   return digest.replaceAll(/(..)(?=.)/g, '$1:');
@@ -128,7 +134,7 @@ async function toPem(certificate: x509.X509Certificate, keys: webcrypto.CryptoKe
   return { certificate: certificate.toString('pem'), key };
 }
 
-// The first byte keeps it positive, the random ones make it unique within its CA.
+// The first byte keeps the serial number positive, and the random bytes make it unique.
 function serialNumber(): string {
   return Buffer.from(webcrypto.getRandomValues(new Uint8Array(15)))
     .toString('hex')

@@ -1,6 +1,6 @@
 import type { AclSpecification, TokenSpecification, UserSpecification } from '../scenario/document.ts';
 
-/** Who sends a request. */
+/** The authenticated sender of a request. */
 export interface Caller {
   /** `user@realm` */
   readonly user: string;
@@ -9,7 +9,7 @@ export interface Caller {
   readonly id: string;
 }
 
-/** Privileges on a path. 1: the privilege also holds below the path. 0: only on the path itself. */
+/** The privileges on a path. 1: the privilege propagates. 0: it applies only to the path itself. */
 export type Privileges = ReadonlyMap<string, 0 | 1>;
 
 export interface Permissions {
@@ -22,7 +22,7 @@ export interface Permissions {
   removeAcl(path: string): void;
 }
 
-/** The privileges of `root@pam`. Only those of PVE's privileges that the simulated endpoints check. */
+/** The privileges of `root@pam`, limited to those that the simulated endpoints check. */
 const ALL_PRIVILEGES = [
   'Datastore.Allocate',
   'Datastore.AllocateSpace',
@@ -42,7 +42,9 @@ const ALL_PRIVILEGES = [
 
 const KEPT = 200_000;
 
-/** `poolOf` names a guest's pool, because privileges on a pool also hold for its guests. */
+/**
+ * Creates the permission checker. `poolOf` returns a guest's pool, whose privileges also apply to the guest.
+ */
 export function createPermissions(
   users: readonly UserSpecification[],
   poolOf: (vmid: number) => string | undefined,
@@ -58,7 +60,7 @@ export function createPermissions(
     return granted(byName.get(user)?.acl ?? [], path, poolOf);
   }
 
-  // A request for all guests checks each of them. So the results are kept until an ACL changes.
+  // Listing guests checks each guest, so results are cached until an ACL changes.
   const known = new Map<string, Privileges>();
 
   function on(caller: Caller, path: string): Privileges {
@@ -110,12 +112,12 @@ function granted(
   const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
   const pool = vmid === undefined ? undefined : poolOf(Number(vmid));
   if (pool === undefined) return direct;
-  // What comes from a pool holds for the guest alone.
+  // Privileges inherited from a pool do not propagate below the guest.
   const ofPool = [...alongPath(acl, `/pool/${pool}`).keys()].map((name) => [name, 0] as const);
   return new Map([...ofPool, ...direct]);
 }
 
-// Privileges that are given deeper on the path replace those from above.
+// Privileges granted on a deeper path replace the inherited ones.
 function alongPath(acl: readonly AclSpecification[], path: string): Privileges {
   let privileges = new Map<string, 0 | 1>();
   for (const prefix of prefixes(path)) {
@@ -129,7 +131,7 @@ function alongPath(acl: readonly AclSpecification[], path: string): Privileges {
   return privileges;
 }
 
-/** `/`, `/vms`, `/vms/100` for `/vms/100`. */
+/** Returns `/`, `/vms` and `/vms/100` for `/vms/100`. */
 function prefixes(path: string): string[] {
   const parts = path.split('/').filter((part) => part !== '');
   return ['/', ...parts.map((_, index) => `/${parts.slice(0, index + 1).join('/')}`)];

@@ -9,13 +9,13 @@ export interface TicketPair {
 
 export interface Tickets {
   issue(user: string, now: number): TicketPair;
-  /** The half ticket for a user who must still send a second factor. */
+  /** Issues the challenge ticket for a user who must still send a second factor. */
   challenge(user: string, now: number): TicketPair;
-  /** The user of a valid ticket; undefined when it is not valid. */
+  /** Returns the ticket's user, or undefined if the ticket is invalid. */
   userOf(ticket: string, now: number): string | undefined;
   answersChallenge(ticket: string, user: string, now: number): boolean;
   isCsrfTokenOf(user: string, token: string, now: number): boolean;
-  /** Makes everything issued so far invalid. */
+  /** Invalidates all tickets and CSRF tokens issued so far. */
   expireAll(): void;
 }
 
@@ -30,7 +30,7 @@ export function createTickets(): Tickets {
     return createHmac('sha256', key).update(`${kind} ${subject} ${time}`).digest('base64');
   }
 
-  /** Like PVE's: without the padding of base64. */
+  /** Signs a CSRF token. Like Proxmox, it omits the base64 padding. */
   function signCsrf(user: string, time: string): string {
     return trimEndOf(sign('csrf', user, time), '=');
   }

@@ -107,7 +107,7 @@ async function balanceOnce(
   try {
     const readOnlyUser = createReadOnlyUser(cluster.client);
     const proxmox = createProxmoxCluster(readOnlyUser.reader, undefined, { readsInBackground: false });
-    // This shows how much ZFS caches.
+    // The probe reads the size of each node's ZFS cache.
     await proxmox.probe(signal);
     await runBalance({
       proxmox,
@@ -142,7 +142,7 @@ async function balanceOnce(
     io.stderr.write(`cslb: ${messageOf(signal.reason)}.\n`);
     return 1;
   }
-  // Otherwise the plan or the result names them.
+  // In every other case, the plan or the result already lists these exclusions.
   if (options.run.quiet && progress.plan === undefined && nearMisses.length > 0) {
     io.stderr.write(`cslb: These exclusions match nothing now: ${printable(someOf(nearMisses))}.\n`);
   }
@@ -155,18 +155,18 @@ async function balanceOnce(
   return result.isGood ? 0 : 1;
 }
 
-/** Log lines and a table that is drawn anew do not go together. */
+/** Whether to show the live table. Verbose log lines would corrupt it. */
 function hasTable({ run }: BalanceOptions, io: CommandIo): boolean {
   return canRedraw(io) && run['no-wait'] !== true && !run.quiet && run.output !== 'json' && !io.isVerbose;
 }
 
-/** Where to print progress: on stderr if the result is for a program. */
+/** Returns the stream for progress messages: stderr if stdout carries JSON. */
 function newsOf({ run }: BalanceOptions, io: CommandIo): TextSink {
   if (run.quiet) return { write: () => undefined };
   return run.output === 'json' ? io.stderr : io.stdout;
 }
 
-/** `lab-0a1b2c3d` */
+/** Returns a file name for a cluster identity, such as `lab-0a1b2c3d`. */
 function fileNameOf(identity: string): string {
   const [name = ''] = identity.split('/');
   const digest = createHash('sha256').update(identity).digest('hex').slice(0, 8);

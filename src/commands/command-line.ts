@@ -5,7 +5,7 @@ import type { OptionTable } from './option-table.ts';
 import { screenSizeOf } from './terminal/live-screen.ts';
 import { printable } from './terminal/table.ts';
 
-/** What a group of commands is called, and does. */
+/** The name and purpose of a program with subcommands. */
 export interface Program {
   readonly name: string;
   readonly purpose: string;
@@ -13,7 +13,7 @@ export interface Program {
 
 const CSLB: Program = { name: 'cslb', purpose: 'keeps Proxmox VE clusters balanced' };
 
-/** Runs the command that the arguments name. Never throws. */
+/** Runs the subcommand named by the first argument. Never throws. */
 export async function runCommandLine(
   args: readonly string[],
   io: ProcessIo,
@@ -45,7 +45,7 @@ export async function runCommandLine(
   } catch (error) {
     io.stderr.write(`${program.name}: ${printable(messageOf(error))}\n`);
     if (isVerbose && error instanceof Error) io.stderr.write(`${error.stack}\n`);
-    // A `Stall` needs a person too: trying again would not help.
+    // A `Stall` also exits with 2, because a retry cannot succeed until the user acts.
     if (isOperatorError(error)) return error.action === 'User' || error.action === 'Stall' ? 2 : 1;
     if (!isVerbose) io.stderr.write('This is a bug in cslb. Please report it with what --verbose prints.\n');
     return 1;
@@ -65,7 +65,7 @@ function hasSwitch(args: readonly string[], ...spellings: readonly string[]): bo
   return spellings.some((spelling) => options.includes(spelling));
 }
 
-/** Whether an argument has `-v` together with other switches, as in `-dv`. */
+/** Whether an argument combines `-v` with other short flags, as in `-dv`. */
 function isVerboseAmongSwitches(args: readonly string[], options: OptionTable = {}): boolean {
   const switches = Object.values(options).map(({ value, short = '' }) => (value === undefined ? short : ''));
   return args.some((arg) => new RegExp(`^-[${switches.join('')}]*v`).test(arg));

@@ -1,7 +1,7 @@
 import type { Clock } from '../lib/clock.ts';
 import type { Environment, Option, OptionTable } from './option-table.ts';
 
-/** 0: done. 2: wrong usage or invalid input. 3: what the command found needs attention. 1: any other error. */
+/** 0: success. 2: wrong usage or invalid input. 3: the result needs attention. 1: any other error. */
 export type ExitCode = 0 | 1 | 2 | 3;
 
 /** The process that `cslb` runs in. */
@@ -10,25 +10,25 @@ export interface ProcessIo {
   readonly stdout: TextSink;
   readonly stderr: TextSink;
   readonly env: Environment;
-  /** Whether stdout is a terminal. Only then use colours and live output. */
+  /** Whether stdout is a terminal, which colours and live output require. */
   readonly isTerminal: boolean;
-  /** How much fits on the terminal. Commands get 80 columns and 24 rows where that is not known. */
+  /** Returns the terminal size. Commands get 80 columns and 24 rows if the size is unknown. */
   screenSize(): { readonly columns: number; readonly rows: number };
   readStdin(): Promise<string>;
-  /** Asks for a line without showing it. Undefined when stdin is no terminal. */
+  /** Prompts for a line without echoing it. Returns undefined if stdin is not a terminal. */
   askSecret(question: string): Promise<string | undefined>;
   /**
-   * Aborted by the first SIGINT or SIGTERM. The second one ends the process at once. Only commands that run until they are told
-   * to stop may call this, because from then on the signals no longer end the process by themselves.
+   * Returns a signal that the first SIGINT or SIGTERM aborts. A second SIGINT or SIGTERM exits immediately.
+   * Only long-running commands may call this method, because it replaces the default signal handlers.
    */
   stopSignal(): AbortSignal;
-  /** Calls `report` with an error that no code caught, right before the process ends with exit code 1. */
+  /** Calls `report` with an uncaught error, just before the process exits with code 1. */
   beforeCrash(report: (error: unknown, origin: string) => void): void;
 }
 
-/** Everything a command uses of its process, so that tests can replace it. */
+/** A command's view of its process. Tests replace it. */
 export interface CommandIo extends ProcessIo {
-  /** Whether `--verbose` was given, which every command takes. */
+  /** Whether `--verbose` was given. Every command accepts this flag. */
   readonly isVerbose: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface TextSink {
   write(text: string): void;
 }
 
-/** The arguments of a command that belong to no option. */
+/** A command's positional argument. */
 export type Operand = Pick<Option, 'value' | 'choices'>;
 
 export interface Command {
@@ -44,11 +44,11 @@ export interface Command {
   readonly help: string;
   /** All options, for the documentation and for completion. */
   readonly options?: OptionTable;
-  /** For completion. */
+  /** The positional argument, for shell completion. */
   readonly operand?: Operand;
   /**
-   * Runs the command. When it throws an `OperatorError`, the message goes to stderr. The exit code is then 2 if the user must
-   * act, else 1.
+   * Runs the command. The message of a thrown `OperatorError` goes to stderr. The exit code is then 2 if the
+   * user must act, and 1 otherwise.
    */
   run(args: readonly string[], io: CommandIo): Promise<ExitCode>;
 }
@@ -57,11 +57,11 @@ export interface CommandEntry {
   readonly name: string;
   /** One line for `cslb --help`. */
   readonly summary: string;
-  /** Loads the command only when it is used, so that a small command need not wait for the libraries of a large one. */
+  /** Loads the command lazily, so that a small command does not pay for the imports of a large one. */
   load(): Promise<Command>;
 }
 
-/** The entries of commands by name, in their order. */
+/** Converts a map of commands into a list, preserving the order. */
 export function commandEntries(commands: Readonly<Record<string, Omit<CommandEntry, 'name'>>>) {
   return Object.entries(commands).map(([name, command]) => ({ name, ...command }));
 }

@@ -12,7 +12,7 @@ const SHELLS = new Map([
   ['fish', fishCompletion],
 ]);
 
-/** The command `completion` of a program. */
+/** Returns a program's `completion` command. */
 export function completionOf(program: Program): Command {
   const { name, aliases = {} } = program;
   const programs = [name, ...Object.keys(aliases)].join(' and ');

@@ -25,10 +25,13 @@ import { healthPages, monitorEventLoop } from './operator/health.ts';
 import { type HttpServer, type ListenAddress, type Pages, serve } from './operator/http-server.ts';
 import { describeOptions } from './option-table.ts';
 
-/** How long running steps may take to end after a stop signal. Kubernetes sends SIGKILL after 30 s. */
+/** The grace period for running steps after a stop signal. Kubernetes sends SIGKILL after 30 s. */
 const GRACE_MS = 20_000;
 const API_TIMEOUT_MS = 15_000;
-/** Node collects garbage earlier, and uses fewer of its compilers (docs/decisions/image.md). */
+/**
+ * V8 flags that save memory by collecting garbage earlier and using fewer compilers
+ * (docs/decisions/image.md).
+ */
 const MEMORY_FLAGS = [
   '--heap-growing-percent=30',
   '--no-maglev',
@@ -65,7 +68,7 @@ Examples:
       await run({ flags, io, logger, kubeConfig, servers, ended: ended.signal });
       return 0;
     } catch (error) {
-      // Wrong flags are reported on the terminal, everything else in the log.
+      // Usage errors go to the terminal, and all other errors to the log.
       if (isOperatorError(error) && error.action === 'User') throw error;
       const fields = isOperatorError(error) ? { code: error.code, error: error.message } : { err: error };
       logger.fatal(fields, 'Operator ended');
@@ -78,15 +81,15 @@ Examples:
   },
 };
 
-/** The parts of one run of the command. */
+/** The dependencies of one run of the command. */
 interface Run {
   readonly flags: OperatorFlags;
   readonly io: CommandIo;
   readonly logger: Logger;
   readonly kubeConfig: KubeConnection;
-  /** Closed at the end. */
+  /** The servers to close at shutdown. */
   readonly servers: HttpServer[];
-  /** Aborted when everything else has ended. */
+  /** Aborted after everything else has stopped. */
   readonly ended: AbortSignal;
 }
 
@@ -95,7 +98,7 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
   const signal = io.stopSignal();
   const instance = io.env.POD_NAME ?? hostname();
   const eventLoop = monitorEventLoop(clock, ended);
-  // While this operator does not lead, only the leader may report metrics of policies and clusters.
+  // Only the leader reports policy and cluster metrics.
   const acts = () => elector === undefined || elector.renewalAgeMs() !== undefined;
   const metrics = createOperatorMetrics({
     version: project.version,
@@ -164,7 +167,7 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
   await operator.run();
 }
 
-/** A signal that is aborted when running steps must end after a stop signal, unless everything has ended before that. */
+/** Returns a signal that aborts when the grace period after `signal` expires, unless `ended` aborts first. */
 function graceAfter(signal: AbortSignal, ended: AbortSignal): AbortSignal {
   const grace = new AbortController();
   whenAborted(signal, () => {
@@ -185,7 +188,7 @@ function metricsPages({ registry, detailed }: OperatorMetrics): Pages {
   return { '/metrics': page(registry), '/metrics/detailed': page(detailed) };
 }
 
-/** Logs JSON lines. Writes each at once, so that none is lost when the process ends. */
+/** Returns a logger that writes JSON lines unbuffered, so that no line is lost at exit. */
 function createJsonLogger(level: string, sink: TextSink) {
   return pino(
     {

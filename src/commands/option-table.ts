@@ -3,27 +3,33 @@ import { messageOf, usageError } from '../lib/errors.ts';
 import { unquoted } from '../lib/unquoted.ts';
 import { wrapBehind } from './terminal/table.ts';
 
-/** An option of a command. Parsing, help, documentation and environment variables all come from the same table. */
+/**
+ * A command-line option. Parsing, help, documentation and environment variables all derive from one table of
+ * options.
+ */
 export interface Option {
-  /** What stands for its value in the help, such as `FILE`. A switch has none. */
+  /** The value's placeholder in the help, such as `FILE`. A boolean flag has none. */
   readonly value?: string;
-  /** All its values, where there are only a few. Shells complete them, and files where `value` is `FILE`. */
+  /** The allowed values, for shell completion. If `value` is `FILE`, shells complete file names instead. */
   readonly choices?: readonly string[];
   readonly short?: string;
-  /** It may be given several times, or with several values, separated by commas or blanks. */
+  /** Whether the option can be repeated or given a list separated by commas or spaces. */
   readonly many?: true;
-  /** It may be given several times, and each value stays whole. */
+  /** Whether the option can be repeated. Unlike with `many`, values are not split. */
   readonly repeats?: true;
   readonly help: string;
-  /** What it is called in pve-cslb. */
+  /** The option's names in pve-cslb. */
   readonly aliases?: readonly string[];
-  /** Its environment variables, if they are not what `variableOf` says. The first one that is set counts. */
+  /** Environment variables that replace the default from `variableOf`. The first one that is set wins. */
   readonly variables?: readonly string[];
-  /** Whether quotes around the value of its variable belong to it, as they may in a password. */
+  /** Whether quotes around the environment variable's value are part of the value, as in a password. */
   readonly keepsQuotes?: true;
-  /** What its values look like, if not any text will do. */
+  /** The format that values must match. By default any text is valid. */
   readonly form?: OptionForm;
-  /** Options that cannot be used together with it, nor it with them. Each replaces those that an earlier source has set. */
+  /**
+   * Options that are mutually exclusive with this one. Setting either side clears what an earlier source set
+   * for the other side.
+   */
   readonly excludes?: readonly string[];
 }
 
@@ -33,7 +39,7 @@ export interface OptionForm {
   matches(text: string): boolean;
   /** Guesses what a rejected value was meant to be. The guess is only shown if it is valid. */
   suggest?(text: string): string;
-  /** Turns a valid value into the one spelling that the command reads. */
+  /** Converts a valid value to its canonical spelling. */
   normalize?(text: string): string;
 }
 
@@ -42,7 +48,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 export type OptionTable = Readonly<Record<string, Option>>;
 
-/** The values of some options: of one source, or of all of them together. */
+/** Option values, from one source or merged from several. */
 export type OptionValues<T extends OptionTable> = {
   readonly [K in keyof T]?:
     | (T[K] extends { many: true } | { repeats: true }
@@ -53,7 +59,10 @@ export type OptionValues<T extends OptionTable> = {
     | undefined;
 };
 
-/** @throws OperatorError `Usage` */
+/**
+ * Parses command-line arguments against an option table.
+ * @throws OperatorError `Usage`
+ */
 export function parseOptions<const T extends OptionTable>(
   args: readonly string[],
   table: T,
@@ -88,7 +97,7 @@ export function parseOptions<const T extends OptionTable>(
 }
 
 /**
- * Node's `parseArgs`, but it reports wrong arguments as an `OperatorError` with the code `Usage`. Also takes `--verbose`, which
+ * Wraps Node's `parseArgs` to report invalid arguments as a `Usage` error. Also accepts `--verbose`, which
  * `runCommandLine` reads.
  */
 export function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType<typeof parseArgs<T>> {
@@ -101,7 +110,7 @@ export function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType
 }
 
 /**
- * The form of the output that was chosen, or else the first of them.
+ * Returns the requested output format, or the first format by default.
  * @throws OperatorError `Usage`
  */
 export function outputForm<const F extends string>(
@@ -114,7 +123,7 @@ export function outputForm<const F extends string>(
   throw usageError(`--output '${given}': must be ${allowed}.`);
 }
 
-/** `CSLB_TOKEN_ID` for `token-id`. */
+/** Returns an option's default environment variable: `CSLB_TOKEN_ID` for `token-id`. */
 export function variableOf(name: string): string {
   return `CSLB_${name.toUpperCase().replaceAll('-', '_')}`;
 }
@@ -138,8 +147,8 @@ export function variablesOf(name: string, { variables = [variableOf(name)] }: Op
 }
 
 /**
- * The value of an option that was given as text.
- * @param variable What to call it in the error.
+ * Parses an option's value from text.
+ * @param variable The name that an error message uses for the option.
  * @throws OperatorError `Usage`
  */
 export function valueIn(
@@ -170,8 +179,8 @@ function checkedValue(text: string, variable: string, form: OptionForm | undefin
 }
 
 /**
- * Puts the options of several sources together. Later ones win: file, environment, command line.
- * @throws OperatorError `Usage` when one source has options that exclude each other
+ * Merges options from several sources. Later sources win: file, environment, command line.
+ * @throws OperatorError `Usage` if one source sets mutually exclusive options
  */
 export function mergeOptions<T extends OptionTable>(
   table: T,
@@ -181,7 +190,7 @@ export function mergeOptions<T extends OptionTable>(
   const excludes = (name: string, other: string) => table[name]?.excludes?.includes(other) === true;
   for (const source of sources) {
     const given = Object.keys(table).filter((name) => source[name] !== undefined);
-    // A switch that is off excludes nothing.
+    // A flag that is set to false excludes nothing.
     const active = given.filter((name) => source[name] !== false);
     for (const name of active) {
       const excluded = Object.keys(table).filter((each) => excludes(name, each) || excludes(each, name));
@@ -198,7 +207,7 @@ export function mergeOptions<T extends OptionTable>(
 
 const HELP_WIDTH = 118;
 
-/** The lines of a command's help about these options. */
+/** Formats the options for a command's help. */
 export function describeOptions(table: OptionTable): string {
   const options = Object.entries(table).map(([name, option]) => [`  ${usageOf(name, option)}`, option.help]);
   const column = Math.max(...options.map(([usage = '']) => usage.length)) + 2;
@@ -207,7 +216,7 @@ export function describeOptions(table: OptionTable): string {
     .join('\n');
 }
 
-/** `-o, --output FORM` */
+/** Returns an option's usage, such as `-o, --output FORM`. */
 export function usageOf(name: string, { value, short }: Option): string {
   return `${short === undefined ? '' : `-${short}, `}--${name}${value === undefined ? '' : ` ${value}`}`;
 }

@@ -1,7 +1,7 @@
 import { parseBytes } from '../lib/bytes.ts';
 import type { OptionForm } from './option-table.ts';
 
-/** Parses sizes and percentages as people type them. Every command takes them from here. */
+/** Matches a size or percentage as users type it. All commands share this syntax. */
 
 const QUANTITY = /^(\d+(?:\.\d*)?|\.\d+)\s*(%|[KMGTP]i?B?)?$/i;
 
@@ -36,7 +36,7 @@ function bareNumber(text: string): number | undefined {
   return quantity?.unit === '' ? quantity.amount : undefined;
 }
 
-/** The likely meaning of a size without a unit: GiB if it is small, else MiB, or bytes if it is huge. */
+/** Adds the likely unit to a bare size: a small number means GiB, a larger one MiB, and a huge one bytes. */
 function withLikelyUnit(text: string, minMebibytes: number): string {
   const amount = bareNumber(text);
   if (amount === undefined) return text.replace(/(\d),(\d\d?)(?!\d)/, '$1.$2');

@@ -1,4 +1,4 @@
-/** The option of every command that reads a policy, for `placement.proxlbTags`. */
+/** The flag for `placement.proxlbTags`, shared by all commands that read a policy. */
 export const PROXLB_OPTION = {
   'proxlb-tags': { help: "honour ProxLB's ignore, pin, affinity and anti-affinity tags" },
 } as const;

@@ -62,7 +62,7 @@ Examples:
     if (file === '-') {
       io.stdout.write(text);
     } else {
-      // A new file is for its owner only, because a guest's configuration may hold secrets.
+      // Only the owner may read a new file, because a guest's configuration can contain secrets.
       const written = writeFile(file, text, { mode: 0o600 });
       await orInvalidInput(written, (why) => `${file}: cannot be written: ${why}.`);
     }

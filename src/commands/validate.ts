@@ -46,9 +46,9 @@ Example:
   },
 };
 
-/** What there is to print about a document. */
+/** The messages to print about one document. */
 interface Verdict {
-  /** Only when it is valid. The complaints are then warnings. */
+  /** The success message. If it is set, the document is valid and the other messages are warnings. */
   readonly approval?: string;
   readonly complaints: readonly string[];
 }
@@ -72,7 +72,7 @@ function judge(file: string, { place, value }: ManifestDocument): Verdict {
   }
   const { spec } = validation.object;
   const windows = 'windows' in spec ? spec.windows : [];
-  // The API server accepts a time zone that only looks like one, so that is a warning.
+  // The API server accepts any well-formed time zone name, so an unknown zone is only a warning.
   const problem = windowProblem(windows.map(({ timeZone: _, ...window }) => window));
   if (problem !== undefined) return { complaints: [`${prefix}: ${problem}`] };
   const complaints = windows.flatMap(({ schedule, timeZone = 'UTC' }, index) =>
@@ -84,7 +84,8 @@ function judge(file: string, { place, value }: ManifestDocument): Verdict {
 }
 
 /**
- * Whether a document is meant to be one of the kinds that people write. A typo in either its group or its kind does not matter.
+ * Whether a document is meant to be one of our user-written kinds. A typo in either the group or the kind
+ * still matches.
  */
 function isOurs(value: unknown): boolean {
   const { apiVersion, kind } = fieldsOf(value);
@@ -92,7 +93,7 @@ function isOurs(value: unknown): boolean {
   return KIND_NAMES.some((known) => known === kind) || String(apiVersion).startsWith(`${GROUP}/`);
 }
 
-/** `BalancePolicy 'lab'` */
+/** Returns a document's kind and name, such as `BalancePolicy 'lab'`. */
 function describe(value: unknown): string | undefined {
   const { kind, metadata } = fieldsOf(value);
   const { name } = fieldsOf(metadata);

@@ -3,8 +3,8 @@ import type { CommandIo } from '../command.ts';
 import { mergeOptions, type OptionValues, optionsInEnvironment, variableOf } from '../option-table.ts';
 
 /**
- * How to connect to a Proxmox cluster, the same for all commands that do. Each option has an environment variable
- * (`variableOf`). Those that pve-cslb has, too, are called as there.
+ * The options for connecting to a Proxmox cluster, shared by all commands. Each option has an environment
+ * variable (`variableOf`). Options that also exist in pve-cslb keep its names.
  */
 export const CONNECTION_OPTIONS = {
   'proxmox-backend': {
@@ -79,10 +79,10 @@ export const CONNECTION_OPTIONS = {
 
 export type ConnectionSettings = OptionValues<typeof CONNECTION_OPTIONS>;
 
-/** How a command reaches the cluster: by its API, or by `pvesh` here or on another machine. */
+/** How a command reaches the cluster: over HTTPS, or by running `pvesh` locally or over SSH. */
 export type Backend = (typeof CONNECTION_OPTIONS)['proxmox-backend']['choices'][number];
 
-/** What pve-cslb calls the backend `ssh`. */
+/** pve-cslb's names for the `ssh` backend. */
 const SSH_OF_PVE_CSLB = /^(openssh|ssh_paramiko)$/;
 
 const ONLY_HTTPS = [
@@ -102,8 +102,8 @@ const THIS_MACHINE = ['localhost', '127.0.0.1', '::1'];
 const SECRETS = ['token-secret', 'proxmox-pass'] as const;
 
 /**
- * The settings of a connection from all their sources. The command line wins over the environment, and that over `earlier`, such
- * as defaults and a configuration file. Warns of secrets on the command line.
+ * Merges the connection settings from all sources. The command line overrides the environment, which
+ * overrides `earlier` (defaults and a configuration file). Warns about secrets on the command line.
  * @throws OperatorError `Usage`
  */
 export function connectionSettings(
@@ -125,7 +125,10 @@ export function connectionSettings(
   return settings;
 }
 
-/** @throws OperatorError `Usage` */
+/**
+ * Returns the selected backend.
+ * @throws OperatorError `Usage`
+ */
 export function backendOf({ 'proxmox-backend': name = 'https' }: ConnectionSettings): Backend {
   const wanted = name.toLowerCase().replace(SSH_OF_PVE_CSLB, 'ssh');
   const backend = CONNECTION_OPTIONS['proxmox-backend'].choices.find((each) => each === wanted);
@@ -134,8 +137,9 @@ export function backendOf({ 'proxmox-backend': name = 'https' }: ConnectionSetti
 }
 
 /**
- * Refuses options on the command line that the backend cannot use. In a file or the environment, it ignores them. It
- * always ignores the port, user and password of pve-cslb, so that old files and command lines keep working.
+ * Rejects command-line options that the backend cannot use. The same options in a file or the environment are
+ * ignored. pve-cslb's port, user and password are always accepted, so that existing files and scripts keep
+ * working.
  * @throws OperatorError `Usage`
  */
 function refuseUseless(typed: ConnectionSettings, backend: 'local' | 'ssh'): void {

@@ -9,14 +9,15 @@ import { stateDirectory } from '../files/state-directory.ts';
 import type { ConnectionSettings } from './connection-options.ts';
 import { knownFingerprints } from './known-certificates.ts';
 
-/** What a client needs to connect over HTTPS. */
+/** The settings that a client needs to connect over HTTPS. */
 export type Connection = Awaited<ReturnType<typeof readConnection>>;
 
-/** Where pveproxy listens on every node. */
+/** The port of pveproxy on every node. */
 const PORT_OF_HTTPS = '8006';
 
 /**
- * Reads the files that the settings name, asks for a secret that is not given, and shows certificates that are new.
+ * Resolves connection settings: reads the referenced files, prompts for a missing secret, and prints newly
+ * trusted certificates.
  * @throws OperatorError
  */
 export async function readConnection(settings: ConnectionSettings, io: CommandIo) {
@@ -53,8 +54,8 @@ function portOf({ 'proxmox-port': port }: ConnectionSettings): string | undefine
 }
 
 /**
- * The nodes as ssh takes them: `ssh://root@pve1`. Without a port, the one of the user's SSH configuration holds. It also does for
- * port 8006, which is in many files of pve-cslb and is never that of an SSH server.
+ * Returns the nodes as SSH destinations, such as `ssh://root@pve1`. Without a port, the user's SSH
+ * configuration applies. Port 8006 is ignored: many pve-cslb files contain it, and it is never an SSH port.
  * @throws OperatorError `Usage`
  */
 export function sshDestinations(settings: ConnectionSettings): readonly string[] {
@@ -101,14 +102,14 @@ async function credentialsOf(settings: ConnectionSettings, io: CommandIo): Promi
   throw usageError('No credentials are given: use an API token (--token-id) or a user (--proxmox-user).');
 }
 
-/** The user may have given the secret too, alone or behind the id as Proxmox VE writes it in a header. */
+/** Redacts a secret that was passed as the token ID, either alone or as `ID=SECRET`. */
 function withoutSecret(id: string): string {
   return id.replace(/=.*/s, '=…').replace(/[\da-f]{8}-[\da-f-]+/gi, '…');
 }
 
-/** A secret from the file that the option names, or else from the person at the terminal. */
+/** Reads a secret from `file`, or prompts for it if no file is given. */
 async function secretIn(file: string | undefined, flag: string, what: string, io: CommandIo) {
-  // Without the line break at the end of the file.
+  // Strip the file's trailing newline.
   if (file !== undefined) return (await readText(file, io)).replace(/\r?\n$/, '');
   const answer = await io.askSecret(`${what}: `);
   if (answer) return answer;

@@ -8,11 +8,11 @@ import { makeFolder, readIfPresent } from '../files/state-directory.ts';
 const ANY_ENDPOINT = '';
 
 /**
- * The fingerprints to pin for `--trust-on-first-use`: those that the file has for the endpoints. For an endpoint that it does not
- * know, the certificate shown now is added, and printed. One that cannot be reached stays unknown.
+ * Returns the fingerprints to pin for `--trust-on-first-use`. If the file has no entry for an endpoint, the
+ * endpoint's current fingerprint is added and printed. An unreachable endpoint stays unknown.
  *
- * @param file Has a line for each certificate: the endpoint and the SHA-256 fingerprint. One that a person has added may be the
- * fingerprint alone, and then holds for any endpoint.
+ * @param file Has one line per certificate: the endpoint and the SHA-256 fingerprint. A line with only a
+ *   fingerprint applies to every endpoint.
  */
 export async function knownFingerprints(
   endpoints: readonly string[],

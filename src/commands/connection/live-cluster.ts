@@ -15,20 +15,21 @@ import { createTerminalLogger } from '../terminal/terminal-logger.ts';
 import { type Connection, readConnection, sshDestinations } from './connection.ts';
 import { backendOf, type ConnectionSettings } from './connection-options.ts';
 
-/** A cluster that answers, and lets us do everything that the command needs. */
+/** A reachable cluster on which the credentials have all privileges that the command needs. */
 export interface LiveCluster {
   readonly client: ProxmoxClient;
-  /** Its state a moment ago. */
+  /** The cluster's state at the time of connecting. */
   readonly probe: ClusterProbe;
 }
 
-/** Like `requestTimeout` of a PveCluster. */
+/** The same as a PveCluster's default `requestTimeout`. */
 const REQUEST_TIMEOUT_MS = 35_000;
 
 /**
- * Connects to a cluster, uses it, and closes the connection. Asks for a secret that is not given. Errors name the options to change.
+ * Connects to a cluster, calls `use`, and closes the connection. Prompts for a missing secret. Errors name
+ * the options to change.
  *
- * @param purpose With `Look`, the credentials need no right to migrate.
+ * @param purpose With `Look`, the credentials do not need VM.Migrate.
  * @throws OperatorError
  */
 export async function withLiveCluster<T>(
@@ -47,14 +48,14 @@ export async function withLiveCluster<T>(
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
     return await use({ client, probe: probed }, signal);
   } catch (error) {
-    // Behind a proxy, nothing is known of the nodes.
+    // Behind a proxy, the nodes' certificates and DNS names cannot be checked directly.
     throw connection && connection.proxy === undefined ? await explained(error, connection) : error;
   } finally {
     await client.close();
   }
 }
 
-/** The client, and how it connects over HTTPS if it does. */
+/** Returns the client and, for the HTTPS backend, its connection settings. */
 async function connect(settings: ConnectionSettings, io: CommandIo) {
   const logger = io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
   const backend = backendOf(settings);
@@ -75,7 +76,7 @@ async function connect(settings: ConnectionSettings, io: CommandIo) {
   return { client, connection };
 }
 
-/** Adds to an error what only the person at the terminal can do about it. */
+/** Adds command-line advice to a connection error. */
 async function explained(error: unknown, { endpoints, fingerprints = [] }: Connection): Promise<unknown> {
   if (isOperatorError(error, 'CertificateUntrusted') && fingerprints.length === 0) {
     const shown = await Promise.all(endpoints.map(shownFingerprint));
@@ -95,7 +96,7 @@ async function explained(error: unknown, { endpoints, fingerprints = [] }: Conne
   return error;
 }
 
-/** Whether the name does not exist. False when the name server does not answer. */
+/** Whether DNS reports that the endpoint's host does not exist. False if the name server does not respond. */
 async function isUnknownHost(endpoint: string): Promise<boolean> {
   const host = new URL(endpoint).hostname.replace(/^\[|\]$/g, '');
   if (isIP(host) !== 0) return false;

@@ -8,14 +8,16 @@ import { ROLE_FORMATS } from './style.ts';
 import { type ItemColumn, printable, tableOf, visibleLength, wrapText } from './table.ts';
 
 const LEAST_BAR = 8;
-/** Reserves room for the word Neutral, so that bars keep their length when the first node becomes neutral. */
+/**
+ * The minimum width of the role column, so that bars keep their length when the first node becomes Neutral.
+ */
 const USUAL_ROLE = 'Neutral'.length;
 const LONGEST_BAR = 60;
 const LONGEST_NAME = 20;
 
 /**
- * Shows the nodes' loads and the migrations from the status of the policy. With short names it fits into 76 columns and nine
- * rows more than there are nodes.
+ * Renders the node loads and migrations from a policy's status. With short names, the output needs 76
+ * columns, and nine rows plus one per node.
  */
 export function dashboard(observation: Observation, view: View): readonly string[] {
   const { policy, imbalances, largestWeight } = observation;
@@ -24,14 +26,14 @@ export function dashboard(observation: Observation, view: View): readonly string
   return [...above, ...migrationTable(observation, { ...view, rows: view.rows - above.length })];
 }
 
-/** The load of each node, as the last evaluation found it. */
+/** Renders each node's load at the last evaluation. */
 export function nodeTable(
   { nodes = [], imbalance }: BalancePolicyStatus,
   largestWeight: number,
   { columns, style }: Pick<View, 'columns' | 'style'>,
 ): readonly string[] {
   const mean = Number(imbalance?.mean ?? 0) / largestWeight;
-  // Optimize knows no weights.
+  // The Optimize strategy has no weights.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
   const formatOf = (role: NodeEntry['role']) => ROLE_FORMATS[role] ?? 'cyan';
   const loadOf = ({ role, weight = 0, cpu, memory }: NodeEntry) => {
@@ -55,12 +57,12 @@ export function nodeTable(
   return table(Math.max(LEAST_BAR, Math.min(LONGEST_BAR, LEAST_BAR + spare)));
 }
 
-/** `34.5%`, or `34.5% (now 60.2%)` where an average differs from the present value. */
+/** Returns `34.5%`, or `34.5% (now 60.2%)` if the average differs from the current value. */
 function withPresent(compared = '-', present?: string): string {
   return present === undefined ? compared : `${compared} (now ${present})`;
 }
 
-/** 0.345 for `34.5%`. */
+/** Parses `34.5%` into 0.345. */
 function shareOf(percentage = '0%'): number {
   return Number.parseFloat(percentage) / 100;
 }

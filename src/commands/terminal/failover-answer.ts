@@ -1,4 +1,4 @@
-/** How `cslb check` and `kubectl cslb check` report each answer. */
+/** The exit code and colour for each result of `cslb check` and `kubectl cslb check`. */
 export const FAILOVER_ANSWERS = {
   Yes: { exitCode: 0, colour: 'green' },
   No: { exitCode: 3, colour: 'red' },

@@ -2,7 +2,7 @@ import type { UsedShares } from '../../balancing/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { type ItemColumn, printable } from './table.ts';
 
-/** Columns that tables of guests and of migrations share. */
+/** Columns shared by the guest and migration tables. */
 export const GUEST = {
   title: 'GUEST',
   cell: ({ type, vmid }: { readonly type: string; readonly vmid: number }) => `${type}/${vmid}`,
@@ -12,7 +12,7 @@ export const MIGRATION = {
   title: 'MIGRATION',
   cell: ({ source, target }: { readonly source: string; readonly target: string }) => `${source} → ${target}`,
 };
-/** How much of a node is used. */
+/** The columns for a node's CPU and memory usage. */
 export const LOADS: readonly ItemColumn<UsedShares>[] = [
   { title: 'CPU', align: 'right', cell: ({ cpuUsedShare }) => formatPercent(cpuUsedShare, '-') },
   { title: 'MEMORY', align: 'right', cell: ({ memoryUsedShare }) => formatPercent(memoryUsedShare, '-') },

@@ -4,13 +4,13 @@ import { visibleLength } from './table.ts';
 
 export type ScreenSize = ReturnType<CommandIo['screenSize']>;
 
-/** What lines depend on besides what they say. */
+/** The rendering context: terminal size, current time and style. */
 export interface View extends ScreenSize {
   readonly now: number;
   readonly style: Style;
 }
 
-/** Makes the lines for a screen of this size. */
+/** Renders the lines for a screen of the given size. */
 export type Page = (size: ScreenSize) => readonly string[];
 
 export type LiveScreen = ReturnType<typeof createLiveScreen>;
@@ -18,29 +18,34 @@ export type LiveScreen = ReturnType<typeof createLiveScreen>;
 const TICK_MS = 250;
 const CLEAR_LINE_END = '\u001b[K';
 const CLEAR_BELOW = '\u001b[J';
-// Terminals that know these show both writes as one. Others ignore them.
+// Synchronized output: terminals that support it draw an update atomically, and others ignore it.
 const BEGIN_UPDATE = '\u001b[?2026h';
 const END_UPDATE = '\u001b[?2026l';
 
-/** The size that a terminal reports. Some serial consoles and CI systems report 0 columns and 0 rows. */
+/**
+ * Returns the terminal size, or 80 by 24 if it is reported as 0, as on some serial consoles and CI systems.
+ */
 export function screenSizeOf({ columns, rows }: Partial<ScreenSize>): ScreenSize {
   return { columns: columns || 80, rows: rows || 24 };
 }
 
-/** Whether a page can be drawn in place. */
+/** Whether output can be redrawn in place. */
 export function canRedraw({ isTerminal, env }: Pick<CommandIo, 'isTerminal' | 'env'>): boolean {
   return isTerminal && env.TERM !== 'dumb';
 }
 
 /**
- * The end of what is on a terminal, which is drawn anew in place. The cursor stays below it and stays visible, so that a program
- * that is killed leaves a usable terminal.
+ * Creates a region at the bottom of the terminal that is redrawn in place. The cursor stays visible below the
+ * region, so that a killed process leaves a usable terminal.
  */
 export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout' | 'screenSize'>) {
   let page: Page = () => [];
   let drawn: readonly string[] = [];
 
-  /** Moves to the first line of what is drawn. A terminal that has become narrower since has wrapped some lines. */
+  /**
+   * Returns the escape sequence that moves to the region's first line, allowing for lines that a resize has
+   * wrapped.
+   */
   function backToTop(): string {
     const rows = rowsOf(drawn, screenSize().columns);
     return rows === 0 ? '\r' : `\u001b[${rows}A\r`;
@@ -60,12 +65,12 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
 
   const timer = setInterval(drawPage, TICK_MS);
   return {
-    /** Draws the page now, and again when the terminal is resized or time changes what it says. */
+    /** Draws the content now, and redraws it whenever a resize or the passing time changes it. */
     show(next: Page): void {
       page = next;
       drawPage();
     },
-    /** What is written to it appears above the page. Takes whole lines. */
+    /** Returns a sink that prints whole lines above the region. */
     above: (sink: TextSink): TextSink => ({
       write(text) {
         if (drawn.length > 0) stdout.write(`${backToTop()}${CLEAR_BELOW}`);
@@ -74,10 +79,13 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
         drawPage();
       },
     }),
-    /** Stops drawing. The last page stays on the terminal; with `last`, that one does, however long it is. */
+    /**
+     * Stops redrawing and leaves the content on the terminal. `last` replaces the content and is not
+     * truncated.
+     */
     end(last?: Page): void {
       clearInterval(timer);
-      // Drawn in any case: the terminal may have written `^C` below it.
+      // Always redraw, because the terminal may have echoed `^C` below the region.
       draw(last ? last({ ...screenSize(), rows: Number.POSITIVE_INFINITY }) : drawn);
       drawn = [];
       page = () => [];
@@ -85,7 +93,9 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
   };
 }
 
-/** Leaves the last row to the cursor. Otherwise the terminal would scroll. */
+/**
+ * Truncates lines to the screen, leaving the last row for the cursor so that the terminal does not scroll.
+ */
 function firstRows(lines: readonly string[], { columns, rows }: ScreenSize): readonly string[] {
   const cut = lines.findIndex((_, index) => rowsOf(lines.slice(0, index + 1), columns) >= rows);
   return cut < 0 ? lines : lines.slice(0, cut);

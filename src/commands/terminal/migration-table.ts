@@ -11,12 +11,12 @@ import { fit, type ItemColumn, tableOf } from './table.ts';
 
 type Row = Pick<PlanEntry, 'type' | 'vmid' | 'name' | 'source' | 'target'> & {
   readonly memory?: string;
-  /** With a bar of this width. */
+  /** Renders the state with a progress bar of the given width. */
   readonly shownState: (width: number) => string;
   readonly time: string;
 };
 
-/** How much of each migration is shown, from the widest table to the narrowest. */
+/** The table layouts, from widest to narrowest. */
 const LAYOUTS = [
   { name: 20, bar: 16, hasMemory: true },
   { name: 12, bar: 8, hasMemory: true },
@@ -24,7 +24,10 @@ const LAYOUTS = [
   { name: 0, bar: 0, hasMemory: false },
 ];
 
-/** The migrations under way, then those that wait, then those that ended, as many as fit. No lines when there are none. */
+/**
+ * Renders as many migrations as fit: in flight first, then waiting, then finished. Returns no lines if there
+ * are no migrations.
+ */
 export function migrationTable(
   { policy, waiting, begun }: Observation,
   { columns, rows, now, style }: View,

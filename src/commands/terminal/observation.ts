@@ -2,20 +2,24 @@ import type { PlanEntry } from '../../api/generated/balance-policy.ts';
 import type { StoredPolicy } from '../../controllers/resources.ts';
 import { isOfPlan } from '../../migrations/record/migration-record.ts';
 
-/** The latest state of a policy, and what is remembered of earlier ones. */
+/** A policy's latest state, plus values accumulated from its earlier states. */
 export interface Observation {
   readonly policy: StoredPolicy;
-  /** One for each evaluation, oldest first: `61.5%`. */
+  /** The imbalance at each evaluation, oldest first, such as `61.5%`. */
   readonly imbalances: readonly string[];
-  /** The largest of all nodes in all evaluations so far, at least 1. */
+  /** The highest node weight in any evaluation so far, at least 1. */
   readonly largestWeight: number;
-  /** Planned migrations that are still to begin. */
+  /** Planned migrations that have not started. */
   readonly waiting: readonly PlanEntry[];
-  /** When the migrations under way began, by id. */
+  /** The start time of each in-flight migration, by ID. */
   readonly begun: ReadonlyMap<string, number>;
 }
 
-/** @param now Milliseconds since the epoch. The cluster's clock may differ, so it counts only where nothing was seen before. */
+/**
+ * Adds a policy's new state to the previous observation.
+ * @param now Local time in milliseconds since the epoch. The cluster's clock may differ, so its start times
+ *   are used only for the first observation.
+ */
 export function observe(before: Observation | undefined, policy: StoredPolicy, now: number): Observation {
   const { status = {} } = policy;
   const { migrations = [], nodes = [], history = [], plan } = status;

@@ -3,7 +3,7 @@ import type { NodeRole } from '../../balancing/plan.ts';
 
 export type Format = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 
-/** Marks up text for people. */
+/** Applies a terminal format to text. */
 export type Style = (format: Format, text: string) => string;
 
 interface Terminal {
@@ -13,7 +13,7 @@ interface Terminal {
 
 export const plainStyle: Style = (_, text) => text;
 
-/** How each role of a node is shown. */
+/** The colour of each node role. */
 export const ROLE_FORMATS: Readonly<Partial<Record<NodeRole, Format>>> = {
   Overloaded: 'red',
   Source: 'yellow',
@@ -22,8 +22,8 @@ export const ROLE_FORMATS: Readonly<Partial<Record<NodeRole, Format>>> = {
 };
 
 /**
- * Uses colours only on a terminal, and never when NO_COLOR is set (https://no-color.org).
- * @param noColor Whether an option says the same.
+ * Returns a style that uses colours only on a terminal, and never if NO_COLOR is set (https://no-color.org).
+ * @param noColor Whether a flag disables colours.
  */
 export function styleFor({ env, isTerminal }: Terminal, noColor = false): Style {
   if (noColor || !isTerminal || env.NO_COLOR || env.TERM === 'dumb') return plainStyle;

@@ -8,18 +8,18 @@ export interface Column {
   readonly align?: 'left' | 'right';
 }
 
-/** A column of a table that has a line for each item. */
+/** A column of a table with one row per item. */
 export interface ItemColumn<T> extends Column {
   readonly cell: (item: T, index: number) => string;
 }
 
 const GAP = '  ';
-/** What is printed once has it on any terminal, and in files. */
+/** The width of static output, on any terminal and in files. */
 const USUAL_WIDTH = 80;
 
 /**
- * The lines of a table of items, with bold titles where the style has any, and without columns that a condition left out. `below` gives
- * what stands below the row of an item.
+ * Renders a table of items with bold titles. Columns given as `false` are omitted. `below` returns extra
+ * lines to print under an item's row.
  */
 export function tableOf<T>(
   items: readonly T[],
@@ -33,7 +33,7 @@ export function tableOf<T>(
   return [style('bold', titles), ...items.flatMap((item, index) => [lines[index] ?? '', ...below(item)])];
 }
 
-/** The lines of an aligned table, titles first. Cells may contain terminal styles, which take no width. */
+/** Renders an aligned table, titles first. Terminal styles in cells do not count towards the width. */
 export function formatTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string[] {
   const titles = columns.map(({ title }) => title);
   const widths = columns.map((_, index) =>
@@ -48,8 +48,8 @@ export function formatTable(columns: readonly Column[], rows: readonly (readonly
 }
 
 /**
- * Breaks a text at spaces into lines of at most `width` columns. Only a single long word may exceed it, or a command in
- * backquotes, which can be pasted only if it stays in one piece.
+ * Wraps text at spaces into lines of at most `width` columns. Long words and commands in backquotes are never
+ * split, so that commands can be pasted.
  */
 export function wrapText(text: string, width = USUAL_WIDTH, indent = ''): string[] {
   const lines: string[] = [];
@@ -66,14 +66,14 @@ export function wrapText(text: string, width = USUAL_WIDTH, indent = ''): string
   return [...lines, indent + line];
 }
 
-/** Wraps a text that begins behind a lead. Its other lines begin below its first word. */
+/** Wraps text after a prefix, with a hanging indent as wide as the prefix. */
 export function wrapBehind(lead: string, text: string, width = USUAL_WIDTH): string[] {
   const indent = ' '.repeat(visibleLength(lead));
   const [first = '', ...more] = wrapText(text, width, indent);
   return [lead + first.slice(indent.length), ...more];
 }
 
-/** The lines of sentences that may have foreign text. */
+/** Sanitises and wraps notes, which may contain untrusted text. */
 export function noteLines(notes: readonly string[]): readonly string[] {
   return notes.flatMap((note) => wrapText(printable(note)));
 }
@@ -89,7 +89,7 @@ function wordsOf(text: string): readonly string[] {
   return words;
 }
 
-/** Joins the lines of paragraphs, with an empty line between two of them. Leaves out those without lines. */
+/** Joins paragraphs with a blank line between them, omitting empty paragraphs. */
 export function paragraphs(texts: readonly (readonly string[])[]): string {
   return texts
     .filter((lines) => lines.length > 0)
@@ -97,7 +97,7 @@ export function paragraphs(texts: readonly (readonly string[])[]): string {
     .join('\n');
 }
 
-/** Makes foreign text safe for a terminal: takes out control characters and cuts it to a length. */
+/** Makes untrusted text safe for a terminal: removes control characters and truncates it to `length`. */
 export function printable(text: string, length = Number.POSITIVE_INFINITY): string {
   const clean = oneLine(text);
   return clean.length <= length ? clean : `${clean.slice(0, length - 1)}…`;

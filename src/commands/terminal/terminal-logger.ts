@@ -2,7 +2,7 @@ import { oneLine } from '../../lib/foreign-text.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { TextSink } from '../command.ts';
 
-/** Writes every log line for people: `Called the Proxmox API (method: GET, path: /version)`. */
+/** Returns a logger with human-readable lines: `Called the Proxmox API (method: GET, path: /version)`. */
 export function createTerminalLogger(stderr: TextSink, bindings: object = {}): Logger {
   function log(fields: object, message: string): void {
     const details = Object.entries({ ...bindings, ...fields }).map(

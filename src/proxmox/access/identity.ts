@@ -12,21 +12,24 @@ const LONGEST_PEM = 16 * 1024;
 
 export interface ClusterIdentity {
   /**
-   * Identifies the physical cluster, whichever endpoint or PveCluster leads to it: by its name and the fingerprint of its root CA.
-   * Where PVE does not show that fingerprint, a digest of the nodes' fingerprints replaces it.
+   * Identifies the physical cluster by its name and its root CA's fingerprint, independently of the endpoint
+   * or PveCluster. If Proxmox does not report that fingerprint, a digest of the nodes' fingerprints is used.
    */
   readonly identity: string;
   /**
-   * Whether that CA itself signed the certificate of each endpoint that answered. Any server can claim an identity, since names and
-   * CAs are no secrets. It does not matter whether the PveCluster's owner trusts the certificate.
+   * Whether the root CA signed the certificate of every endpoint that responded. Any server can claim an
+   * identity, because cluster names and CA certificates are public. This check is independent of which
+   * certificates the PveCluster trusts.
    */
   readonly identityProven: boolean;
 }
 
 /**
- * Throws when a call fails, because an identity that depends on the network would look like another cluster.
+ * Reads the cluster's identity. Throws if a request fails, because a fallback identity would make a network
+ * error look like a different cluster.
  *
- * @param answers By which the cluster is judged besides: each of them has to come from it.
+ * @param responses The probe's other responses. The identity is proven only if all of them came from this
+ *   cluster.
  */
 export async function readIdentity(
   reader: BoundReader,
@@ -50,13 +53,14 @@ export async function readIdentity(
 }
 
 /**
- * Whether the CA with this fingerprint signed the certificate of the endpoint that answered. PVE's CA signs the nodes' certificates
- * directly. Dates do not matter: with pinned certificates PVE works with expired ones, and stays the same cluster.
+ * Whether the CA with this fingerprint signed the responding endpoint's certificate. The Proxmox CA signs
+ * node certificates directly. Expiry is ignored: a pinned certificate still works after it expires, and the
+ * cluster is still the same.
  */
 function isSignedBy(pem: string | undefined, fingerprint: string, { certificate }: ProxmoxAnswer): boolean {
   if (!certificate || pem === undefined || pem.length > LONGEST_PEM) return false;
   try {
-    // Without its first and last line, and without its line breaks, which may have been changed.
+    // Decode the PEM body directly, because its line breaks may have been altered.
     const authority = new X509Certificate(Buffer.from(pem.replace(/-----[A-Z ]+-----/g, ''), 'base64'));
     return (
       authority.fingerprint256 === fingerprint &&

@@ -3,12 +3,15 @@ import { type AnswerOf, oneOf, record } from '../answers/schema.ts';
 
 export type Permissions = AnswerOf<typeof permissions>;
 
-/** GET /access/permissions (docs/proxmox-api.md §4.13): privileges by path. 1 means that the privilege also holds below the path. */
+/**
+ * GET /access/permissions (docs/proxmox-api.md §4.13): privileges by path. 1 means that the privilege
+ * propagates.
+ */
 export const permissions = record(record(oneOf(0, 1)));
 
 /**
- * The smallest set that works (docs/proxmox-api.md §8), in the words of docs/proxmox.md. A token may have the privileges for
- * guests on only some guests or pools.
+ * The minimal privileges for balancing (docs/proxmox-api.md §8), as listed in docs/proxmox.md. The guest
+ * privileges may be limited to some guests or pools.
  */
 export const NEEDED_PRIVILEGES = [
   needed('Sys.Audit', '/', [], 'to read quorum, HA, tasks and options of the cluster'),
@@ -19,22 +22,23 @@ export const NEEDED_PRIVILEGES = [
   needed('Pool.Audit', '/pool', ['/pool'], 'to see which pool a guest is in'),
 ];
 
-/** What it takes to reboot nodes, beside the others. */
+/** The additional privileges for rebooting nodes. */
 const POWER_PRIVILEGES = [needed('Sys.PowerMgmt', '/nodes', ['/nodes'], 'to reboot nodes')];
 
 type NeededPrivilege = ReturnType<typeof needed>;
 
 /**
- * @param areas Besides `/`, it is enough to have the privilege on one of these paths or below.
- * @param purpose What the operator needs it for.
+ * Declares a required privilege.
+ * @param areas The paths other than `/` on or below which a grant is sufficient.
+ * @param purpose Why the operator needs the privilege.
  */
 function needed(privilege: string, on: string, areas: readonly string[], purpose: string) {
   return { privilege, on, areas, purpose };
 }
 
-/** The credentials lack so much that not even the state of the cluster could be read. */
+/** The credentials lack required privileges. */
 export class MissingPrivilegesError extends OperatorError {
-  /** From `missingPrivileges`. */
+  /** The result of `missingPrivileges`. */
   readonly missing: readonly string[];
 
   constructor(missing: readonly string[]) {
@@ -43,30 +47,33 @@ export class MissingPrivilegesError extends OperatorError {
   }
 }
 
-/** The missing privileges, as `VM.Migrate on /vms`. */
+/** Returns the missing privileges, such as `VM.Migrate on /vms`. */
 export function missingPrivileges(
   permissions: Permissions,
   needed: readonly NeededPrivilege[] = NEEDED_PRIVILEGES,
 ): readonly string[] {
   const missing = needed.filter((each) => !isGranted(permissions, each)).map(nameOf);
-  // A role on `/` also holds on `/nodes`, so one line is enough.
+  // A role on `/` propagates to `/nodes`, so one entry is enough.
   return missing.includes('Sys.Audit on /')
     ? missing.filter((name) => name !== 'Sys.Audit on /nodes')
     : missing;
 }
 
-/** The missing privileges of those that it takes to reboot nodes and, if wanted, to start guests again that this shut down. */
+/**
+ * Returns the privileges that are missing to reboot nodes and, with `startsGuests`, to restart guests
+ * afterwards.
+ */
 export function missingPowerPrivileges(permissions: Permissions, startsGuests = false): readonly string[] {
   const missing = missingPrivileges(permissions, POWER_PRIVILEGES);
-  // A guest that can be shut down, but not started, would stay down.
+  // Without VM.PowerMgmt, a guest that the reboot shuts down would stay down.
   return startsGuests && !holdsForAllGuests(permissions, 'VM.PowerMgmt')
     ? [...missing, 'VM.PowerMgmt on /vms']
     : missing;
 }
 
 /**
- * Whether the credentials see every guest. A token may be for some guests only, and Proxmox does not list the others at all. It
- * does not list paths with the role NoAccess either, so guests that this role hides are not noticed.
+ * Whether the credentials can see every guest. Proxmox silently omits guests outside a token's scope. It also
+ * omits paths with the NoAccess role, so this check cannot detect guests hidden by that role.
  */
 export function seesAllGuests(permissions: Permissions): boolean {
   return holdsForAllGuests(permissions, 'VM.Audit');
@@ -80,7 +87,7 @@ function holdsForAllGuests(permissions: Permissions, privilege: string): boolean
   );
 }
 
-/** A sentence for people that says what is missing, why it is needed, and what to do. */
+/** Returns a message that lists the missing privileges, why each is needed, and how to grant them. */
 export function describeMissing(missing: readonly string[]): string {
   const list = missing.map((name) => {
     const needed = NEEDED_PRIVILEGES.find((each) => nameOf(each) === name);
@@ -96,7 +103,7 @@ export function nameOf({ privilege, on }: NeededPrivilege): string {
 function isGranted(permissions: Permissions, { privilege, areas }: NeededPrivilege): boolean {
   return Object.entries(permissions).some(([path, privileges]) => {
     if (!Object.hasOwn(privileges, privilege)) return false;
-    // On `/` it holds for the paths below only when it propagates.
+    // A privilege on `/` applies to deeper paths only if it propagates.
     if (path === '/') return areas.length === 0 || privileges[privilege] === 1;
     return areas.some((area) => path === area || path.startsWith(`${area}/`));
   });

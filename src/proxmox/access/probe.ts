@@ -11,13 +11,16 @@ import { MissingPrivilegesError, missingPrivileges, permissions } from './missin
 /** GET /version (docs/proxmox-api.md §4.1). */
 const version = object({ version: text({ minLength: 1, maxLength: 64 }) });
 
-/** A hanging node must not fail the probe of its cluster. */
+/** The timeout for reading host memory, so that one hanging node does not fail the cluster's probe. */
 const HOST_MEMORY_TIMEOUT_MS = 3_000;
 
 /** The identity and health of a cluster. */
 export type ClusterProbe = Omit<Awaited<ReturnType<typeof probe>>, 'loads'>;
 
-/** Makes five or six calls. Throws `MissingPrivilegesError` when the credentials cannot even read the cluster's status. */
+/**
+ * Reads a cluster's identity and health in five or six requests. Throws `MissingPrivilegesError` if the
+ * credentials cannot read the cluster status.
+ */
 export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemory?: HostMemory) {
   const bound = bind(reader, signal);
   const [versionAnswer, permissionsAnswer] = await Promise.all([
@@ -37,7 +40,7 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
   const answers = [versionAnswer, permissionsAnswer, statusAnswer, resourcesAnswer];
   const identity = await readIdentity(bound, name, answers);
   if (hostMemory?.isNew()) {
-    // The load history starts with this probe. Later, inventories keep the figures up to date.
+    // The load history starts with this probe. Later inventories keep the statistics up to date.
     const online = nodes.filter((node) => node.online).map((node) => node.name);
     const limited = bind(reader, AbortSignal.any([signal, AbortSignal.timeout(HOST_MEMORY_TIMEOUT_MS)]));
     await hostMemory
@@ -50,14 +53,16 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
     quorate: isQuorate(status),
     nodes: { total: nodes.length, online: nodes.filter((node) => Boolean(node.online)).length },
     loads: observeLoads(hostMemory?.apply(resources) ?? resources),
-    /** Without templates. */
+    /** The guest counts, excluding templates. */
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },
     missingPrivileges: missing,
     proxmoxTime: Math.min(versionAnswer.proxmoxTime, statusAnswer.proxmoxTime, resourcesAnswer.proxmoxTime),
   };
 }
 
-/** Replaces a `Forbidden` error, which names one privilege, with one that names all missing ones. */
+/**
+ * Replaces a `Forbidden` error, which names one privilege, with an error that lists all missing privileges.
+ */
 async function namingAll<T>(missing: readonly string[], call: Promise<T>): Promise<T> {
   try {
     return await call;

@@ -13,10 +13,10 @@ export const WITHOUT_VM_MIGRATE =
 const PRECONDITION = /^(.*\/(qemu|lxc)\/\d+\/)migrate$/;
 
 /**
- * A reader for a user who may read a cluster, but not migrate anything there.
+ * Wraps a reader for a user who may read the cluster but lacks VM.Migrate.
  *
- * Proxmox VE says what binds a guest to its node only to those who may migrate it. For others, this reads it from the guest's
- * configuration, as far as it is there.
+ * Proxmox reports a guest's migration preconditions only to users who may migrate it. For other users, the
+ * wrapper derives as much as possible from the guest's configuration.
  */
 export function createReadOnlyUser<R extends ProxmoxReader>(reader: R) {
   let hasAssumed = false;
@@ -51,14 +51,14 @@ export function createReadOnlyUser<R extends ProxmoxReader>(reader: R) {
 
   return {
     reader: { ...reader, get },
-    /** A reader for locked guests, whose preconditions Proxmox reports to no user. */
+    /** A reader for locked guests, whose preconditions Proxmox never reports. */
     configReader: { ...reader, get: getFromConfig },
-    /** What had to be assumed so far, as sentences. */
+    /** Returns messages that describe the assumptions made so far. */
     notes: (): readonly string[] => (hasAssumed ? [WITHOUT_VM_MIGRATE] : []),
   };
 }
 
-/** What the same request says to those who may migrate the VM (docs/proxmox-api.md §6.1). */
+/** Builds a VM's precondition response from its configuration (docs/proxmox-api.md §6.1). */
 function boundBy(config: GuestConfig, localStorages: ReadonlySet<string>): VmPrecondition {
   return {
     local_disks: volumesIn(config, DRIVES)
