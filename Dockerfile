@@ -1,4 +1,4 @@
-# The operator and the command `cslb`. docs/decisions/image.md says why it is made like this.
+# The operator and the command `cslb`. docs/development/decisions/container-image.md says why it is made like this.
 # Docker goes by the digest and ignores the tag beside it: a new version needs its own digest.
 ARG BUILD_IMAGE=docker.io/library/node:24.21.0-trixie-slim@sha256:173f125896c3b47ddf056734c7ea789d04595a6a08769a8f78e0df642781fb66
 ARG BASE_IMAGE=gcr.io/distroless/cc-debian13:nonroot@sha256:e792ab3d241a468a4fd7519ddbbebe66b49b5f365771716ea688ad40b6c6f1c2

@@ -39,7 +39,7 @@ export function slowestFiles({ files }: Counts): string[] {
   return ['The slowest test files:', ...lines];
 }
 
-/** New tests have to fit in as well (docs/releasing.md). */
+/** New tests have to fit in as well (docs/development/releasing.md). */
 const MOST_MINUTES = 10;
 
 export function timeLine(milliseconds: number): string {

@@ -11,7 +11,7 @@ import { PrerequisiteError } from './prerequisites.mjs';
 
 const NODE_MANIFEST = 'scripts/node';
 
-/** Where package.json files are, as package-lock.json names them. docs/decisions/packages.md says what each is for. */
+/** Where package.json files are, as package-lock.json names them. docs/development/decisions/npm-packages.md says what each is for. */
 export const ALL_MANIFESTS = ['', NODE_MANIFEST, 'test'];
 /** For `cslb` and the demo. They run the sources of the program, and need Node 24 for that. */
 export const PROGRAM_MANIFESTS = isRecentNode() ? [''] : ['', NODE_MANIFEST];

@@ -1,4 +1,4 @@
-/** Records how an earlier release ends the borderline cases that were added after it (docs/releasing.md). */
+/** Records how an earlier release ends the borderline cases that were added after it (docs/development/releasing.md). */
 import { readReleases } from '../test/support/released/release-folder.ts';
 import { recordOutcomes } from './release-record/outcomes.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Records what this checkout offers and stores in `test/fixtures/released/COMMIT/`. From then on, the tests compare every later version with it
- * (docs/releasing.md). What an earlier release has recorded in the same words is left out.
+ * (docs/development/releasing.md). What an earlier release has recorded in the same words is left out.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';

@@ -5,7 +5,7 @@ import { changedReleases } from './release-record/digests.ts';
 const changed = changedReleases(RELEASES_FOLDER);
 if (changed.length > 0) {
   console.error(
-    `test/fixtures/released: ${changed.join(', ')} is not as it was recorded. People rely on what a release offered, so take the change back and mend the code (docs/releasing.md).`,
+    `test/fixtures/released: ${changed.join(', ')} is not as it was recorded. People rely on what a release offered, so take the change back and mend the code (docs/development/releasing.md).`,
   );
   process.exitCode = 1;
 }

@@ -1,4 +1,4 @@
-# docs/releasing.md says how a release is made, and how to check what this publishes.
+# docs/development/releasing.md says how a release is made, and how to check what this publishes.
 name: Release
 on:
   push:

@@ -13,14 +13,14 @@ import { kindSection, reportSection } from './kind-section.ts';
 import { ANNOTATIONS, SECRET_KEYS, SECRET_RULES, TAGS } from './other-names.ts';
 import { code, table } from './table.ts';
 
-const PATH = 'docs/api.md';
+const PATH = 'docs/reference/api.md';
 
 const INTRODUCTION = `<!-- Generated from crds/ and src/api/ by \`npm run generate\`. Do not edit. -->
 
 # The API: \`${API_VERSION}\`
 
-Every field of our kinds, and every word that their status uses. [policy.md](policy.md) explains what a policy does,
-[maintenance.md](maintenance.md) how nodes are rebooted, [connection.md](connection.md) how a cluster is connected.
+Every field of our kinds, and every word that their status uses. [policy.md](../guides/policy.md) explains what a policy does,
+[maintenance.md](../guides/maintenance.md) how nodes are rebooted, [connection.md](../guides/connection.md) how a cluster is connected.
 
 A field \`list[]\` is an entry of \`list\`. A duration has numbers with units: \`ms\`, \`s\`, \`m\` or \`h\`. Times are RFC 3339, in UTC.
 The API server refuses what is not allowed, and its message has the words in the column "Allowed".`;

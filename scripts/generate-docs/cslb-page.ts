@@ -7,7 +7,7 @@ import { type OptionTable, usageOf, variableOf } from '../../src/commands/option
 import type { GeneratedFile } from '../generate/generated-file.ts';
 import { code, table } from './table.ts';
 
-const PATH = 'docs/cslb.md';
+const PATH = 'docs/reference/cslb.md';
 const CONNECTION = 'connection';
 
 /**

@@ -3,7 +3,7 @@ import type { Column, KindDefinition } from '../generate/kind-definition.ts';
 import { type Field, fieldsOf } from './field.ts';
 import { code, table } from './table.ts';
 
-/** The section of docs/api.md about one kind. */
+/** The section of docs/reference/api.md about one kind. */
 export function kindSection(definition: KindDefinition, conditions: ConditionMeanings): string {
   const { kind, schema } = definition;
   const { apiVersion, kind: kindField, spec, status } = schema.properties ?? {};

@@ -19,7 +19,7 @@ export const TAGS: Readonly<Record<string, string>> = {
 };
 
 export const SECRET_RULES = `It has the type \`${SECRET_TYPE}\` and is in the namespace of the PveCluster. It holds either \`tokenId\` and
-\`tokenSecret\`, or \`username\` and \`password\`, not both. [connection.md](connection.md) has examples.`;
+\`tokenSecret\`, or \`username\` and \`password\`, not both. [connection.md](../guides/connection.md) has examples.`;
 
 export const SECRET_KEYS: Readonly<Record<string, string>> = {
   tokenId: 'The id of an API token with its user, such as `balancer@pve!operator`.',

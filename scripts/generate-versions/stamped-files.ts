@@ -17,7 +17,7 @@ export function stampedFiles(root: URL): readonly GeneratedFile[] {
   const { version }: Package = JSON.parse(read(root, 'package.json'));
   const stamps: readonly (readonly [path: string, ...Stamp[]])[] = [
     ['Dockerfile', { place: /^(ARG VERSION=)(.*)$/m, version }],
-    ['docs/releasing.md', { place: /^(VERSION=)(.*)$/m, version }],
+    ['docs/development/releasing.md', { place: /^(VERSION=)(.*)$/m, version }],
     ...globSync('helm/*/Chart.yaml', { cwd: root }).map(
       (path) => [path, ...chartStamps(path, version)] as const,
     ),

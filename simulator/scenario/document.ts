@@ -202,7 +202,7 @@ const JUDGE = record(
 );
 
 /**
- * A scenario as people write it in YAML (docs/simulator.md). This is its only description: JSON Schema, types and defaults
+ * A scenario as people write it in YAML (docs/reference/simulator.md). This is its only description: JSON Schema, types and defaults
  * come from here. `references.ts` checks what a schema cannot.
  */
 export const SCENARIO = record(

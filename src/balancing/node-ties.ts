@@ -7,7 +7,7 @@ import { SPEC_TERMS } from './setting-terms.ts';
 
 /**
  * The tie that forbids a guest's migration to a node. Balancing respects every tie that the policy does not
- * ignore. A drain or a Pin overrides those that would not cause an outage (docs/decisions/node-ties.md).
+ * ignore. A drain or a Pin overrides those that would not cause an outage (docs/development/decisions/node-ties.md).
  */
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   const { ignoredTies, terms = SPEC_TERMS } = index.settings;

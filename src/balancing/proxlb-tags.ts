@@ -5,7 +5,7 @@ import { compareNames, groupPairs } from './order.ts';
 import type { PlacementRule } from './placement.ts';
 import type { PlacementSettings } from './plan.ts';
 
-/** Translates the tags of ProxLB into placement rules (docs/coming-from-proxlb.md). */
+/** Translates the tags of ProxLB into placement rules (docs/guides/coming-from-proxlb.md). */
 
 const PIN_PREFIX = 'plb_pin_';
 

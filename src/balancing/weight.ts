@@ -15,7 +15,7 @@ export interface NodeWeight {
 
 /**
  * A resource with nothing free counts as if 1 % of it were free: its capacity is then 100 times what is free
- * (docs/decisions/overloaded-nodes.md).
+ * (docs/development/decisions/overloaded-nodes.md).
  */
 const SATURATED_RATIO = 100;
 const LEAST_CPU_MHZ = 0.001;

@@ -23,7 +23,7 @@ export function chooseWorthwhileMoves(situation: CslbSituation): CslbChoice {
   for (let chosen = first; chosen.length > 0; chosen = chooseMoves({ ...situation, sources })) {
     const outlook = withoutSetbacks(chosen, situation);
     const { moves, predicted } = outlook;
-    // An overloaded node keeps its weight until it has something free again (docs/decisions/overloaded-nodes.md).
+    // An overloaded node keeps its weight until it has something free again (docs/development/decisions/overloaded-nodes.md).
     const relieves = moves.some(({ source }) => source.overloaded);
     if (relieves || (moves.length > 0 && !isSlightGain(imbalance, predicted, settings.minimumGain))) {
       return { ...outlook, setbacks: [] };

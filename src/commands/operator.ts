@@ -30,7 +30,7 @@ const GRACE_MS = 20_000;
 const API_TIMEOUT_MS = 15_000;
 /**
  * V8 flags that save memory by collecting garbage earlier and using fewer compilers
- * (docs/decisions/image.md).
+ * (docs/development/decisions/container-image.md).
  */
 const MEMORY_FLAGS = [
   '--heap-growing-percent=30',

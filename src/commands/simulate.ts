@@ -38,7 +38,7 @@ export const simulate: Command = {
   help: `Usage: cslb simulate --scenario FILE [--listen HOST:PORT] [--speed N] [--ca-out FILE] [--output text|json]
 
 Serves the simulated Proxmox VE cluster of a scenario over HTTPS, as a real one would answer, until it is stopped
-with SIGINT or SIGTERM. docs/simulator.md describes scenarios.
+with SIGINT or SIGTERM. docs/reference/simulator.md describes scenarios.
 
 Options:
 ${describeOptions(OPTIONS)}

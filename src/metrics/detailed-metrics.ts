@@ -16,7 +16,7 @@ const STATES: readonly MigrationState[] = ['Pending', 'Running', 'Queued', 'Over
 /**
  * Creates the registry of `/metrics/detailed`: everything in `/metrics`, plus the series omitted there to
  * limit cardinality. Alerts and dashboards written for the first release need those series
- * (docs/decisions/detailed-metrics.md).
+ * (docs/development/decisions/detailed-metrics.md).
  */
 export function createDetailedMetrics(
   small: Registry,

@@ -29,7 +29,7 @@ export interface OperatorMetricsOptions {
   readonly maintenances: () => readonly StoredMaintenance[];
 }
 
-/** The metrics of the operator, and the observers that update them. docs/metrics.md lists them. */
+/** The metrics of the operator, and the observers that update them. docs/reference/metrics.md lists them. */
 export type OperatorMetrics = ReturnType<typeof createOperatorMetrics>;
 
 /** Creates the metrics in a private registry, because tests run several operators in one process. */

@@ -11,7 +11,7 @@ export function Overview({ clusters }: { readonly clusters: readonly ClusterView
         <h1>There is no cluster yet.</h1>
         <p>
           You can see no PveCluster and no BalancePolicy here. Create both, and they appear. The manual says
-          how, in docs/install.md.
+          how, in docs/guides/install.md.
         </p>
       </div>
     );

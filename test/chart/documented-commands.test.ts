@@ -23,8 +23,8 @@ function blocksOf(page: string, heading: string): readonly string[] {
   );
 }
 
-describe('the commands of docs/install.md, on an empty cluster,', () => {
-  const page = read('docs/install.md');
+describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
+  const page = read('docs/guides/install.md');
   const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-install-'));
   let controlPlane: ControlPlane;
   let path: string;

@@ -10,7 +10,7 @@ import { renderChart } from '../support/chart/render-chart.ts';
 import { DOCUMENTED_VALUES } from '../support/documentation/documented-values.ts';
 
 const ROOT = new URL('../../', import.meta.url);
-const PAGE = 'docs/install.md';
+const PAGE = 'docs/guides/install.md';
 
 /** The words of each `helm` command in a block of shell. */
 function helmCommands(): readonly (readonly string[])[] {
@@ -22,10 +22,10 @@ describe('what the documentation installs', () => {
   it('are releases of both charts, by Flux and by Argo CD as well', () => {
     const places = DOCUMENTED_VALUES.map(({ place, chart }) => `${place.split(',')[0]}: ${chart}`);
     expect(places).to.deep.equal([
-      'docs/install.md: pve-cslb-policies',
-      'docs/gitops.md: pve-cslb-operator',
-      'docs/gitops.md: pve-cslb-policies',
-      'docs/gitops.md: pve-cslb-operator',
+      'docs/guides/install.md: pve-cslb-policies',
+      'docs/guides/gitops.md: pve-cslb-operator',
+      'docs/guides/gitops.md: pve-cslb-policies',
+      'docs/guides/gitops.md: pve-cslb-operator',
     ]);
   });
 

@@ -53,7 +53,7 @@ describe('the expressions of alerts and dashboard', () => {
     expect(() => selectorsOf('sum by (policy) (rate(x[5m])')).to.throw('not PromQL');
   });
 
-  it('are held against docs/metrics.md, with their labels', () => {
+  it('are held against docs/reference/metrics.md, with their labels', () => {
     expect(undocumentedIn('pve_cslb_imbalance_ratio{policy="x"}')).to.deep.equal([]);
     expect(undocumentedIn('rate(pve_cslb_migration_duration_seconds_bucket[5m])')).to.deep.equal([]);
     expect(undocumentedIn('pve_cslb_imbalance_ratio_bucket')).to.deep.equal([

@@ -51,10 +51,12 @@ describe('the examples of the documentation, on an API server', () => {
     });
   }
 
-  it('can be put into a policy by the command of docs/policy.md, where they show only a change', async () => {
-    const page = readFileSync(new URL('../../docs/policy.md', import.meta.url), 'utf8');
+  it('can be put into a policy by the command of docs/guides/policy.md, where they show only a change', async () => {
+    const page = readFileSync(new URL('../../docs/guides/policy.md', import.meta.url), 'utf8');
     const [, command = ''] = /^kubectl (patch .*) change\.yaml$/m.exec(page) ?? [];
-    const [whole, ...others] = DOCUMENTED_MANIFESTS.filter((manifest) => manifest.page === 'docs/policy.md');
+    const [whole, ...others] = DOCUMENTED_MANIFESTS.filter(
+      (manifest) => manifest.page === 'docs/guides/policy.md',
+    );
     const change = others.find(({ shown }) => shown.every(isChange));
     const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-docs-'));
     const file = join(directory, 'change.yaml');

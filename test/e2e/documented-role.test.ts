@@ -15,7 +15,7 @@ import { authority, conditionOf, credentials, pveCluster, stateOf } from '../sup
 const CLUSTER_WIDE = documentedAccess(['Role, user and token']);
 const ONE_POOL = documentedAccess(['For some guests only']);
 
-describe('with the role and the token that docs/proxmox.md makes, the operator', () => {
+describe('with the role and the token that docs/guides/proxmox.md makes, the operator', () => {
   let lab: Lab;
 
   before(async () => {
@@ -104,7 +104,7 @@ describe('with the role and the token that docs/proxmox.md makes, the operator',
         expect(stateOf(found, type)).to.equal('False Forbidden');
         expect(conditionOf(found, type)?.message)
           .to.include(`The credentials lack ${row?.name} (${row?.purpose}): give the user and`)
-          .and.to.include('docs/proxmox.md');
+          .and.to.include('docs/guides/proxmox.md');
       }
       expect(found.status?.missingPrivileges).to.deep.equal([row?.name]);
       await lab.policyWhen(

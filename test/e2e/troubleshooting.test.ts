@@ -15,7 +15,7 @@ interface Answer {
 }
 
 function answersOf(section: string): readonly Answer[] {
-  const page = readFileSync(new URL('docs/troubleshooting.md', ROOT), 'utf8');
+  const page = readFileSync(new URL('docs/operations/troubleshooting.md', ROOT), 'utf8');
   const text = page.split(/^(?=## )/m).find((each) => each.startsWith(`## ${section}\n`)) ?? '';
   const blocks = [...text.matchAll(/^```sh\n((?:(?!```).)*)^```\n\n```text\n(.*?)^```$/gms)];
   return blocks.map(({ 1: command = '', 2: output = '' }) => ({ command, output }));
@@ -35,7 +35,7 @@ function shapeOf(output: string): string {
   );
 }
 
-describe('docs/troubleshooting.md tells', () => {
+describe('docs/operations/troubleshooting.md tells', () => {
   let lab: Lab;
   let shell: PluginShell;
   let cluster: LabCluster;

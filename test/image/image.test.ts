@@ -116,7 +116,7 @@ describe('the image', () => {
     expect(await find(['-name', '*npmrc*'])).to.deep.equal([]);
   });
 
-  it('is as small as docs/decisions/image.md says: below 160 MB, of which ours is below 5 MB', async () => {
+  it('is as small as docs/development/decisions/container-image.md says: below 160 MB, of which ours is below 5 MB', async () => {
     const all = await megabytes(image.root);
     const ours = await megabytes(locate('app'));
     expect(all).to.be.within(130, 160);

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 
 /**
- * What each part of src, and the simulator beside it, may import of the others (docs/architecture.md). biome.json says the same to the editor;
+ * What each part of src, and the simulator beside it, may import of the others (docs/development/architecture.md). biome.json says the same to the editor;
  * this table is the truth, and the last test holds biome.json to it.
  */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -231,8 +231,8 @@ describe('the architecture', () => {
     expect(wrong.map(({ from, specifier }) => `${from} imports ${specifier}`)).to.deep.equal([]);
   });
 
-  it('has files where docs/architecture.md says that things happen', () => {
-    const text = readFileSync(join(ROOT, 'docs', 'architecture.md'), 'utf8');
+  it('has files where docs/development/architecture.md says that things happen', () => {
+    const text = readFileSync(join(ROOT, 'docs/development/architecture.md'), 'utf8');
     const maps = text.split('\n## ').filter((section) => /where each step happens/.test(section));
     const named = maps.flatMap((section) =>
       [...section.matchAll(/`([\w/-]+\.ts)`/g)].map((match) => match[1] ?? ''),

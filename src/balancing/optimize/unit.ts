@@ -29,7 +29,7 @@ export function unitGuests({ guest, companions }: Unit): readonly Guest[] {
   return companions.length === 0 ? [guest] : [guest, ...companions];
 }
 
-/** The cost of a migration in addition to the bytes that it copies (docs/policy.md, Optimize). */
+/** The cost of a migration in addition to the bytes that it copies (docs/guides/policy.md, Optimize). */
 export const MIGRATION_COST_BYTES = 4 * 2 ** 30;
 
 /** The price of a container's downtime: a VM that is larger by less than this migrates in its place. */

@@ -150,7 +150,7 @@ async function visibleNamespace(
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 404) throw explainRefusal(error);
     const message =
-      'this Kubernetes cluster does not know BalancePolicies: install the operator first (docs/install.md), or choose another --context.';
+      'this Kubernetes cluster does not know BalancePolicies: install the operator first (docs/guides/install.md), or choose another --context.';
     throw new OperatorError('InvalidInput', message, { cause: error });
   }
 }

@@ -67,7 +67,7 @@ export async function readKubernetesShutdown(
   const result = await orFailure(examine(cycle, { ...guests, unbound }));
   if (!(result instanceof RequestFailure)) return result;
   const { message, isDenied } = result;
-  const detail = isDenied ? `${message}; docs/kubernetes-nodes.md lists what it needs` : message;
+  const detail = isDenied ? `${message}; docs/guides/kubernetes-nodes.md lists what it needs` : message;
   return {
     ...NO_SHUTDOWN,
     vmids: [...bound, ...unbound].map(({ vmid }) => vmid),

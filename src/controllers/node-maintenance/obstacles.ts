@@ -75,7 +75,7 @@ function assessShutdown({ node, stake, kubernetes, spec: { ignoredCephWarnings =
 
 function missingPrivileges({ missingPrivileges, seesAllGuests }: Surroundings) {
   const missing = present([...missingPrivileges, !seesAllGuests && 'VM.Audit on /vms']);
-  const message = `The credentials lack ${missing.join(', ')}: docs/maintenance.md has the commands.`;
+  const message = `The credentials lack ${missing.join(', ')}: docs/guides/maintenance.md has the commands.`;
   return missing.length > 0 && { message, stalled: true };
 }
 

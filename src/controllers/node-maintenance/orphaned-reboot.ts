@@ -28,7 +28,7 @@ import { withLock } from './restored-reboot.ts';
 
 /**
  * A reboot whose maintenance is gone, or cannot be read because the operator's rights went with the namespace. It is followed from memory:
- * the guests that it shut down start again, and others get the lock (docs/decisions/finalizer.md).
+ * the guests that it shut down start again, and others get the lock (docs/development/decisions/maintenance-finalizer.md).
  */
 
 /** The cluster in which the maintenance holds a node. The connection outlasts its PveCluster for that long. */

@@ -12,7 +12,7 @@ import type { Why } from './obstacles.ts';
 
 /**
  * The lock that lets one maintenance at a time drain and reboot a node of a physical cluster, also among
- * operators that know nothing of each other (docs/decisions/reboot-lock.md).
+ * operators that know nothing of each other (docs/development/decisions/reboot-lock.md).
  */
 
 const RENEW_INTERVAL_MS = 5 * 60_000;

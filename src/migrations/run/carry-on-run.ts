@@ -64,7 +64,7 @@ function mayBeginAny(entries: readonly MigrationEntry[], run: Run, limits: Concu
 
 /**
  * Goes through the steps in the plan's order. One that builds on others waits for them (`step-order.ts`). Each is checked
- * afresh, and its intent stored, before the one request that is ever sent for it (docs/architecture.md).
+ * afresh, and its intent stored, before the one request that is ever sent for it (docs/development/architecture.md).
  */
 async function beginMigrations(start: Start, run: Run): Promise<void> {
   const { context, inventory, settings } = start;

@@ -10,7 +10,7 @@ export type Permissions = AnswerOf<typeof permissions>;
 export const permissions = record(record(oneOf(0, 1)));
 
 /**
- * The minimal privileges for balancing (docs/proxmox-api.md §8), as listed in docs/proxmox.md. The guest
+ * The minimal privileges for balancing (docs/proxmox-api.md §8), as listed in docs/guides/proxmox.md. The guest
  * privileges may be limited to some guests or pools.
  */
 export const NEEDED_PRIVILEGES = [
@@ -93,7 +93,7 @@ export function describeMissing(missing: readonly string[]): string {
     const needed = NEEDED_PRIVILEGES.find((each) => nameOf(each) === name);
     return needed ? `${name} (${needed.purpose})` : name;
   });
-  return `The credentials lack ${list.join(', ')}: give the user and, with privilege separation, the token itself a role with that; docs/proxmox.md has the commands.`;
+  return `The credentials lack ${list.join(', ')}: give the user and, with privilege separation, the token itself a role with that; docs/guides/proxmox.md has the commands.`;
 }
 
 export function nameOf({ privilege, on }: NeededPrivilege): string {

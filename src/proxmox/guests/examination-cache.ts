@@ -38,7 +38,7 @@ interface Entry {
 
 /**
  * Caches the examinations of a cluster's guests, and refreshes them in the background at a bounded rate
- * (docs/decisions/guest-cache.md). The cache has no timer: inventories and probes advance its clock.
+ * (docs/development/decisions/guest-cache.md). The cache has no timer: inventories and probes advance its clock.
  *
  * @param examineInBackground Never called for two guests concurrently.
  */

@@ -26,7 +26,7 @@ const MIGRATIONS = [
 
 const MAINTENANCE = ['A monthly reboot from Git', 'Guests that cannot move'];
 
-describe('the access that docs/maintenance.md adds', () => {
+describe('the access that docs/guides/maintenance.md adds', () => {
   const simulators = runningSimulators();
 
   for (const role of ['Role, user and token', 'Nothing beyond that']) {
@@ -57,7 +57,7 @@ describe('the access that docs/maintenance.md adds', () => {
   }
 });
 
-describe('the narrowest access of docs/proxmox.md', () => {
+describe('the narrowest access of docs/guides/proxmox.md', () => {
   const simulators = runningSimulators();
 
   /** Everything that the operator reads or asks for, and what it was refused. */

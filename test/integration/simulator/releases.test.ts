@@ -7,7 +7,7 @@ import { keyShape } from '../../support/simulator/key-shape.ts';
 import { pveGet, pveRequest } from '../../support/simulator/pve-request.ts';
 import { runningSimulators } from '../../support/simulator/running-simulators.ts';
 
-/** What a path's answer has on some releases and on others not (docs/proxmox-api.md §9). */
+/** What a path's answer has on some releases and on others not (docs/development/proxmox-api.md §9). */
 const DIFFERENCES: readonly {
   readonly path: string;
   readonly has: RegExp;

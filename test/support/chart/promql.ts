@@ -55,7 +55,7 @@ function withDurations(expression: string): string {
   return expression.replaceAll('$__rate_interval', '5m');
 }
 
-/** What an expression selects that docs/metrics.md does not have: metrics, and labels they do not carry. */
+/** What an expression selects that docs/reference/metrics.md does not have: metrics, and labels they do not carry. */
 export function undocumentedIn(expression: string): readonly string[] {
   const metrics = documentedMetrics();
   return selectorsOf(expression).flatMap(({ metric, labels }) => {

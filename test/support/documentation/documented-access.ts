@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import type { AclDocument, UserDocument } from '../../../simulator/scenario/document.ts';
 
-/** What the commands under some headings of docs/proxmox.md and docs/maintenance.md give, to one user and its one token. */
+/** What the commands under some headings of docs/guides/proxmox.md and docs/guides/maintenance.md give, to one user and its one token. */
 export interface DocumentedAccess {
   readonly user: string;
   readonly token: string;
@@ -11,7 +11,7 @@ export interface DocumentedAccess {
 }
 
 const SECTIONS = ['proxmox', 'maintenance'].flatMap((page) =>
-  readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8').split(/^(?=##+ )/m),
+  readFileSync(new URL(`../../../docs/guides/${page}.md`, import.meta.url), 'utf8').split(/^(?=##+ )/m),
 );
 
 /** A row of the table of privileges: `VM.Migrate on /vms`, and what for. */

@@ -5,9 +5,9 @@ import { mergePatch } from './merge-patch.ts';
 
 /** A fenced block of YAML in one of the pages: what a reader would copy and apply. */
 export interface DocumentedManifest {
-  /** `docs/policy.md` */
+  /** `docs/guides/policy.md` */
   readonly page: string;
-  /** `docs/policy.md, line 12` */
+  /** `docs/guides/policy.md, line 12` */
   readonly place: string;
   /** Its documents. One that shows only a change, from `spec:` on, is completed by the first policy of the page. */
   readonly objects: readonly unknown[];

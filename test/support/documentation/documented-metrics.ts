@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 
-const PAGE = new URL('../../../docs/metrics.md', import.meta.url);
+const PAGE = new URL('../../../docs/reference/metrics.md', import.meta.url);
 
-/** A line of a table of docs/metrics.md. */
+/** A line of a table of docs/reference/metrics.md. */
 export interface DocumentedMetric {
   readonly name: string;
   readonly type: string;

@@ -10,7 +10,7 @@ export interface DocumentedValues {
   readonly values: object;
 }
 
-const PAGE = 'docs/install.md';
+const PAGE = 'docs/guides/install.md';
 
 /** In blocks marked as values, and in the releases of Flux and Argo CD. */
 export const DOCUMENTED_VALUES: readonly DocumentedValues[] = [

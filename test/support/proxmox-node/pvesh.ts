@@ -1,4 +1,4 @@
-// Stands in for `pvesh` on a node of a simulated cluster. It behaves as docs/proxmox-api.md §13 says of the real one.
+// Stands in for `pvesh` on a node of a simulated cluster. It behaves as docs/development/proxmox-api.md §13 says of the real one.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';

@@ -3,7 +3,7 @@ interface ReviewedBreak {
   /** The one that did it otherwise. */
   readonly release: string;
   readonly reason: string;
-  /** Words of its note in docs/upgrading.md. Every changed outcome of a borderline case needs one. */
+  /** Words of its note in docs/operations/upgrading.md. Every changed outcome of a borderline case needs one. */
   readonly upgradeNote?: string;
   /** As the tests say them. */
   readonly breaks: readonly string[];
@@ -92,7 +92,7 @@ export function reviewedBreaks(release: string, kind: string): readonly string[]
     .filter((sentence) => sentence.startsWith(`${kind}: `));
 }
 
-/** Where alerts and dashboards find every series: one page cannot serve both releases (docs/decisions/detailed-metrics.md). */
+/** Where alerts and dashboards find every series: one page cannot serve both releases (docs/development/decisions/detailed-metrics.md). */
 export const METRICS_PAGES: Readonly<Record<string, '/metrics/detailed'>> = {
   '7f9d7f4': '/metrics/detailed',
 };

@@ -3,7 +3,7 @@ import { createScenario } from '../../../simulator/scenario/read-document.ts';
 import { startCluster } from '../../../simulator/start-cluster.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
 
-/** The least that the operator needs (docs/proxmox-api.md §8). */
+/** The least that the operator needs (docs/development/proxmox-api.md §8). */
 const OPERATOR_PRIVILEGES = ['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit'];
 
 export interface Token {

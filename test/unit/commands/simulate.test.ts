@@ -9,7 +9,7 @@ import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 
-const DOCUMENTED = readFile(new URL('../../../docs/simulator.md', import.meta.url), 'utf8');
+const DOCUMENTED = readFile(new URL('../../../docs/reference/simulator.md', import.meta.url), 'utf8');
 
 describe('cslb simulate', () => {
   let directory: string;

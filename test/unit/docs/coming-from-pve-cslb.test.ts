@@ -56,8 +56,8 @@ function listOf(names: readonly string[]): string {
   return names.map((name) => `\`${name}\``).join(', ');
 }
 
-describe('docs/coming-from-pve-cslb.md', () => {
-  const page = readFileSync(new URL('../../../docs/coming-from-pve-cslb.md', import.meta.url), 'utf8');
+describe('docs/guides/coming-from-pve-cslb.md', () => {
+  const page = readFileSync(new URL('../../../docs/guides/coming-from-pve-cslb.md', import.meta.url), 'utf8');
   const rows = [...page.matchAll(/^\| `--([\w-]+)`(.*?)\| (.*?) \| (.*?) \| (.*?) \|$/gm)];
 
   it('has each option with its key, its variables and the field that it changes', async () => {

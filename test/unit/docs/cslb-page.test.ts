@@ -3,8 +3,8 @@ import { expect } from 'chai';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { KUBECTL_COMMANDS } from '../../../src/commands/kubectl/kubectl-commands.ts';
 
-describe('docs/cslb.md', () => {
-  const page = readFileSync(new URL('../../../docs/cslb.md', import.meta.url), 'utf8');
+describe('docs/reference/cslb.md', () => {
+  const page = readFileSync(new URL('../../../docs/reference/cslb.md', import.meta.url), 'utf8');
 
   it('speaks only of options that its commands have', async () => {
     const commands = await Promise.all([...COMMANDS, ...KUBECTL_COMMANDS].map(({ load }) => load()));

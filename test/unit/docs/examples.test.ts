@@ -35,7 +35,7 @@ describe('the examples of the documentation', () => {
   }
 
   it('show in a whole policy what the other examples of the page change', () => {
-    for (const page of ['docs/policy.md', 'docs/placement.md', 'docs/migrations.md']) {
+    for (const page of ['docs/guides/policy.md', 'docs/guides/placement.md', 'docs/guides/migrations.md']) {
       const shown = DOCUMENTED_MANIFESTS.filter((each) => each.page === page).flatMap((each) => each.shown);
       const [whole, ...changes] = shown;
       expect(whole, page).to.include({ apiVersion: API_VERSION, kind: 'BalancePolicy' });

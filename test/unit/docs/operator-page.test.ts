@@ -7,15 +7,15 @@ import { parseDuration } from '../../../src/lib/duration.ts';
 import { PLANNING_CPU_MS } from '../../../src/planning/planning-time.ts';
 import { WHOLE_CLUSTER_BYTES } from '../../../src/proxmox/answers/answer-memory.ts';
 
-const PAGE = readFileSync(new URL('../../../docs/operator.md', import.meta.url), 'utf8').replaceAll(
-  /\s+/g,
-  ' ',
-);
+const PAGE = readFileSync(
+  new URL('../../../docs/operations/operator.md', import.meta.url),
+  'utf8',
+).replaceAll(/\s+/g, ' ');
 
 /** What the first group of the pattern finds. */
 function said(pattern: RegExp): string {
   const [, found] = pattern.exec(PAGE) ?? [];
-  if (found === undefined) throw new Error(`docs/operator.md does not say ${pattern}.`);
+  if (found === undefined) throw new Error(`docs/operations/operator.md does not say ${pattern}.`);
   return found;
 }
 
@@ -32,7 +32,7 @@ async function healthStatus(lagMs: number, renewalAgeMs: number): Promise<number
   return (await pages['/healthz']?.())?.status;
 }
 
-describe('docs/operator.md', () => {
+describe('docs/operations/operator.md', () => {
   it('has the defaults of the leader election', () => {
     const defaultOf = (flag: string) =>
       parseDuration(said(new RegExp(`\`--leader-election-${flag}\` \\| (\\w+) `)));

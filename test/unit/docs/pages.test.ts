@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parseAllDocuments } from 'yaml';
 import { BLOCK_REASONS } from '../../../src/api/block-reasons.ts';
@@ -6,9 +6,7 @@ import { OUTCOMES } from '../../../src/migrations/record/migration-record.ts';
 import { CRD_FILES } from '../../support/crds/crd-files.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
-const PAGES = readdirSync(new URL('docs/', ROOT))
-  .filter((name) => name.endsWith('.md'))
-  .map((name) => `docs/${name}`);
+const PAGES = globSync('docs/**/*.md', { cwd: ROOT }).toSorted();
 
 function read(page: string): string {
   return readFileSync(new URL(page, ROOT), 'utf8');
@@ -58,7 +56,8 @@ describe('the documentation', () => {
 
   it('can be found from the README', () => {
     const readme = read('README.md');
-    expect(PAGES.filter((page) => !readme.includes(`(${page})`))).to.deep.equal([]);
+    const manual = PAGES.filter((page) => !page.includes('/decisions/') && !read(page).startsWith('Moved'));
+    expect(manual.filter((page) => !readme.includes(`(${page})`))).to.deep.equal([]);
   });
 });
 
@@ -82,8 +81,8 @@ function limitOf(path: string): number | undefined {
   return field?.maximum ?? field?.maxItems;
 }
 
-describe('docs/status.md', () => {
-  const page = read('docs/status.md');
+describe('docs/reference/status.md', () => {
+  const page = read('docs/reference/status.md');
 
   it('explains each reason why guests stay as its source does, and says what can be done about it', () => {
     const [, table = ''] = page.split('| Reason | What it means | What you can do |\n| --- | --- | --- |\n');

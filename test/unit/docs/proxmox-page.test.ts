@@ -5,9 +5,9 @@ import { NEEDED_PRIVILEGES, nameOf } from '../../../src/proxmox/access/missing-p
 import { DOCUMENTED_PRIVILEGES, documentedAccess } from '../../support/documentation/documented-access.ts';
 import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';
 
-const PAGE = readFileSync(new URL('../../../docs/proxmox.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../../docs/guides/proxmox.md', import.meta.url), 'utf8');
 
-describe('docs/proxmox.md', () => {
+describe('docs/guides/proxmox.md', () => {
   it('says of each privilege what the condition of a PveCluster says', () => {
     const needed = NEEDED_PRIVILEGES.map((each) => ({ name: nameOf(each), purpose: each.purpose }));
     expect(DOCUMENTED_PRIVILEGES).to.deep.equal(needed);
@@ -18,7 +18,7 @@ describe('docs/proxmox.md', () => {
     const [, namespace = ''] = /^kubectl create namespace (\S+)$/.exec(creates ?? '') ?? [];
     expect(others).to.not.be.empty;
     for (const command of others) expect(command).to.include(` --namespace ${namespace} `);
-    const objects = DOCUMENTED_MANIFESTS.filter(({ place }) => place.startsWith('docs/proxmox.md'))
+    const objects = DOCUMENTED_MANIFESTS.filter(({ place }) => place.startsWith('docs/guides/proxmox.md'))
       .flatMap((manifest) => manifest.objects)
       .filter(isRecord);
     expect(objects).to.not.be.empty;

@@ -5,10 +5,10 @@ import { LARGEST_STATUS_BYTES } from '../../../src/controllers/status-record.ts'
 import { CRD_FILES } from '../../support/crds/crd-files.ts';
 import { fullest, withinSums } from '../../support/crds/fullest.ts';
 
-const PAGE = readFileSync(new URL('../../../docs/releasing.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../../docs/development/releasing.md', import.meta.url), 'utf8');
 const KIB = 1024;
 
-describe('docs/releasing.md', () => {
+describe('docs/development/releasing.md', () => {
   for (const [kind, conditions] of Object.entries(CONDITION_MEANINGS)) {
     const status = CRD_FILES.find((crd) => crd.kind === kind)?.schema.properties?.status;
     if (!status) throw new Error(`${kind} has no status`);

@@ -2,12 +2,12 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 
 const ROOT = new URL('../../../', import.meta.url);
-const PAGE = readFileSync(new URL('docs/security.md', ROOT), 'utf8');
+const PAGE = readFileSync(new URL('docs/operations/security.md', ROOT), 'utf8');
 
 /** The rows of all tables, without the titles. */
 const CLAIMS = PAGE.split('\n').filter((line) => /^\| (?!---|Who \||They )/.test(line));
 
-describe('docs/security.md', () => {
+describe('docs/operations/security.md', () => {
   it('names a test behind each claim', () => {
     expect(CLAIMS.length).to.be.greaterThan(15);
     for (const claim of CLAIMS) {
@@ -23,7 +23,7 @@ describe('docs/security.md', () => {
   });
 
   it('is right that every documented Secret says where it may go', () => {
-    const pages = globSync(['README.md', 'docs/*.md', 'helm/*/*.md', 'helm/*/templates/NOTES.txt'], {
+    const pages = globSync(['README.md', 'docs/**/*.md', 'helm/*/*.md', 'helm/*/templates/NOTES.txt'], {
       cwd: ROOT,
     });
     const commands = pages.flatMap((page) =>

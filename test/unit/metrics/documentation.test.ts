@@ -41,7 +41,7 @@ function unitOf(name: string): string {
 
 const byName = (left: DocumentedMetric, right: DocumentedMetric) => left.name.localeCompare(right.name);
 
-describe('docs/metrics.md', () => {
+describe('docs/reference/metrics.md', () => {
   it('has every metric with type, labels, unit and meaning, and no other', async () => {
     expect(documentedMetrics().toSorted(byName)).to.deep.equal((await registered()).toSorted(byName));
   });

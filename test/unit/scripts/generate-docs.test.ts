@@ -42,7 +42,7 @@ function rowsOf(text: string): readonly (readonly string[])[] {
     );
 }
 
-describe('docs/api.md', () => {
+describe('docs/reference/api.md', () => {
   const { path, text } = generateDocs(ROOT);
 
   it('is what the CRDs and the reasons say', () => {

@@ -23,7 +23,7 @@ describe('versions in files', () => {
     const lock = JSON.parse(readFileSync(new URL('package-lock.json', PROJECT), 'utf8'));
     expect([lock.version, lock.packages[''].version]).to.deep.equal([version, version]);
     const files = stampedFiles(PROJECT);
-    expect(files.map(({ path }) => path)).to.include.members(['Dockerfile', 'docs/releasing.md']);
+    expect(files.map(({ path }) => path)).to.include.members(['Dockerfile', 'docs/development/releasing.md']);
     for (const { path, text } of files) {
       expect(readFileSync(new URL(path, PROJECT), 'utf8'), path).to.equal(text);
       expect(text, path).to.include(version);

@@ -6,7 +6,7 @@ import { MIGRATION_COST_BYTES } from '../unit.ts';
 import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
- * Weighs the benefit of a migration against its cost (docs/decisions/cpu-bursts.md). Both are measured in
+ * Weighs the benefit of a migration against its cost (docs/development/decisions/cpu-bursts.md). Both are measured in
  * contended intervals: one is five minutes of a node at `SEVERE_LOAD`.
  */
 

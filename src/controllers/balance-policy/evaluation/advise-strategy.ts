@@ -18,7 +18,7 @@ const UNDECIDED_RETRY_MS = 240_000;
 
 /**
  * Adds what Optimize would do to a plan in which Cslb is stuck. The search costs far more than Cslb, so its
- * result is cached and states its time (docs/decisions/plainest-policy.md).
+ * result is cached and states its time (docs/development/decisions/policy-defaults.md).
  *
  * @param planFor Plans exactly as the evaluation of the given policy would.
  */

@@ -56,7 +56,7 @@ describe('a page that cannot be shown', () => {
     const file = join(folder, 'config');
     writeFileSync(file, JSON.stringify(config));
     expect(await refusal(['--namespace', 'lab'], file)).to.equal(
-      'kubectl cslb: this Kubernetes cluster does not know BalancePolicies: install the operator first (docs/install.md), or choose another --context.\n',
+      'kubectl cslb: this Kubernetes cluster does not know BalancePolicies: install the operator first (docs/guides/install.md), or choose another --context.\n',
     );
   });
 

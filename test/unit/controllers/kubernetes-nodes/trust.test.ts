@@ -82,7 +82,7 @@ describe('a cluster in kubernetesClusters', () => {
     const { client } = addOtherCluster(world);
     client.failKind('list', 'Node', apiError(401));
     await expectUntouched(world, "could not list nodes in the Kubernetes cluster 'blue' (HTTP 401)", client);
-    expect(messageOf(world, 'Stalled')).to.include('docs/kubernetes-nodes.md');
+    expect(messageOf(world, 'Stalled')).to.include('docs/guides/kubernetes-nodes.md');
   });
 
   it('keeps its known nodes from migrating while it cannot be read, also after a restart', async () => {

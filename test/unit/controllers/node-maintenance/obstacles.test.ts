@@ -127,7 +127,7 @@ const OBSTACLES: readonly Obstacle[] = [
       proxmox.power.missingPrivileges = [];
     },
     reason: 'Forbidden',
-    message: 'The credentials lack Sys.PowerMgmt on /nodes: docs/maintenance.md has the commands.',
+    message: 'The credentials lack Sys.PowerMgmt on /nodes: docs/guides/maintenance.md has the commands.',
   },
   {
     title: 'the credentials may not see every guest',
@@ -138,7 +138,7 @@ const OBSTACLES: readonly Obstacle[] = [
       proxmox.hidesGuests = false;
     },
     reason: 'Forbidden',
-    message: 'The credentials lack VM.Audit on /vms: docs/maintenance.md has the commands.',
+    message: 'The credentials lack VM.Audit on /vms: docs/guides/maintenance.md has the commands.',
   },
   {
     title: 'a guest cannot leave the node',

@@ -7,7 +7,7 @@ import { readConnection } from '../../../../src/controllers/pve-cluster/credenti
 import { createFakeApiClient } from '../../../support/kubernetes/fake-api-client.ts';
 import { credentialsSecret, storedCluster } from '../../../support/policies/stored-cluster.ts';
 
-const TEXT = readFileSync(new URL('../../../../docs/connection.md', import.meta.url), 'utf8');
+const TEXT = readFileSync(new URL('../../../../docs/guides/connection.md', import.meta.url), 'utf8');
 
 const documents = [...TEXT.matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].flatMap(([, yaml = '']) =>
   parseAllDocuments(yaml).map((document) => document.toJS()),
@@ -17,7 +17,7 @@ function ofKind(kind: string) {
   return documents.filter((document) => document.kind === kind);
 }
 
-describe('docs/connection.md', () => {
+describe('docs/guides/connection.md', () => {
   it('has examples of each kind', () => {
     expect(ofKind('PveCluster')).to.have.lengthOf(4);
     expect(ofKind('Secret')).to.have.lengthOf(3);

@@ -123,7 +123,7 @@ function judgeTask(
 }
 
 describe('the end of a task', () => {
-  // docs/proxmox-api.md §6.6
+  // docs/development/proxmox-api.md §6.6
   const cases: readonly (readonly [string, string, string])[] = [
     ['OK', 'Succeeded', 'Succeeded'],
     ['WARNINGS: 1', 'Succeeded', 'Succeeded'],

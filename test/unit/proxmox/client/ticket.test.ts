@@ -26,7 +26,7 @@ const HEADERS = {
 const MIGRATE = '/nodes/pve1/qemu/100/migrate';
 const HOUR_MS = 3_600_000;
 
-/** How PVE's own end behaves, as far as logging in goes (docs/proxmox-api.md §2.3 to §2.7). */
+/** How PVE's own end behaves, as far as logging in goes (docs/development/proxmox-api.md §2.3 to §2.7). */
 interface Guard {
   /** Form of each POST /access/ticket. */
   readonly logins: Readonly<Record<string, string>>[];
