@@ -4,8 +4,8 @@ import { makePlan } from '../../src/balancing/planner.ts';
 import { standaloneCycle } from '../../src/commands/balance/run-balance.ts';
 import { createRunRecord } from '../../src/commands/balance/run-record.ts';
 import { evaluatePolicy } from '../../src/controllers/balance-policy/evaluation/evaluate-policy.ts';
+import type { EvaluationContext } from '../../src/controllers/balance-policy/evaluation-context.ts';
 import { createPolicyAnnouncer } from '../../src/controllers/balance-policy/policy-announcer.ts';
-import type { PolicyCycle } from '../../src/controllers/balance-policy/policy-cycle.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
 import { invalidInput } from '../../src/lib/errors.ts';
 import { silentLogger } from '../../src/lib/logger.ts';
@@ -44,7 +44,7 @@ export function policyBalancer(fields: object, restartSteps = Number.POSITIVE_IN
     let steps = 0;
     const clock: Clock = { ...systemClock, now: () => timeOf(minute), monotonic: () => timeOf(minute) };
     const store = { name: 'replay', read: async () => undefined, write: async () => undefined };
-    const record = await createRunRecord({ store, spec: specOf(fields), identity: 'replay', clock });
+    const record = await createRunRecord({ store, spec: specOf(fields), identity: 'replay' });
     let operator: Operator | undefined;
     return async (now) => {
       if (operator === undefined || steps % restartSteps === 0) {
@@ -62,14 +62,14 @@ export function policyBalancer(fields: object, restartSteps = Number.POSITIVE_IN
 }
 
 interface Operator {
-  readonly cycle: PolicyCycle;
+  readonly cycle: EvaluationContext;
   probe(): Promise<void>;
 }
 
 async function startOperator(
   cluster: ReplayedCluster,
   minute: () => number,
-  { record, clock }: Pick<PolicyCycle, 'record' | 'clock'>,
+  { record, clock }: Pick<EvaluationContext, 'record' | 'clock'>,
 ): Promise<Operator> {
   const { signal } = new AbortController();
   const reader: ProxmoxReader = {
@@ -84,7 +84,6 @@ async function startOperator(
   const loads = createLoadMemory(reader);
   const empty = createFakeProxmoxCluster(createVirtualClock(), []);
   const inventory = await empty.readInventory(signal);
-  const events = { record: () => undefined, stop: async () => undefined };
   const cycle = standaloneCycle({
     record,
     clock,
@@ -92,7 +91,7 @@ async function startOperator(
     identity: 'replay',
     logger: silentLogger,
     onNearMisses: () => undefined,
-    announce: createPolicyAnnouncer(record.object, events, silentLogger),
+    announce: createPolicyAnnouncer(() => undefined, silentLogger),
     proxmox: {
       ...empty,
       readInventory: async () => ({
@@ -113,7 +112,7 @@ async function startOperator(
 }
 
 /** Records each migration of the run as requested and as successful, and returns them. */
-async function completeRun(cycle: PolicyCycle) {
+async function completeRun(cycle: EvaluationContext) {
   const { memory, record, clock } = cycle;
   const { planId = '', remaining = [] } = memory.run ?? {};
   for (const migration of remaining) {

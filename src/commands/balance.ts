@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import type { PolicyRecord } from '../controllers/balance-policy/policy-record.ts';
+import type { PolicyStore } from '../controllers/balance-policy/policy.ts';
 import { messageOf } from '../lib/errors.ts';
 import { someOf } from '../lib/listing.ts';
 import { silentLogger } from '../lib/logger.ts';
@@ -77,7 +77,7 @@ Examples:
       }
       try {
         const store = recordFile(file, isDryRun);
-        const record = await createRunRecord({ store, spec, identity, clock: io.clock });
+        const record = await createRunRecord({ store, spec, identity });
         return await balanceOnce(cluster, options, record, io);
       } finally {
         lock?.release();
@@ -90,7 +90,7 @@ Examples:
 async function balanceOnce(
   cluster: LiveCluster,
   options: BalanceOptions,
-  record: PolicyRecord,
+  record: PolicyStore,
   io: CommandIo,
 ): Promise<ExitCode> {
   const logger = io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
@@ -100,7 +100,7 @@ async function balanceOnce(
   const news = screen?.stdout ?? newsOf(options, io);
   const warnings = screen?.stderr ?? io.stderr;
   const output = { news, steps: screen ? undefined : news, warnings };
-  const progress = createBalanceProgress(record.object, output, logger);
+  const progress = createBalanceProgress(output, logger);
   const signal = io.stopSignal();
   let isSettling = false;
   let nearMisses: readonly string[] = [];

@@ -1,31 +1,17 @@
-import { createMigrationMemory, type MigrationMemory } from '../migrations/migration-memory.ts';
+import { createMigrationMemory } from '../migrations/migration-memory.ts';
+import type { PolicyMemory } from './balance-policy/evaluation-context.ts';
 import { createReportMemory, type ReportMemory } from './guest-report/report-writer.ts';
 
 /** What the operator remembers of a policy or a maintenance between reconciles. All of it may be lost at any moment. */
-export interface ObjectMemory extends MigrationMemory {
-  /** The plan whose approval the last evaluation knew of, and did not act on for another reason. */
-  knownApproval: string | undefined;
+export interface ObjectMemory extends PolicyMemory {
   /** Reason and message of the last failure that an Event told of. */
   announcedFailure: string | undefined;
   readonly reports: ReportMemory;
-  strategyAdvice?: CachedAdvice;
-}
-
-/** What Optimize would have done when it was last compared with a stuck Cslb. */
-interface CachedAdvice {
-  readonly message: string;
-  readonly specDigest: string;
-  readonly placementDigest: string;
-  /** The time of the comparison, as messages print it. */
-  readonly time: string;
-  readonly monotonicTime: number;
-  readonly maxAgeMs: number;
 }
 
 export function createObjectMemory(): ObjectMemory {
   return {
     ...createMigrationMemory(),
-    knownApproval: undefined,
     announcedFailure: undefined,
     reports: createReportMemory(),
   };

@@ -31,46 +31,45 @@ export interface Caches {
   readonly maintenances: ObjectCache<StoredMaintenance>;
 }
 
-interface Triggered extends Caches {
-  readonly clusterQueue: WorkQueue;
-  readonly policyQueue: WorkQueue;
-  readonly maintenanceQueue: WorkQueue;
-  readonly directory: ClusterDirectory;
-}
+/** The cache of a kind whose objects refer to a PveCluster. */
+export type DependentCache = Caches['policies' | 'maintenances'];
 
-/** Queues every object that a change concerns: itself, the policies and maintenances of a cluster, and the duplicates that a deleted cluster may leave. */
-export function enqueueOnChanges({ clusters, clusterQueue, directory, ...others }: Triggered): void {
-  const onClusters = [
-    [others.policies, others.policyQueue],
-    [others.maintenances, others.maintenanceQueue],
-  ] as const;
-  const enqueueOn = (clusterKey: string) => {
-    for (const [cache, queue] of onClusters) {
-      for (const object of cache.list()) {
-        if (clusterKeyOf(object) === clusterKey) addAnew(queue, objectKey(object));
-      }
-    }
-  };
+/** Enqueues a PveCluster if it changes, if its connection fails, or if it may no longer be a duplicate. */
+export function watchClusters(
+  queue: WorkQueue,
+  clusters: Caches['clusters'],
+  directory: ClusterDirectory,
+): void {
   const isDuplicate = (clusterKey: string) => {
     const state = directory.get(clusterKey);
     return state?.kind === 'NotReady' && state.reason === 'DuplicateCluster';
   };
   clusters.onChange((change) => {
-    if (!isTrigger(change)) return;
-    const key = objectKey(change.object);
-    addAnew(clusterQueue, key);
-    if (change.kind === 'Updated') return;
-    enqueueOn(key);
-    if (change.kind === 'Deleted')
-      clusters.list().map(objectKey).filter(isDuplicate).forEach(clusterQueue.add);
+    if (isTrigger(change)) addAnew(queue, objectKey(change.object));
+    if (change.kind === 'Deleted') clusters.list().map(objectKey).filter(isDuplicate).forEach(queue.add);
   });
-  for (const [cache, queue] of onClusters) {
-    cache.onChange((change) => {
-      if (isTrigger(change)) addAnew(queue, objectKey(change.object));
-    });
-  }
+  directory.onDoubt(queue.add);
+}
+
+/** Enqueues an object if it changes, or if its PveCluster is created, is deleted or changes its state. */
+export function watchDependents(
+  queue: WorkQueue,
+  objects: DependentCache,
+  clusters: Caches['clusters'],
+  directory: ClusterDirectory,
+): void {
+  const enqueueOn = (clusterKey: string) => {
+    for (const object of objects.list()) {
+      if (clusterKeyOf(object) === clusterKey) addAnew(queue, objectKey(object));
+    }
+  };
+  objects.onChange((change) => {
+    if (isTrigger(change)) addAnew(queue, objectKey(change.object));
+  });
+  clusters.onChange((change) => {
+    if (change.kind !== 'Updated') enqueueOn(objectKey(change.object));
+  });
   directory.onChange(enqueueOn);
-  directory.onDoubt(clusterQueue.add);
 }
 
 /** Queues a key after a change that may have fixed it, and makes its pauses after failures short again. */

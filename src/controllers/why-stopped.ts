@@ -4,7 +4,7 @@ import { windowState } from './windows.ts';
 
 /** What people stop migrations with, in the objects of both kinds. */
 interface Steered {
-  readonly metadata: { readonly deletionTimestamp?: string };
+  readonly metadata?: { readonly deletionTimestamp?: string };
   readonly spec: { readonly suspend: boolean; readonly windows: readonly MigrationWindow[] };
   readonly status?: { readonly lastEvaluationTime?: string };
 }
@@ -20,7 +20,7 @@ export function whyStopped(
   wanted: Pick<Run, 'identity' | 'specDigest'>,
   now: number,
 ): string | undefined {
-  if (metadata.deletionTimestamp !== undefined) return 'the object is being deleted';
+  if (metadata?.deletionTimestamp !== undefined) return 'the object is being deleted';
   if (spec.suspend) return 'spec.suspend is set';
   if (run.specDigest !== wanted.specDigest) return 'the spec was changed';
   if (run.identity !== wanted.identity) return 'the PveCluster is another physical cluster now';

@@ -52,3 +52,14 @@ export async function withTimeLimit<T>(
     removeListener();
   }
 }
+
+/** Waits for the promise. Returns false if it rejects after the signal was aborted. */
+export async function resolvesBeforeAbort(promise: Promise<unknown>, signal: AbortSignal): Promise<boolean> {
+  try {
+    await promise;
+    return true;
+  } catch (error) {
+    if (signal.aborted) return false;
+    throw error;
+  }
+}

@@ -1,5 +1,5 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
-import type { MigrationObserver } from '../controllers/balance-policy/policy-announcer.ts';
+import type { MigrationObserver } from '../controllers/balance-policy/migration-observer.ts';
 import type { StoredPolicy } from '../controllers/resources.ts';
 import { type NamespacedName, objectKey } from '../kubernetes/kubernetes-object.ts';
 import { OUTCOMES } from '../migrations/record/migration-record.ts';

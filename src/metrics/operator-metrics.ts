@@ -1,5 +1,5 @@
 import { Registry } from 'prom-client';
-import { CONTROLLERS, type OperatorObservers, WORKERS } from '../controllers/operator.ts';
+import { CONTROLLERS, type OperatorObservers, WORKERS } from '../controllers/manager.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../controllers/resources.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ProxmoxClientObserver } from '../proxmox/client/client-observer.ts';

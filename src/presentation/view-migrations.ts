@@ -1,6 +1,7 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import { frozenPlan } from '../controllers/balance-policy/evaluation/approval.ts';
 import type { StoredMaintenance, StoredPolicy } from '../controllers/resources.ts';
+import { policyOf } from '../controllers/stored-policy.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { isOfPlan } from '../migrations/record/migration-record.ts';
 import type { HistoryView, PlanView, StepView } from './cluster-view.ts';
@@ -29,7 +30,7 @@ export function viewPlan(
     }),
   ];
   if (steps.length === 0) return undefined;
-  const frozen = policy.spec.suspend ? undefined : frozenPlan(policy, now);
+  const frozen = policy.spec.suspend ? undefined : frozenPlan(policyOf(policy), now);
   const { predictedImbalance: after } = plan ?? {};
   const before = imbalance?.value;
   return {

@@ -52,7 +52,14 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'client',
     'answers',
   ],
-  [join('controllers', 'balance-policy')]: ['policy-reconciler.ts', 'evaluation', SHARED, 'status'],
+  [join('controllers', 'balance-policy')]: [
+    'controller.ts',
+    'policy-reconciler.ts',
+    'evaluation',
+    SHARED,
+    'status',
+    'policy.ts',
+  ],
   [join('..', 'simulator')]: [
     SHARED,
     'http',

@@ -9,8 +9,6 @@ import {
   type PolicyAnnouncer,
 } from '../../controllers/balance-policy/policy-announcer.ts';
 import { describeUnnamed } from '../../controllers/balance-policy/status/placement-sentences.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
-import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
@@ -41,21 +39,16 @@ export interface ProgressOutput {
 }
 
 /** Prints what happens in a run, and collects the parts of its result. */
-export function createBalanceProgress(
-  policy: StoredPolicy,
-  { news, steps, warnings }: ProgressOutput,
-  logger: Logger,
-) {
+export function createBalanceProgress({ news, steps, warnings }: ProgressOutput, logger: Logger) {
   const ended: (MigrationEnd & { readonly entry: MigrationEntry })[] = [];
   const shown = new Map<string, string>();
   let plan: Plan | undefined;
   const say = (sink: TextSink | undefined, text: string) => sink?.write(`${printable(text)}\n`);
-  const events: EventRecorder = {
-    record: (_, { type, message }) => say(type === 'Warning' ? warnings : news, message),
-    stop: async () => undefined,
-  };
   const announce: PolicyAnnouncer = {
-    ...createPolicyAnnouncer(policy, events, logger),
+    ...createPolicyAnnouncer(
+      ({ type, message }) => say(type === 'Warning' ? warnings : news, message),
+      logger,
+    ),
     planned(made) {
       plan = made;
       for (const sentence of describeUnnamed(made, BALANCE_TERMS)) say(warnings, `cslb: ${sentence}`);

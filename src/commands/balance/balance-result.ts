@@ -1,5 +1,5 @@
 import type { BalancePolicyStatus, MigrationEntry } from '../../api/generated/balance-policy.ts';
-import type { PolicyRecord } from '../../controllers/balance-policy/policy-record.ts';
+import type { PolicyStore } from '../../controllers/balance-policy/policy.ts';
 import { countOf, present } from '../../lib/listing.ts';
 import { isOfPlan } from '../../migrations/record/migration-record.ts';
 import { planReport } from '../plan/plan-report.ts';
@@ -33,14 +33,14 @@ export function balanceResult(status: BalancePolicyStatus, { ended }: BalancePro
 
 /** The output of `--output json`. `plan` is like that of `cslb plan`, or null when there was nothing to migrate. */
 export function balanceReport(
-  { object, status }: PolicyRecord,
+  { policy, status }: PolicyStore,
   { ended, plan }: BalanceProgress,
   { isGood, message }: BalanceResult,
 ): object {
   return {
     good: isGood,
     message,
-    dryRun: object.spec.mode === 'DryRun',
+    dryRun: policy.spec.mode === 'DryRun',
     found: status.evaluation?.result ?? null,
     plan: plan === undefined ? null : planReport(plan),
     migrations: [

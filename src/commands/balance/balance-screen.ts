@@ -1,27 +1,27 @@
-import type { PolicyRecord } from '../../controllers/balance-policy/policy-record.ts';
+import type { PolicyStore } from '../../controllers/balance-policy/policy.ts';
 import type { CommandIo } from '../command.ts';
 import { nodeTable } from '../terminal/dashboard.ts';
 import { createLiveScreen, type View } from '../terminal/live-screen.ts';
 import { migrationTable } from '../terminal/migration-table.ts';
-import { type Observation, observe } from '../terminal/observation.ts';
+import { observe, type StatusObservation } from '../terminal/observation.ts';
 import type { Style } from '../terminal/style.ts';
 import { fit } from '../terminal/table.ts';
 
 /** Creates the live table that shows a run's migrations on a terminal. */
 export function createBalanceScreen(
-  record: PolicyRecord,
+  record: PolicyStore,
   io: Pick<CommandIo, 'clock' | 'stdout' | 'stderr' | 'screenSize'>,
   style: Style,
 ) {
   const screen = createLiveScreen(io);
   const former = new Set(record.status.history?.map(({ id }) => id));
-  let observation = observe(undefined, record.object, io.clock.now());
+  let observation = observe(undefined, record.policy, io.clock.now());
   const now = () => io.clock.now();
 
   function look(waiting: readonly { readonly vmid: number }[]): void {
     const { status } = record;
     const history = (status.history ?? []).filter(({ id }) => !former.has(id));
-    const policy = { ...record.object, status: { ...status, history } };
+    const policy = { ...record.policy, status: { ...status, history } };
     observation = {
       ...observe(observation, policy, now()),
       waiting: (status.plan?.migrations ?? []).filter(({ vmid }) =>
@@ -52,7 +52,7 @@ function withGap(lines: readonly string[]): readonly string[] {
 }
 
 /** Renders the migration table, below the loads of the nodes involved if those fit on the screen. */
-function balancePage(observation: Observation, view: View): readonly string[] {
+function balancePage(observation: StatusObservation, view: View): readonly string[] {
   const { policy, waiting, largestWeight } = observation;
   const { status = {} } = policy;
   const moves = [...(status.migrations ?? []), ...waiting, ...(status.history ?? [])];

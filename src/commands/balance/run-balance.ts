@@ -1,16 +1,16 @@
 import type { PlannedMigration } from '../../balancing/plan.ts';
 import { misspelledExclusions } from '../../balancing/unmatched-exclusions.ts';
 import { evaluatePolicy } from '../../controllers/balance-policy/evaluation/evaluate-policy.ts';
-import type { PolicyCycle } from '../../controllers/balance-policy/policy-cycle.ts';
-import type { PolicyRecord } from '../../controllers/balance-policy/policy-record.ts';
+import type { EvaluationContext } from '../../controllers/balance-policy/evaluation-context.ts';
+import type { PolicyStore } from '../../controllers/balance-policy/policy.ts';
 import { migrationLimits } from '../../controllers/balance-policy/settings.ts';
 import { specDigest } from '../../controllers/balance-policy/spec-digest.ts';
-import { createObjectMemory } from '../../controllers/object-memory.ts';
 import { whyStopped } from '../../controllers/why-stopped.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { NO_OTHERS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
+import { createMigrationMemory } from '../../migrations/migration-memory.ts';
 import { untilStatistics } from '../../migrations/outcome/settled-statistics.ts';
 import { carryOnRun } from '../../migrations/run/carry-on-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
@@ -20,7 +20,10 @@ import { BALANCE_TERMS } from './balance-progress.ts';
 
 /** The signal is aborted to leave the migrations under way to the next run. */
 export interface BalanceRun
-  extends Pick<PolicyCycle, 'proxmox' | 'identity' | 'record' | 'announce' | 'clock' | 'logger' | 'signal'> {
+  extends Pick<
+    EvaluationContext,
+    'proxmox' | 'identity' | 'record' | 'announce' | 'clock' | 'logger' | 'signal'
+  > {
   /** Whether to stay until all migrations have ended. */
   readonly wait: boolean;
   /** Called once for each new failure that does not end the run. */
@@ -77,23 +80,20 @@ export async function runBalance(run: BalanceRun): Promise<void> {
 /** The lock keeps all other runs away, so there are no other owners of the cluster to ask. */
 export function standaloneCycle(
   run: Omit<BalanceRun, 'wait' | 'onTrouble' | 'onStep' | 'onSettling'>,
-): PolicyCycle {
+): EvaluationContext {
   const { proxmox, record, identity, clock } = run;
   const never = new AbortController().signal;
   return {
     ...run,
     identityProven: false,
-    memory: createObjectMemory(),
+    memory: createMigrationMemory(),
     readInventory: (signal, until) => proxmox.readInventory(signal, until),
-    limits: () => migrationLimits(record.object.spec),
+    limits: () => migrationLimits(record.policy.spec),
     others: () => NO_OTHERS,
     whyStopped(begun) {
-      const { object } = record;
-      return whyStopped(object, begun, { identity, specDigest: specDigest(object.spec) }, clock.now());
+      const { policy } = record;
+      return whyStopped(policy, begun, { identity, specDigest: specDigest(policy.spec) }, clock.now());
     },
-    takeCluster: () => undefined,
-    releaseCluster: () => undefined,
-    nodeInWork: () => undefined,
     leadership: SOLE_LEADERSHIP,
     planner: {
       async makePlan(cluster, settings, ...rest) {
@@ -109,11 +109,11 @@ export function standaloneCycle(
 }
 
 /** Each run has a generation of its own. */
-function hasEvaluated({ object, status }: PolicyRecord): boolean {
-  return status.observedGeneration === object.metadata.generation;
+function hasEvaluated({ policy, status }: PolicyStore): boolean {
+  return status.observedGeneration === policy.generation;
 }
 
-function isOver(cycle: PolicyCycle, wait: boolean): boolean {
+function isOver(cycle: EvaluationContext, wait: boolean): boolean {
   const { migrations = [] } = cycle.record.status;
   if (migrations.some(({ state }) => state === 'Overdue')) return true;
   if (migrations.length > 0 && !wait) {

@@ -1,12 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import { API_VERSION } from '../../api/resource.ts';
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { readPolicyStatus } from '../../api/validation/validate-manifest.ts';
-import { counted } from '../../controllers/balance-policy/policy-record.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
-import { recordOf, type StatusChangeOf } from '../../controllers/status-record.ts';
+import { type Policy, type PolicyStore, withInFlightCount } from '../../controllers/balance-policy/policy.ts';
 import { statusEquals } from '../../kubernetes/status-writer.ts';
-import type { Clock } from '../../lib/clock.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsIn } from '../../lib/fields.ts';
 
@@ -25,7 +21,6 @@ export interface RunRecordOptions {
   readonly spec: BalancePolicySpec;
   /** Of the physical cluster. */
   readonly identity: string;
-  readonly clock: Clock;
 }
 
 /**
@@ -33,7 +28,7 @@ export interface RunRecordOptions {
  * cluster.
  * @throws OperatorError `InvalidInput` when the store has something else
  */
-export async function createRunRecord({ store, spec, identity, clock }: RunRecordOptions) {
+export async function createRunRecord({ store, spec, identity }: RunRecordOptions): Promise<PolicyStore> {
   const before = parseRuns(await store.read(), store.name);
   const { migrations = [] } = before?.status ?? {};
   if (before && before.identity !== identity && migrations.length > 0) {
@@ -48,19 +43,26 @@ export async function createRunRecord({ store, spec, identity, clock }: RunRecor
   const { plan: _, migrations: underWay, ...last } = known?.status ?? {};
   // A dry run follows nothing, so that it never has to wait for another run.
   const status = { ...last, ...(underWay && spec.mode !== 'DryRun' ? { migrations: underWay } : {}) };
-  const metadata = { name: 'cslb', namespace: 'local', uid, generation: runs, resourceVersion: '1' };
-  const policy: StoredPolicy = { apiVersion: API_VERSION, kind: 'BalancePolicy', metadata, spec, status };
-  const keeper = { object: policy, store: change, storeSurely: change };
+  let policy: Policy = { uid, generation: runs, spec, status, requests: {} };
 
-  async function change(update: StatusChangeOf<BalancePolicyStatus>): Promise<void> {
-    const status = counted(update(keeper.object.status ?? {}));
-    if (statusEquals(status, keeper.object.status)) return;
+  const write: PolicyStore['store'] = async (change) => {
+    const status = withInFlightCount(change(policy.status));
+    if (statusEquals(status, policy.status)) return;
     const stored: ReturnType<typeof parseRuns> = { version: 1, identity, uid, runs, status };
     await store.write(`${JSON.stringify(stored, undefined, 1)}\n`);
-    keeper.object = { ...keeper.object, status };
-  }
+    policy = { ...policy, status };
+  };
 
-  return recordOf(keeper, clock);
+  return {
+    get policy() {
+      return policy;
+    },
+    get status() {
+      return policy.status;
+    },
+    store: write,
+    storeSurely: write,
+  };
 }
 
 /** What the runs on one cluster remember. `runs` is how many there were. */

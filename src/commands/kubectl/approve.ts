@@ -1,6 +1,7 @@
 import { APPROVE } from '../../api/resource.ts';
 import { frozenPlan } from '../../controllers/balance-policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../../controllers/resources.ts';
+import { policyOf } from '../../controllers/stored-policy.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { policyCommand, reportOf, titleOf } from './policy-command.ts';
 
@@ -36,7 +37,7 @@ function waitingPlan(policy: StoredPolicy, now: number) {
   const refuse = (why: string) => invalidInput(`${titleOf(policy)} ${why}`);
   if (mode !== 'Approve') throw refuse(`has the mode ${mode}: only with the mode Approve do plans wait.`);
   if (suspend) throw refuse('is suspended. Resume it first, and it makes a new plan.');
-  const plan = frozenPlan(policy, now)?.plan;
+  const plan = frozenPlan(policyOf(policy), now)?.plan;
   if (!plan || plan.migrationCount === 0) throw refuse('has no plan that waits for approval.');
   return plan;
 }

@@ -5,7 +5,7 @@ import { durationOf } from '../../presentation/relative-time.ts';
 import { bar } from './bar.ts';
 import { GUEST, MIGRATION, nameColumn } from './guest-columns.ts';
 import type { View } from './live-screen.ts';
-import type { Observation } from './observation.ts';
+import type { StatusObservation } from './observation.ts';
 import type { Style } from './style.ts';
 import { fit, type ItemColumn, tableOf } from './table.ts';
 
@@ -29,7 +29,7 @@ const LAYOUTS = [
  * are no migrations.
  */
 export function migrationTable(
-  { policy, waiting, begun }: Observation,
+  { policy, waiting, begun }: StatusObservation,
   { columns, rows, now, style }: View,
 ): readonly string[] {
   const { migrations = [], history = [] } = policy.status ?? {};

@@ -3,8 +3,8 @@ import type { StoredPolicy } from '../../controllers/resources.ts';
 import { isOfPlan } from '../../migrations/record/migration-record.ts';
 
 /** A policy's latest state, plus values accumulated from its earlier states. */
-export interface Observation {
-  readonly policy: StoredPolicy;
+export interface Observation<P = StoredPolicy> {
+  readonly policy: P;
   /** The imbalance at each evaluation, oldest first, such as `61.5%`. */
   readonly imbalances: readonly string[];
   /** The highest node weight in any evaluation so far, at least 1. */
@@ -15,12 +15,19 @@ export interface Observation {
   readonly begun: ReadonlyMap<string, number>;
 }
 
+/** An observation of only a status, which is all that the tables need. */
+export type StatusObservation = Observation<Pick<StoredPolicy, 'status'>>;
+
 /**
  * Adds a policy's new state to the previous observation.
  * @param now Local time in milliseconds since the epoch. The cluster's clock may differ, so its start times
  *   are used only for the first observation.
  */
-export function observe(before: Observation | undefined, policy: StoredPolicy, now: number): Observation {
+export function observe<P extends Pick<StoredPolicy, 'status'>>(
+  before: Observation<P> | undefined,
+  policy: P,
+  now: number,
+): Observation<P> {
   const { status = {} } = policy;
   const { migrations = [], nodes = [], history = [], plan } = status;
   const taken = [...migrations, ...history].filter((entry) => plan && isOfPlan(entry, plan.id));

@@ -1,8 +1,5 @@
 import type { HistoryEntry, MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Plan } from '../../balancing/plan.ts';
-import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
-import type { KubernetesObject } from '../../kubernetes/kubernetes-object.ts';
-import { parseBytes } from '../../lib/bytes.ts';
 import { someOf } from '../../lib/listing.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatPercent } from '../../lib/percent.ts';
@@ -10,8 +7,7 @@ import type { MigrationAnnouncer } from '../../migrations/migration-context.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import { describeNotConverging, formatDowntime, isLongDowntime } from '../../migrations/record/downtime.ts';
 import { HARD_TO_MIGRATE_DAYS } from '../../migrations/record/hard-to-migrate.ts';
-import type { MigrationEnd, Outcome } from '../../migrations/record/migration-record.ts';
-import type { Downtime } from '../../proxmox/tasks/migration-log.ts';
+import type { MigrationEnd } from '../../migrations/record/migration-record.ts';
 import type { ErrorOutcome } from '../error-outcomes.ts';
 
 /** Reports each thing that people should know, with an Event on the policy and a log line. */
@@ -25,30 +21,20 @@ export interface PolicyAnnouncer extends MigrationAnnouncer {
   failed(failure: ErrorOutcome): void;
 }
 
-/** Gets every migration that has ended. */
-export interface MigrationObserver {
-  migrationEnded(migration: EndedMigration): void;
-}
-
-export interface EndedMigration {
-  readonly namespace: string;
-  readonly policy: string;
-  readonly outcome: Outcome;
-  /** Rounded, as the record has it; undefined when it is not known. */
-  readonly memoryBytes: number | undefined;
-  /** Of its task, in Proxmox time; undefined when it had none. */
-  readonly milliseconds: number | undefined;
-  readonly downtime?: Downtime;
+/** A notification for users. The operator records it as an Event, and `cslb balance` prints it. */
+export interface PolicyEvent {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly action: string;
+  readonly message: string;
 }
 
 export function createPolicyAnnouncer(
-  policy: KubernetesObject,
-  events: EventRecorder,
+  onEvent: (event: PolicyEvent) => void,
   logger: Logger,
-  observer?: MigrationObserver,
 ): PolicyAnnouncer {
-  const tell = (type: 'Normal' | 'Warning', reason: string, action: string, message: string) =>
-    events.record(policy, { type, reason, action, message });
+  const tell = (type: PolicyEvent['type'], reason: string, action: string, message: string) =>
+    onEvent({ type, reason, action, message });
   const unhonouredTags = ({ problems }: Plan) => {
     for (const { subject, reason } of problems.filter(({ kind }) => kind === 'Unhonoured')) {
       tell('Warning', 'TagsNotHonoured', 'Plan', `The BalancePolicy's spec.placement.${subject} ${reason}.`);
@@ -70,17 +56,8 @@ export function createPolicyAnnouncer(
       logger.info({ migration: entry, upid }, 'Started migration');
     },
     ended(entry, end) {
-      const { outcome, endTime, downtime } = end;
+      const { outcome } = end;
       const message = describeEnd(end);
-      const { namespace, name } = policy.metadata;
-      observer?.migrationEnded({
-        namespace,
-        policy: name,
-        outcome,
-        memoryBytes: entry.memory === undefined ? undefined : parseBytes(entry.memory),
-        milliseconds: entry.startTime === undefined ? undefined : endTime - Date.parse(entry.startTime),
-        ...(downtime && { downtime }),
-      });
       const isGood = outcome === 'Succeeded';
       const why = isGood && entry.reason !== undefined ? ` Reason: ${entry.reason}` : '';
       const text = `${describeMigration(entry)}: ${message}${why}`;

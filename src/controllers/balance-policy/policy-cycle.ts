@@ -1,44 +1,35 @@
-import type { MigrationContext } from '../../migrations/migration-context.ts';
-import type { Planner } from '../../planning/planner.ts';
+import { APPROVE } from '../../api/resource.ts';
 import type { ReportWriter } from '../guest-report/report-writer.ts';
-import { withKubernetesNodes } from '../kubernetes-nodes/guest-roles.ts';
+import { describeControlPlanesTogether, withKubernetesNodes } from '../kubernetes-nodes/guest-roles.ts';
 import type { ObjectMemory } from '../object-memory.ts';
+import { describeOwnerless } from '../ownerless-rules.ts';
 import { clusterKeyOf, type FoundCluster } from '../physical-cluster/find-cluster.ts';
-import { type HeldNode, heldNodes, nodeInWork, withoutHeldNodes } from '../physical-cluster/held-nodes.ts';
+import { heldNodes, nodeInWork, withoutHeldNodes } from '../physical-cluster/held-nodes.ts';
 import { migrationsOf, peersOf, policyPeer } from '../physical-cluster/peers.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { whyStopped } from '../why-stopped.ts';
-import type { PolicyAnnouncer } from './policy-announcer.ts';
+import type { EvaluationContext, PolicyHost } from './evaluation-context.ts';
 import type { PolicyRecord } from './policy-record.ts';
 import { migrationLimits } from './settings.ts';
 import { specDigest } from './spec-digest.ts';
 
-/** What the evaluation of a policy needs, beside the carrying out of its plan. */
-export interface PolicyCycle extends MigrationContext {
+/** The context of one reconcile of a BalancePolicy. */
+export interface PolicyCycle extends EvaluationContext {
   readonly record: PolicyRecord;
   readonly memory: ObjectMemory;
-  readonly announce: PolicyAnnouncer;
-  readonly planner: Planner;
-  /** Absent outside of Kubernetes. */
-  readonly reports?: ReportWriter;
-  /** From 0 to below 1. */
-  readonly random: () => number;
-  /** Takes the physical cluster for this policy, or says who has it: `BalancePolicy 'lab/lab'`. */
-  takeCluster(): string | undefined;
-  releaseCluster(): void;
-  /** The node that a NodeMaintenance empties or reboots. */
-  nodeInWork(): HeldNode | undefined;
+  readonly host: PolicyHost;
 }
 
-type Parts = Pick<PolicyCycle, 'record' | 'memory' | 'announce' | 'logger' | 'signal' | 'ended' | 'reports'> &
-  Surroundings;
+type Parts = Pick<PolicyCycle, 'record' | 'memory' | 'announce' | 'logger' | 'signal' | 'ended'> &
+  Surroundings & { readonly reports?: ReportWriter };
 
 /** The cycle of a BalancePolicy on the cluster that it names. */
 export function createPolicyCycle(
-  { clusters, holds, memories, ...parts }: Parts,
+  { clusters, holds, memories, reports, ...parts }: Parts,
   { identity, identityProven, proxmox }: FoundCluster,
 ): PolicyCycle {
   const { record, clock, kubernetesNodes } = parts;
+  const { namespace, name } = record.object.metadata;
   const own = () => policyPeer(record.object);
   const peers = () => peersOf(own(), { identity, identityProven }, clusters);
   const inWork = () => nodeInWork(peers().maintenances);
@@ -63,8 +54,16 @@ export function createPolicyCycle(
       const node = inWork();
       return why ?? (node && `NodeMaintenance '${node.by}' is to work on ${node.name}`);
     },
-    takeCluster: () => holds.take(identity, own(), peers().all, clock.now()),
-    releaseCluster: () => holds.release(own().key),
-    nodeInWork: inWork,
+    host: {
+      tenant: namespace,
+      acquireCluster: () => holds.take(identity, own(), peers().all, clock.now()),
+      releaseCluster: () => holds.release(own().key),
+      nodeInMaintenance: inWork,
+      warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
+      notes: ({ cluster, settings }) => describeControlPlanesTogether(cluster, settings),
+      approveCommand: (planId) =>
+        `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
+      reportGuests: (live, plan) => reports?.write(record.object, { ...live, plan }, parts.memory.reports),
+    },
   };
 }

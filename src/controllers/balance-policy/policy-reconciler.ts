@@ -16,7 +16,8 @@ import { BALANCE_POLICIES, type StoredPolicy } from '../resources.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { completePlan } from './evaluation/approval.ts';
 import { evaluatePolicy, mayAdopt } from './evaluation/evaluate-policy.ts';
-import { createPolicyAnnouncer, type MigrationObserver } from './policy-announcer.ts';
+import { type MigrationObserver, withObserver } from './migration-observer.ts';
+import { createPolicyAnnouncer } from './policy-announcer.ts';
 import { createPolicyCycle, type PolicyCycle } from './policy-cycle.ts';
 import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
 import { untilEvaluation } from './schedule.ts';
@@ -62,11 +63,12 @@ export async function reconcilePolicy(
   }
   const memory = memories.of(peerKey, policy.metadata.uid);
   const record = createPolicyRecord({ ...options, policy, memory, logger, signal: stopSignal });
-  const announce = createPolicyAnnouncer(policy, options.events, logger, options.observer);
+  const announcer = createPolicyAnnouncer((event) => options.events.record(policy, event), logger);
+  const announce = withObserver(announcer, policy.metadata, options.observer);
   const shared = { ...options, record, announce, logger, signal, memory };
   const unseen = unseenConditions('The operator has not evaluated the policy yet.', POLICY_FINDINGS);
   return await reconcileInFrame(context, record, {
-    unseen: withUnknownNodeLoss(withDrained(unseen, policy), policy),
+    unseen: withUnknownNodeLoss(withDrained(unseen, record.policy), policy),
     async takeSteps(ended) {
       const cluster = findCluster(record.object, options.clusters);
       if (!cluster) return UNTIL_PROBED;
@@ -96,13 +98,13 @@ async function takeSteps(cycle: PolicyCycle, notReady: OperatorError | undefined
 
 async function evaluateWhenDue(cycle: PolicyCycle): Promise<ReconcileResult> {
   const { record, memory, clock, signal } = cycle;
-  cycle.releaseCluster();
+  cycle.host.releaseCluster();
   if (record.object.metadata.deletionTimestamp !== undefined) return { kind: 'Done' };
   if (record.status.activity === 'Migrating') {
-    const conditions = withDrained(settlingConditions(ruleConflictOf(record)), record.object);
+    const conditions = withDrained(settlingConditions(ruleConflictOf(record)), record.policy);
     await storeActivity(record, 'Settling', conditions);
   }
-  const milliseconds = untilEvaluation(record.object, memory, clock.now());
+  const milliseconds = untilEvaluation(record.policy, memory, clock.now());
   if (milliseconds > 0) return { kind: 'RequeueAfter', milliseconds };
   const unsettled = await untilStatistics(cycle);
   if (unsettled === 0) return await evaluateAndBegin(cycle);
@@ -120,7 +122,7 @@ async function evaluateAndBegin(cycle: PolicyCycle): Promise<ReconcileResult> {
   memory.announcedFailure = undefined;
   if (isBusy(cycle)) return await stayBusy(cycle);
   if (acts) await storeActivity(record, 'Idle', nothingBegunConditions(ruleConflictOf(record)));
-  const milliseconds = Math.max(1_000, untilEvaluation(record.object, memory, cycle.clock.now()));
+  const milliseconds = Math.max(1_000, untilEvaluation(record.policy, memory, cycle.clock.now()));
   return { kind: 'RequeueAfter', milliseconds };
 }
 
@@ -139,7 +141,7 @@ async function stayBusy({ record, memory }: PolicyCycle): Promise<ReconcileResul
     holdUp: memory.run?.holdUp,
     conflict: ruleConflictOf(record),
   };
-  await storeActivity(record, 'Migrating', withDrained(migratingConditions(work), record.object));
+  await storeActivity(record, 'Migrating', withDrained(migratingConditions(work), record.policy));
   const milliseconds = migrations.length > 0 ? POLL_MS : OTHERS_POLL_MS;
   return { kind: 'RequeueAfter', milliseconds };
 }
@@ -178,7 +180,7 @@ async function fail(shared: Shared, error: unknown): Promise<ReconcileResult> {
     what: 'Could not evaluate policy',
     conditions: (failure) =>
       withUnknownNodeLoss(
-        withDrained(failedConditions(failure, POLICY_FINDINGS), record.object),
+        withDrained(failedConditions(failure, POLICY_FINDINGS), record.policy),
         record.object,
       ),
     change:

@@ -3,8 +3,10 @@ import { withRemoved } from '../../migrations/record/migration-record.ts';
 import type { ObjectMemory } from '../object-memory.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../resources.ts';
 import { createStatusRecord, type RecordSurroundings, type StatusRecord } from '../status-record.ts';
+import { policyOf } from '../stored-policy.ts';
+import { type PolicyStore, withInFlightCount } from './policy.ts';
 
-export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus>;
+export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & PolicyStore;
 
 export function createPolicyRecord({
   policy,
@@ -14,7 +16,7 @@ export function createPolicyRecord({
   readonly policy: StoredPolicy;
   readonly memory: Pick<ObjectMemory, 'underWay'>;
 }): PolicyRecord {
-  return createStatusRecord<StoredPolicy, BalancePolicyStatus>({
+  const record = createStatusRecord<StoredPolicy, BalancePolicyStatus>({
     ...surroundings,
     kind: BALANCE_POLICIES,
     object: policy,
@@ -28,11 +30,18 @@ export function createPolicyRecord({
         memory.underWay = migrations;
       },
     },
-    finish: counted,
+    finish: withInFlightCount,
   });
-}
-
-/** With the number of its migrations under way, for `kubectl get`. */
-export function counted(status: BalancePolicyStatus): BalancePolicyStatus {
-  return status.migrations ? { ...status, inFlight: status.migrations.length } : status;
+  return {
+    ...record,
+    get object() {
+      return record.object;
+    },
+    get status() {
+      return record.status;
+    },
+    get policy() {
+      return policyOf(record.object);
+    },
+  };
 }

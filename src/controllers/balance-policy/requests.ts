@@ -1,43 +1,43 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import { APPROVE, REQUESTED_AT, RETRY_NODES } from '../../api/resource.ts';
-import { requestIn } from '../request-annotation.ts';
-import type { StoredMaintenance, StoredPolicy } from '../resources.ts';
+import type { Policy } from './policy.ts';
 
-/** What people ask a policy for by annotation. */
+type HandledRequests = Pick<BalancePolicyStatus, 'lastHandledReconcileAt' | 'lastHandledRetry'>;
 
-type Handled = Pick<BalancePolicyStatus, 'lastHandledReconcileAt' | 'lastHandledRetry'>;
-
-/** What a person asks for now, in the form in which the status later says that it was handled. */
-export function requestsOf({ metadata }: Pick<StoredPolicy, 'metadata'>): Handled {
-  const requestedAt = requestIn(metadata, REQUESTED_AT);
-  const retryNodes = requestIn(metadata, RETRY_NODES);
+/** Returns the status fields that mark the current requests as handled. */
+export function handledRequests({ requests: { evaluation, retry } }: Policy): HandledRequests {
   return {
-    ...(requestedAt !== undefined && { lastHandledReconcileAt: requestedAt }),
-    ...(retryNodes !== undefined && { lastHandledRetry: retryNodes }),
+    ...(evaluation !== undefined && { lastHandledReconcileAt: evaluation }),
+    ...(retry !== undefined && { lastHandledRetry: retry }),
   };
 }
 
-/** Whether a person asks for an evaluation that has not begun yet. */
-export function isEvaluationAskedFor(policy: StoredPolicy): boolean {
-  const { lastHandledReconcileAt } = requestsOf(policy);
-  const isNew =
-    lastHandledReconcileAt !== undefined && lastHandledReconcileAt !== policy.status?.lastHandledReconcileAt;
-  return isNew || isRetryAskedFor(policy);
+/** Whether a request for an evaluation is pending. A retry needs an evaluation too. */
+export function isEvaluationRequested(policy: Policy): boolean {
+  return (
+    isPending(policy.requests.evaluation, policy.status.lastHandledReconcileAt) || isRetryRequested(policy)
+  );
 }
 
-/** Whether a person says that the failing nodes work again. */
-export function isRetryAskedFor(object: StoredPolicy | StoredMaintenance): boolean {
-  const { lastHandledRetry } = requestsOf(object);
-  return lastHandledRetry !== undefined && lastHandledRetry !== object.status?.lastHandledRetry;
+/** Whether a request to use failing target nodes again is pending. */
+export function isRetryRequested({ requests, status }: Policy): boolean {
+  return isPending(requests.retry, status.lastHandledRetry);
 }
 
-/** Whether a person has approved exactly this plan, and it has not begun. */
-export function isApproved(policy: StoredPolicy, plan: { readonly id: string }): boolean {
-  return policy.metadata.annotations?.[APPROVE] === plan.id && policy.status?.lastHandledApproval !== plan.id;
+/** Whether a user has approved exactly this plan, and the plan has not started. */
+export function isApproved(policy: Policy, plan: { readonly id: string }): boolean {
+  return pendingApproval(policy) === plan.id;
 }
 
-/** An approval that names another plan than this one; undefined when there is none. */
-export function strayApproval({ metadata, status }: StoredPolicy, planId: string): string | undefined {
-  const approved = metadata.annotations?.[APPROVE];
-  return approved === status?.lastHandledApproval || approved === planId ? undefined : approved;
+/** Returns the plan ID of a pending approval that does not match `planId`, if there is one. */
+export function strayApproval(policy: Policy, planId: string): string | undefined {
+  const approval = pendingApproval(policy);
+  return approval === planId ? undefined : approval;
+}
+
+function pendingApproval({ requests: { approval }, status }: Policy): string | undefined {
+  return isPending(approval, status.lastHandledApproval) ? approval : undefined;
+}
+
+function isPending(request: string | undefined, lastHandled: string | undefined): boolean {
+  return request !== undefined && request !== lastHandled;
 }

@@ -1,20 +1,20 @@
 import { withJitter } from '../../lib/backoff.ts';
-import type { ObjectMemory } from '../object-memory.ts';
-import type { StoredPolicy } from '../resources.ts';
-import { isApproved, isEvaluationAskedFor } from './requests.ts';
+import type { PolicyMemory } from './evaluation-context.ts';
+import type { Policy } from './policy.ts';
+import { isApproved, isEvaluationRequested } from './requests.ts';
 import { specDuration } from './settings.ts';
 
 const INTERVAL_JITTER = 0.1;
 
 /** Milliseconds until the cluster is to be evaluated; 0 when it is time. After a failed cycle it always is. */
 export function untilEvaluation(
-  policy: StoredPolicy,
-  { knownApproval }: Pick<ObjectMemory, 'knownApproval'>,
+  policy: Policy,
+  { knownApproval }: Pick<PolicyMemory, 'knownApproval'>,
   now: number,
 ): number {
-  const { status, metadata } = policy;
-  if (status?.nextEvaluationTime === undefined) return 0;
-  if (status.observedGeneration !== metadata.generation || isEvaluationAskedFor(policy)) return 0;
+  const { status, generation } = policy;
+  if (status.nextEvaluationTime === undefined) return 0;
+  if (status.observedGeneration !== generation || isEvaluationRequested(policy)) return 0;
   const { plan } = status;
   // If the last evaluation already knew of the approval, something else, such as a window, keeps the plan waiting.
   if (plan && isApproved(policy, plan) && plan.id !== knownApproval) return 0;
@@ -26,10 +26,10 @@ export function untilEvaluation(
 }
 
 /** When the evaluation after one that ends now is due, milliseconds since the epoch. */
-export function nextEvaluation(policy: StoredPolicy, now: number, random: () => number): number {
+export function nextEvaluation(policy: Policy, now: number, random: () => number): number {
   return now + withJitter(intervalMs(policy), INTERVAL_JITTER, random);
 }
 
-function intervalMs({ spec }: StoredPolicy): number {
+function intervalMs({ spec }: Policy): number {
   return specDuration(spec.interval, 'spec.interval');
 }

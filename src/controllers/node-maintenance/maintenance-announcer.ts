@@ -22,7 +22,7 @@ export function createMaintenanceAnnouncer(
   logger: Logger,
 ): MaintenanceAnnouncer {
   return {
-    ...createPolicyAnnouncer(maintenance, events, logger),
+    ...createPolicyAnnouncer((event) => events.record(maintenance, event), logger),
     reached(node, state, message) {
       const type = state === 'Failed' ? 'Warning' : 'Normal';
       events.record(maintenance, { type, reason: `Node${state}`, action: 'Maintain', message });

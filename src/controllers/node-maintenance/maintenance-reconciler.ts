@@ -1,16 +1,16 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { isKnownAction } from '../../api/maintenance-actions.ts';
-import { REBOOT } from '../../api/resource.ts';
+import { REBOOT, RETRY_NODES } from '../../api/resource.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/controller.ts';
 import { parseKey } from '../../kubernetes/kubernetes-object.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { withRemoved } from '../../migrations/record/migration-record.ts';
-import { isRetryAskedFor, requestsOf } from '../balance-policy/requests.ts';
 import { unseenConditions } from '../conditions.ts';
 import { awaitsOthers, clusterKeyOf, findCluster, UNTIL_PROBED } from '../physical-cluster/find-cluster.ts';
 import { peerKeyOf } from '../physical-cluster/peers.ts';
 import { reconcileInFrame } from '../reconcile-frame.ts';
+import { requestIn } from '../request-annotation.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources.ts';
 import { createStatusRecord } from '../status-record.ts';
 import { keepsKernel } from './candidates.ts';
@@ -133,9 +133,9 @@ function refuseOtherCluster({ spec, status = {} }: StoredMaintenance, identity: 
 
 /** A person says that the failed node works again. */
 async function retryIfAskedFor({ record, clock }: MaintenanceCycle): Promise<void> {
-  if (!isRetryAskedFor(record.object)) return;
+  const lastHandledRetry = requestIn(record.object.metadata, RETRY_NODES);
+  if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
   const now = clock.now();
-  const { lastHandledRetry = '' } = requestsOf(record.object);
   await record.store((status) => {
     const failed = status.nodes?.find(({ state }) => state === 'Failed');
     const handled = {

@@ -1,5 +1,7 @@
 import type {
-  BalancePolicyStatus,
+  CooldownEntry,
+  Departure,
+  FailingTarget,
   HistoryEntry,
   MigrationEntry,
 } from '../../api/generated/balance-policy.ts';
@@ -23,18 +25,19 @@ import { formatDowntime } from './downtime.ts';
  * The record of migrations: those under way in `migrations`, ended ones in `history`, and what follows from them. Every change finds
  * its entry by id and leaves a record without it alone, so that it can be applied again to a newer record (and twice) without harm.
  */
-export type MigrationRecord = Pick<
-  BalancePolicyStatus,
-  | 'migrations'
-  | 'history'
-  | 'totals'
-  | 'cooldowns'
-  | 'departures'
-  | 'failingTargets'
-  | 'hardToMigrate'
-  | 'dailyMigrations'
-  | 'lastEvaluationTime'
->;
+export interface MigrationRecord {
+  readonly migrations?: readonly MigrationEntry[];
+  readonly history?: readonly HistoryEntry[];
+  readonly totals?: { readonly succeeded: number; readonly failed: number };
+  readonly cooldowns?: readonly CooldownEntry[];
+  readonly departures?: readonly Departure[];
+  readonly failingTargets?: readonly FailingTarget[];
+  /** For each VMID, the time until which the guest does not move for balance. */
+  readonly hardToMigrate?: { readonly vmid: number; readonly until: string }[];
+  /** The number of balancing migrations that started in each hour of the last day. */
+  readonly dailyMigrations?: { readonly time: string; readonly count: number }[];
+  readonly lastEvaluationTime?: string;
+}
 
 /** What earlier migrations keep guests from, in one record or in several. */
 export type Past = Required<Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets'>>;
@@ -135,7 +138,7 @@ export function withAdopted<S extends MigrationRecord>(status: S, entry: Migrati
  *
  * @param underWay What this process last saw in the record.
  */
-export function withRemoved<S extends Pick<BalancePolicyStatus, 'migrations' | 'history'>>(
+export function withRemoved<S extends Pick<MigrationRecord, 'migrations' | 'history'>>(
   status: S,
   underWay: readonly MigrationEntry[],
 ): S {

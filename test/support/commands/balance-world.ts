@@ -64,14 +64,13 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       store: calls.mortal(store, ['read', 'write'], () => process),
       spec: specWith(nodes, vmids),
       identity: proxmox.identity,
-      clock,
     });
     const output = {
       news: { write: () => undefined },
       steps: undefined,
       warnings: { write: (text: string) => warnings.push(text) },
     };
-    const progress = createBalanceProgress(record.object, output, silentLogger);
+    const progress = createBalanceProgress(output, silentLogger);
     await runBalance({
       proxmox: calls.mortal<ProxmoxCluster>(proxmox, PROXMOX_CALLS, () => process),
       identity: proxmox.identity,

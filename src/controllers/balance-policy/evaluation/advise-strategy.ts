@@ -4,9 +4,9 @@ import type { Plan } from '../../../balancing/plan.ts';
 import { messageOf } from '../../../lib/errors.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import type { LivePlan } from '../../../migrations/plan/plan-migrations.ts';
-import type { StoredPolicy } from '../../resources.ts';
-import type { PolicyCycle } from '../policy-cycle.ts';
-import { isEvaluationAskedFor } from '../requests.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
+import type { Policy } from '../policy.ts';
+import { isEvaluationRequested } from '../requests.ts';
 import { digestOf, specDigest } from '../spec-digest.ts';
 
 /** How long advice is reused while every guest stays where it is. */
@@ -23,18 +23,18 @@ const UNDECIDED_RETRY_MS = 240_000;
  * @param planFor Plans exactly as the evaluation of the given policy would.
  */
 export async function withStrategyAdvice(
-  cycle: PolicyCycle,
+  cycle: EvaluationContext,
   live: LivePlan,
-  planFor: (policy: StoredPolicy, context: PolicyCycle) => Promise<LivePlan>,
+  planFor: (policy: Policy, context: EvaluationContext) => Promise<LivePlan>,
 ): Promise<LivePlan> {
   if (!isCslbStuck(live.plan) || live.coolingUntil !== undefined) return live;
   const { memory, clock, signal } = cycle;
-  const policy = cycle.record.object;
+  const policy = cycle.record.policy;
   const now = clock.monotonic();
   const subject = { specDigest: specDigest(policy.spec), placementDigest: placementDigest(live.cluster) };
   const advised = (advice: string): LivePlan => ({ ...live, plan: { ...live.plan, advice } });
   const cached = memory.strategyAdvice;
-  if (cached?.specDigest === subject.specDigest && !isEvaluationAskedFor(policy)) {
+  if (cached?.specDigest === subject.specDigest && !isEvaluationRequested(policy)) {
     const ageMs = now - cached.monotonicTime;
     const isOutdated = cached.placementDigest !== subject.placementDigest && ageMs >= MIN_AGE_MS;
     if (ageMs < cached.maxAgeMs && !isOutdated) return advised(`As of ${cached.time}, ${cached.message}`);

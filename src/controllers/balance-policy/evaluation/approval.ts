@@ -2,32 +2,31 @@ import type { PlanStatus } from '../../../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../../../balancing/plan.ts';
 import { parseBytes } from '../../../lib/bytes.ts';
 import { planId } from '../../../migrations/run/run.ts';
-import type { StoredPolicy } from '../../resources.ts';
-import type { PolicyRecord } from '../policy-record.ts';
+import type { Policy, PolicyStore } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 
 /** The plan that waits for approval, and until when; undefined when there is none that could still be approved. */
 export function frozenPlan(
-  policy: StoredPolicy,
+  policy: Policy,
   now: number,
 ): { readonly plan: PlanStatus; readonly expires: number } | undefined {
-  const { spec, status, metadata } = policy;
-  const plan = status?.plan;
+  const { spec, status, generation } = policy;
+  const plan = status.plan;
   if (spec.mode !== 'Approve' || !plan || plan.id === status.lastHandledApproval) return undefined;
-  if (generationOf(plan) !== metadata.generation && plan.specDigest !== specDigest(spec)) return undefined;
+  if (generationOf(plan) !== generation && plan.specDigest !== specDigest(spec)) return undefined;
   // The id differs if a user has changed the status. Only the approved plan may run.
-  if (plan.id !== planId(metadata.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
+  if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
   const expires = Date.parse(plan.time) + specDuration(spec.approvalTimeout, 'spec.approvalTimeout');
   return expires > now ? { plan, expires } : undefined;
 }
 
 /** Adds to a plan what an older operator did not store: which spec it is for. */
-export async function completePlan({ object, status, store }: PolicyRecord): Promise<void> {
+export async function completePlan({ policy, status, store }: PolicyStore): Promise<void> {
   const { plan } = status;
-  const { spec, metadata } = object;
+  const { spec, generation } = policy;
   if (spec.mode !== 'Approve' || !plan || plan.specDigest !== undefined) return;
-  if (generationOf(plan) !== metadata.generation) return;
+  if (generationOf(plan) !== generation) return;
   await store((stored) => ({ ...stored, plan: { ...plan, specDigest: specDigest(spec) } }));
 }
 

@@ -5,9 +5,9 @@ import { nextDailyMigration } from '../../../migrations/record/daily-migrations.
 import { failingPause } from '../../../migrations/record/failing-pause.ts';
 import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../../proxmox/inventory/running-migration.ts';
-import type { StoredPolicy } from '../../resources.ts';
 import { windowState } from '../../windows.ts';
-import type { PolicyCycle } from '../policy-cycle.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
+import type { Policy } from '../policy.ts';
 import { strayApproval } from '../requests.ts';
 import { loadWindowOf, specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
@@ -25,11 +25,11 @@ export interface Situation {
 }
 
 /** What the policy does about its plan: the first reason to do nothing, or `Acting`. */
-export function decideActivity(cycle: PolicyCycle, situation: Situation): Activity {
+export function decideActivity(cycle: EvaluationContext, situation: Situation): Activity {
   const keptBack = keptBackByItself(cycle, situation);
   if (keptBack) return keptBack;
   // Last, so that only a policy that can act takes it.
-  const by = cycle.takeCluster();
+  const by = cycle.host?.acquireCluster();
   if (by !== undefined) return { kind: 'ClusterHeld', by };
   const { strangers, coolingUntil } = situation;
   const tasks = strangers.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
@@ -38,10 +38,10 @@ export function decideActivity(cycle: PolicyCycle, situation: Situation): Activi
   return { kind: 'Acting' };
 }
 
-function keptBackByItself(cycle: PolicyCycle, situation: Situation): Activity | undefined {
+function keptBackByItself(cycle: EvaluationContext, situation: Situation): Activity | undefined {
   const { proposal, inventory } = situation;
-  const policy = cycle.record.object;
-  const { spec, status = {} } = policy;
+  const policy = cycle.record.policy;
+  const { spec, status } = policy;
   const now = cycle.clock.now();
   // First, so that people see a mistake in a window before they let the policy migrate.
   const window = windowState(spec.windows, now);
@@ -51,17 +51,13 @@ function keptBackByItself(cycle: PolicyCycle, situation: Situation): Activity | 
   if (pause) return { kind: 'MigrationsFailing', ...pause };
   if (liveCooldowns(status, now).length >= MOST_COOLDOWNS) return { kind: 'CooldownsFull' };
   if (window.kind === 'Closed') return { kind: 'OutsideWindow', opens: window.opens };
-  const node = cycle.nodeInWork();
+  const node = cycle.host?.nodeInMaintenance();
   if (node) return { kind: 'NodeMaintenance', by: node.by, node: node.name };
   if (proposal.migrations.length === 0) return dailyLimitReached(policy, proposal, now);
-  return stabilizing(policy, situation, now) ?? awaitingApproval(policy, proposal);
+  return stabilizing(policy, situation, now) ?? awaitingApproval(cycle, proposal);
 }
 
-function dailyLimitReached(
-  { spec, status = {} }: StoredPolicy,
-  { found }: Proposal,
-  now: number,
-): Activity | undefined {
+function dailyLimitReached({ spec, status }: Policy, { found }: Proposal, now: number): Activity | undefined {
   const limit = spec.maxMigrationsPerDay;
   if (limit === undefined || !found.countsTowardsDailyLimit) return undefined;
   const until = nextDailyMigration(status, limit, now);
@@ -69,7 +65,7 @@ function dailyLimitReached(
 }
 
 function stabilizing(
-  policy: StoredPolicy,
+  policy: Policy,
   { proposal, imbalancedSince }: Situation,
   now: number,
 ): Activity | undefined {
@@ -82,12 +78,15 @@ function stabilizing(
   return until > now ? { kind: 'Stabilizing', until } : undefined;
 }
 
-function awaitingApproval(policy: StoredPolicy, proposal: Proposal): Activity | undefined {
+function awaitingApproval(
+  { record: { policy }, host }: EvaluationContext,
+  proposal: Proposal,
+): Activity | undefined {
   if (policy.spec.mode !== 'Approve' || proposal.approved) return undefined;
   const stray = strayApproval(policy, proposal.id);
   return {
     kind: 'AwaitingApproval',
-    policy: policy.metadata,
+    command: host?.approveCommand(proposal.id),
     planId: proposal.id,
     expires: proposal.expires,
     ...(stray === undefined ? {} : { stray }),
@@ -95,6 +94,6 @@ function awaitingApproval(policy: StoredPolicy, proposal: Proposal): Activity | 
 }
 
 /** Whether the policy goes on to even out the load below its tolerance. In the other modes, users are not asked to approve that. */
-export function isBalancing({ spec, status }: Pick<StoredPolicy, 'spec' | 'status'>): boolean {
-  return spec.mode === 'Automatic' && status?.balancingSince !== undefined;
+export function isBalancing({ spec, status }: Pick<Policy, 'spec' | 'status'>): boolean {
+  return spec.mode === 'Automatic' && status.balancingSince !== undefined;
 }

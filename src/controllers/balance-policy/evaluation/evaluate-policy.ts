@@ -22,11 +22,10 @@ import { markHardToMigrate, mergeHardToMigrate } from '../../../migrations/recor
 import { unaccounted } from '../../../migrations/record/under-way.ts';
 import { beginRun } from '../../../migrations/run/run.ts';
 import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
-import { describeControlPlanesTogether } from '../../kubernetes-nodes/guest-roles.ts';
-import { describeOwnerless } from '../../ownerless-rules.ts';
-import type { StoredPolicy } from '../../resources.ts';
-import type { PolicyCycle } from '../policy-cycle.ts';
-import { isEvaluationAskedFor, isRetryAskedFor, requestsOf } from '../requests.ts';
+import { withConditions } from '../../conditions.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
+import type { Policy } from '../policy.ts';
+import { handledRequests, isEvaluationRequested, isRetryRequested } from '../requests.ts';
 import { nextEvaluation } from '../schedule.ts';
 import { balanceSettings, loadWindowOf, usesCpuHistory } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
@@ -63,15 +62,15 @@ export interface EvaluationOptions {
  * tasks of ours whose record was lost are adopted instead, and nothing is planned until they have ended.
  */
 export async function evaluatePolicy(
-  cycle: PolicyCycle,
+  cycle: EvaluationContext,
   { presentLoads = false, terms }: EvaluationOptions = {},
 ): Promise<Inventory> {
-  const { record, memory, proxmox } = cycle;
+  const { record, memory, proxmox, host } = cycle;
   const inventory = await readQuorate(cycle);
   const { cluster, proxmoxTime } = inventory;
   const now = cycle.clock.now();
   if (mayAdopt(cycle) && (await adoptLost(cycle, inventory))) return inventory;
-  const policy = record.object;
+  const policy = record.policy;
   const { spec } = policy;
   const others = cycle.others();
   const strangers = unaccounted(others.entries, inventory.runningMigrations, proxmox.user, memory.ended);
@@ -79,14 +78,14 @@ export async function evaluatePolicy(
   const failoverFacts =
     spec.placement.failures === undefined
       ? undefined
-      : await proxmox.readFailoverFacts(inventory, isEvaluationAskedFor(policy), cycle.signal);
+      : await proxmox.readFailoverFacts(inventory, isEvaluationRequested(policy), cycle.signal);
   // A person may have said that all of them work again.
-  const failingTargets = isRetryAskedFor(policy)
+  const failingTargets = isRetryRequested(policy)
     ? []
     : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
   const before = mergeHardToMigrate(withMovesOfOthers(cycle, inventory, now), others, now);
   const marked = { ...inventory, cluster: markHardToMigrate({ ...cluster, failoverFacts }, before) };
-  const planFor = async (wanted: StoredPolicy, context: PolicyCycle) =>
+  const planFor = async (wanted: Policy, context: EvaluationContext) =>
     planMigrations(context, {
       inventory: !presentLoads && usesCpuHistory(wanted.spec) ? await withCpuHistory(cycle, marked) : marked,
       settings: { ...settingsOf(wanted, now), terms },
@@ -98,8 +97,8 @@ export async function evaluatePolicy(
         failingTargets: [...failingTargets, ...others.failingTargets],
       },
       planner: cycle.planner,
-      isRequested: isEvaluationAskedFor(policy),
-      tenant: policy.metadata.namespace,
+      isRequested: isEvaluationRequested(policy),
+      tenant: host?.tenant ?? '',
     });
   const live = await withStrategyAdvice(cycle, await planFor(policy, cycle), planFor);
   const proposal = propose(policy, live, now);
@@ -117,28 +116,30 @@ export async function evaluatePolicy(
   await storeEvaluation(cycle, found);
   memory.ended.clear();
   memory.knownApproval = proposal.approved ? planId : undefined;
-  const plan = { migrations, skipped: proposal.found.skipped };
-  cycle.reports?.write(record.object, { ...live, plan }, memory.reports);
+  host?.reportGuests(live, { migrations, skipped: proposal.found.skipped });
   announce(cycle, proposal, before);
   const run = { planId, migrations, settings: live.settings, specDigest: specDigest(spec) };
   const { countsTowardsDailyLimit = false } = proposal.figures.plan ?? {};
   if (acts) beginRun(cycle, { ...run, countsTowardsDailyLimit });
-  else cycle.releaseCluster();
+  else host?.releaseCluster();
   return inventory;
 }
 
-async function withCpuHistory({ proxmox, signal }: PolicyCycle, inventory: Inventory): Promise<Inventory> {
+async function withCpuHistory(
+  { proxmox, signal }: EvaluationContext,
+  inventory: Inventory,
+): Promise<Inventory> {
   const cpuHistory = await proxmox.readCpuHistory(inventory, signal);
   return { ...inventory, cluster: { ...inventory.cluster, cpuHistory } };
 }
 
-function settingsOf(policy: StoredPolicy, now: number): LivePlan['settings'] {
+function settingsOf(policy: Policy, now: number): LivePlan['settings'] {
   const limit = policy.spec.maxMigrationsPerDay;
   const settings = {
     ...balanceSettings(policy.spec),
     continues: isBalancing(policy),
     ...(limit !== undefined && {
-      remainingDailyMigrations: remainingDailyMigrations(policy.status ?? {}, limit, now),
+      remainingDailyMigrations: remainingDailyMigrations(policy.status, limit, now),
     }),
   };
   if (policy.spec.mode !== 'Approve') return settings;
@@ -147,10 +148,10 @@ function settingsOf(policy: StoredPolicy, now: number): LivePlan['settings'] {
 }
 
 /** Whether the policy may take over running tasks of ours that no record has. That makes it the one that acts on the cluster. */
-export function mayAdopt({ record, takeCluster }: PolicyCycle): boolean {
-  const { spec, status } = record.object;
-  const isNew = status?.lastEvaluationTime === undefined;
-  return isNew && spec.mode !== 'DryRun' && takeCluster() === undefined;
+export function mayAdopt({ record, host }: EvaluationContext): boolean {
+  const { spec, status } = record.policy;
+  const isNew = status.lastEvaluationTime === undefined;
+  return isNew && spec.mode !== 'DryRun' && host?.acquireCluster() === undefined;
 }
 
 /** The facts that later decisions need, so that none of them reads a condition back. */
@@ -180,16 +181,16 @@ interface Evaluated {
 }
 
 async function storeEvaluation(
-  { record, clock, random, limits }: PolicyCycle,
+  { record, clock, random, limits, host }: EvaluationContext,
   { before, proposal, live, activity, acts, evaluation, failingTargets, seesAllGuests }: Evaluated,
 ): Promise<void> {
   const { cluster, settings } = live;
-  const { spec, metadata } = record.object;
+  const { spec, generation } = record.policy;
   const now = clock.now();
-  const next = nextEvaluation(record.object, now, random);
+  const next = nextEvaluation(record.policy, now, random);
   const telling = {
-    warnings: describeOwnerless(record.object.ownerlessRules ?? [], metadata),
-    notes: [...describeFailingTargets(cluster), ...describeControlPlanesTogether(cluster, settings)],
+    warnings: host?.warnings() ?? [],
+    notes: [...describeFailingTargets(cluster), ...(host?.notes(live) ?? [])],
     terms: settings.terms,
   };
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.found, activity });
@@ -198,15 +199,16 @@ async function storeEvaluation(
     drained,
     nodeLossCondition(spec, live.plan.nodeLoss),
   ];
-  const continues = continuesAfter(live.plan, isBalancing(record.object), {
+  const continues = continuesAfter(live.plan, isBalancing(record.policy), {
     acts: acts && spec.mode === 'Automatic',
     resting: live.coolingUntil !== undefined,
   });
   const { plan: _, imbalance: __, balancingSince = formatTime(now), ...status } = before;
-  await record.storeConditions(conditions, () => ({
+  await record.store((stored) => ({
     ...status,
-    observedGeneration: metadata.generation ?? 0,
-    ...requestsOf(record.object),
+    conditions: withConditions(stored.conditions, conditions, generation, now),
+    observedGeneration: generation,
+    ...handledRequests(record.policy),
     // In the write that begins the plan, because an approval is valid for one run, however that ends.
     ...(acts && proposal.approved && { lastHandledApproval: proposal.id }),
     lastEvaluationTime: formatTime(now),
@@ -235,7 +237,7 @@ async function storeEvaluation(
 
 /** What other users migrated rests, and is left where it is. */
 function withMovesOfOthers(
-  { record, proxmox, limits }: PolicyCycle,
+  { record, proxmox, limits }: EvaluationContext,
   { endedMigrations, proxmoxTime }: Inventory,
   now: number,
 ): BalancePolicyStatus {
@@ -247,7 +249,7 @@ function withMovesOfOthers(
 
 /** Reports what is new since the last evaluation. */
 function announce(
-  { record, announce }: PolicyCycle,
+  { record, announce }: EvaluationContext,
   { found, id, migrations }: Proposal,
   { evaluation: before, plan: planBefore }: BalancePolicyStatus,
 ): void {

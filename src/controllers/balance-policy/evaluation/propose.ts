@@ -5,7 +5,7 @@ import { formatTime } from '../../../lib/timestamp.ts';
 import type { LivePlan } from '../../../migrations/plan/plan-migrations.ts';
 import { MOST_PLANNED_COMPANIONS, withinCompanions } from '../../../migrations/record/companions.ts';
 import { planId } from '../../../migrations/run/run.ts';
-import type { StoredPolicy } from '../../resources.ts';
+import type { Policy } from '../policy.ts';
 import { isApproved } from '../requests.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
@@ -27,14 +27,14 @@ export interface Proposal {
 }
 
 /** Proposes the plan that waits for approval as long as it is possible, and otherwise the new one. */
-export function propose(policy: StoredPolicy, live: LivePlan, now: number): Proposal {
-  const { spec, metadata } = policy;
+export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
+  const { spec, generation } = policy;
   const { plan, rested, settings } = live;
   // A stored plan without all of its migrations could not be approved. The next one has the others.
   const storable = withinCompanions(plan.migrations, MOST_PLANNED_COMPANIONS);
   const found = spec.mode === 'Approve' ? { ...plan, migrations: storable } : plan;
   const time = formatTime(now);
-  const id = planId(metadata.uid, metadata.generation ?? 0, time, found.migrations);
+  const id = planId(policy.uid, generation, time, found.migrations);
   const figures = planFigures(found, id, time);
   const isDone = found.balanced === true && found.migrations.length === 0;
   const frozen = isDone ? undefined : frozenPlan(policy, now);

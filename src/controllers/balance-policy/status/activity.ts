@@ -1,4 +1,3 @@
-import { APPROVE } from '../../../api/resource.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../../balancing/setting-terms.ts';
 import { someOf } from '../../../lib/listing.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
@@ -19,7 +18,8 @@ export type Activity =
   | { readonly kind: 'Stabilizing'; readonly until: number }
   | {
       readonly kind: 'AwaitingApproval';
-      readonly policy: { readonly namespace: string; readonly name: string };
+      /** The command that approves the plan. */
+      readonly command: string | undefined;
       readonly planId: string;
       readonly expires: number;
       readonly stray?: string;
@@ -82,6 +82,5 @@ function describe(activity: Idle, terms: SettingTerms): string {
 /** What a person can do, with a command at its end that can be pasted. */
 export function adviceOn(activity: Activity): string | undefined {
   if (activity.kind !== 'AwaitingApproval') return undefined;
-  const { namespace, name } = activity.policy;
-  return `${APPROVE_ADVICE} kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${activity.planId}`;
+  return activity.command && `${APPROVE_ADVICE} ${activity.command}`;
 }

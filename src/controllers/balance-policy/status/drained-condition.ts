@@ -6,7 +6,7 @@ import { matchesAnyGlob } from '../../../lib/glob.ts';
 import { present, someOf } from '../../../lib/listing.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
 import type { ConditionUpdate } from '../../conditions.ts';
-import type { StoredPolicy } from '../../resources.ts';
+import type { Policy } from '../policy.ts';
 import { type Activity, reportActivity } from './activity.ts';
 
 /** `Drained` tells whether an admin may reboot or remove the nodes of `drainNodes`. So it is True only on proof. */
@@ -58,13 +58,13 @@ export function drainedCondition(evaluated: Evaluated): ConditionUpdate {
  */
 export function withDrained(
   updates: readonly ConditionUpdate[],
-  { spec, status, metadata }: StoredPolicy,
+  { spec, status, generation }: Policy,
 ): readonly ConditionUpdate[] {
   if (spec.placement.drainNodes.length === 0) return [...updates, ABSENT];
   const balanced = updates.find(({ type }) => type === 'Balanced');
   if (balanced === undefined || balanced.status === 'Absent') return updates;
-  const isCurrent = status?.observedGeneration === metadata.generation && balanced.status !== 'Unknown';
-  const before = isCurrent ? status?.evaluation?.notDrained : undefined;
+  const isCurrent = status.observedGeneration === generation && balanced.status !== 'Unknown';
+  const before = isCurrent ? status.evaluation?.notDrained : undefined;
   return [
     ...updates,
     before === undefined

@@ -1,7 +1,7 @@
 import type { Reason } from '../../../api/reasons.ts';
 import type { NodeLoss } from '../../../balancing/plan.ts';
 import type { ConditionUpdate } from '../../conditions.ts';
-import type { StoredPolicy } from '../../resources.ts';
+import type { Policy } from '../policy.ts';
 
 /** `SurvivesNodeLoss` tells whether an admin may lose nodes. So it is True only on proof. */
 
@@ -20,7 +20,7 @@ const REASONS: Readonly<Record<NonNullable<NodeLoss['cause']>, Reason>> = {
 
 /** @param loss What the plan found; undefined without `failures`. */
 export function nodeLossCondition(
-  { placement: { failures } }: StoredPolicy['spec'],
+  { placement: { failures } }: Policy['spec'],
   loss: NodeLoss | undefined,
 ): ConditionUpdate {
   if (failures === undefined || loss === undefined) return ABSENT;
@@ -36,7 +36,7 @@ export function nodeLossCondition(
 /** Adds the condition to those of a policy that could not be evaluated. It is as uncertain as `Balanced`, and has the same reason. */
 export function withUnknownNodeLoss(
   updates: readonly ConditionUpdate[],
-  { spec }: Pick<StoredPolicy, 'spec'>,
+  { spec }: Pick<Policy, 'spec'>,
 ): readonly ConditionUpdate[] {
   const balanced = updates.find(({ type }) => type === 'Balanced');
   if (spec.placement.failures === undefined) return [...updates, ABSENT];

@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus, PlanStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { APPROVE, REQUESTED_AT } from '../../../../src/api/resource.ts';
-import { requestsOf } from '../../../../src/controllers/balance-policy/requests.ts';
+import { handledRequests } from '../../../../src/controllers/balance-policy/requests.ts';
 import { nextEvaluation, untilEvaluation } from '../../../../src/controllers/balance-policy/schedule.ts';
 import { specDuration } from '../../../../src/controllers/balance-policy/settings.ts';
+import { policyOf } from '../../../../src/controllers/stored-policy.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
 
@@ -27,13 +28,13 @@ function policy(status?: BalancePolicyStatus, annotations: Readonly<Record<strin
     annotations,
   };
   const spec = policySpec({ interval: '5m' });
-  return {
+  return policyOf({
     apiVersion: 'pve-cslb.io/v1alpha1',
     kind: 'BalancePolicy',
     metadata,
     spec,
     ...(status && { status }),
-  } as const;
+  });
 }
 
 describe('untilEvaluation', () => {
@@ -90,11 +91,11 @@ describe('nextEvaluation', () => {
 
 describe('what a person asks for', () => {
   it('is no longer than the status can hold', () => {
-    const request = requestsOf(
+    const request = handledRequests(
       policy(undefined, { [REQUESTED_AT]: 'x'.repeat(1_000) }),
     ).lastHandledReconcileAt;
     expect(request).to.have.lengthOf(256);
-    expect(requestsOf(policy()).lastHandledReconcileAt).to.equal(undefined);
+    expect(handledRequests(policy()).lastHandledReconcileAt).to.equal(undefined);
   });
 
   it('is found again in a status, whatever it is', () => {
@@ -108,8 +109,8 @@ describe('what a person asks for', () => {
     ]) {
       const asked = policy(undefined, { [REQUESTED_AT]: request });
       // What the API server, which has no lone surrogates, makes of it.
-      const stored = requestsOf(asked).lastHandledReconcileAt?.toWellFormed();
-      expect(requestsOf(asked).lastHandledReconcileAt).to.equal(stored);
+      const stored = handledRequests(asked).lastHandledReconcileAt?.toWellFormed();
+      expect(handledRequests(asked).lastHandledReconcileAt).to.equal(stored);
     }
   });
 });

@@ -1,0 +1,44 @@
+import type { NamespacedName } from '../../kubernetes/kubernetes-object.ts';
+import { parseBytes } from '../../lib/bytes.ts';
+import type { Outcome } from '../../migrations/record/migration-record.ts';
+import type { Downtime } from '../../proxmox/tasks/migration-log.ts';
+import type { PolicyAnnouncer } from './policy-announcer.ts';
+
+/** Gets every migration that has ended. */
+export interface MigrationObserver {
+  migrationEnded(migration: EndedMigration): void;
+}
+
+export interface EndedMigration {
+  readonly namespace: string;
+  readonly policy: string;
+  readonly outcome: Outcome;
+  /** Rounded, as the record has it; undefined when it is not known. */
+  readonly memoryBytes: number | undefined;
+  /** Of its task, in Proxmox time; undefined when it had none. */
+  readonly milliseconds: number | undefined;
+  readonly downtime?: Downtime;
+}
+
+/** Returns an announcer that also passes each finished migration of the policy to the observer. */
+export function withObserver(
+  announcer: PolicyAnnouncer,
+  { namespace, name }: NamespacedName,
+  observer: MigrationObserver | undefined,
+): PolicyAnnouncer {
+  return {
+    ...announcer,
+    ended(entry, end) {
+      const { outcome, endTime, downtime } = end;
+      observer?.migrationEnded({
+        namespace,
+        policy: name,
+        outcome,
+        memoryBytes: entry.memory === undefined ? undefined : parseBytes(entry.memory),
+        milliseconds: entry.startTime === undefined ? undefined : endTime - Date.parse(entry.startTime),
+        ...(downtime && { downtime }),
+      });
+      announcer.ended(entry, end);
+    },
+  };
+}

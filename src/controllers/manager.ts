@@ -1,0 +1,165 @@
+import {
+  type ControllerObserver,
+  type ControllerOptions,
+  type Deadline,
+  runController,
+} from '../kubernetes/controller.ts';
+import { createEventRecorder } from '../kubernetes/event-recorder.ts';
+import { parseKey } from '../kubernetes/kubernetes-object.ts';
+import type { LeaderElector } from '../kubernetes/leader-elector.ts';
+import { createWorkQueue, type WorkQueue, type WorkQueueObserver } from '../kubernetes/work-queue.ts';
+import { resolvesBeforeAbort } from '../lib/abort.ts';
+import type { Logger } from '../lib/logger.ts';
+import { SOLE_LEADERSHIP } from '../migrations/migration-context.ts';
+import type { MigrationObserver } from './balance-policy/migration-observer.ts';
+import { createNodeAccess, type NodeAccessOptions } from './kubernetes-nodes/node-access.ts';
+import { createMaintenanceMemories } from './node-maintenance/maintenance-memory.ts';
+import type { ProbedCluster } from './node-maintenance/orphaned-reboot.ts';
+import { createObjectMemories } from './object-memory.ts';
+import { createClusterDirectory } from './physical-cluster/cluster-directory.ts';
+import { createClusterHolds } from './physical-cluster/cluster-holds.ts';
+import type { OpenProxmox } from './pve-cluster/connections.ts';
+import type { Surroundings } from './surroundings.ts';
+import type { Caches, DependentCache } from './triggers.ts';
+
+export interface OperatorOptions
+  extends Pick<Surroundings, 'client' | 'planner' | 'clock' | 'random' | 'graceSignal'>,
+    Pick<NodeAccessOptions, 'openKubernetes' | 'nodeLabels' | 'evictsPodsFor' | 'ownPod'> {
+  readonly openProxmox: OpenProxmox;
+  /** Names this process in Events: the pod's name. */
+  readonly instance: string;
+  /** All namespaces when empty. */
+  readonly namespaces: readonly string[];
+  readonly logger: Logger;
+  /** Aborted when the operator is to stop. */
+  readonly signal: AbortSignal;
+  /** Decides which of several operators acts. Absent when there is only this one. */
+  readonly elector?: LeaderElector;
+  readonly observers?: OperatorObservers;
+}
+
+export interface OperatorObservers {
+  readonly controllers: ControllerObserver;
+  readonly migrations: MigrationObserver;
+  queue(controller: ControllerName): WorkQueueObserver;
+}
+
+/** The names of the controllers that have metrics. */
+export const CONTROLLERS = ['pvecluster', 'balancepolicy', 'nodemaintenance'] as const;
+type ControllerName = (typeof CONTROLLERS)[number];
+
+/** A controller that is wired and ready to run. */
+export interface Controller extends Pick<ControllerOptions, 'name' | 'queue' | 'deadline' | 'reconcile'> {
+  /** Whether it starts only after the caches of all policies and maintenances have synced. */
+  readonly waitsForPeers: boolean;
+  /** Releases its resources after all controllers have stopped. */
+  close?(): Promise<void>;
+}
+
+/** A namespace gets half of a controller's workers. While all are busy, 24 others still get one each. */
+const WORKER_POOL = { workers: 8, reserve: 24 } as const;
+/** The maximum number of concurrent reconciles per controller. */
+export const WORKERS = WORKER_POOL.workers + WORKER_POOL.reserve;
+
+/** The deadline of a probe. An unresponsive endpoint costs 35 s by default before the next one is tried. */
+export const PROBE_DEADLINE: Deadline = {
+  milliseconds: 120_000,
+  message:
+    'The probe took more than 2 minutes, because the endpoints hardly answer: check `spec.endpoints`, the network, and that pveproxy runs.',
+};
+/** The deadline of a reconcile that plans. Proxmox needs 30 s to report each node that hangs. */
+export const PLANNING_DEADLINE: Deadline = {
+  milliseconds: 300_000,
+  message:
+    'The Proxmox cluster hardly answers, so the operator gave up after 5 minutes and tries again. Migrations under way go on.',
+};
+
+const COMPONENT = 'pve-cslb.io/operator';
+const EVENTS_FLUSH_TIMEOUT_MS = 3_000;
+
+/** The state that the controllers share, from which each controller wires itself. */
+export type Manager = ReturnType<typeof createManager>;
+
+export function createManager(options: OperatorOptions, caches: Caches) {
+  const { client, clock, random, logger, graceSignal, instance, planner } = options;
+  const maintenanceMemories = createMaintenanceMemories();
+  const dependencies: Surroundings = {
+    client,
+    clock,
+    random,
+    graceSignal,
+    planner,
+    events: createEventRecorder({ client, component: COMPONENT, instance, clock, logger }),
+    clusters: {
+      cluster: caches.clusters.get,
+      policies: caches.policies.list,
+      maintenances: () => maintenanceMemories.known(caches.maintenances.list()),
+      directory: createClusterDirectory(),
+    },
+    memories: createObjectMemories(),
+    holds: createClusterHolds(),
+    kubernetesNodes: new Map(),
+    leadership: options.elector ?? SOLE_LEADERSHIP,
+  };
+  return {
+    options,
+    caches,
+    dependencies,
+    maintenanceMemories,
+    nodeAccess: createNodeAccess({ ...options, clusters: dependencies.clusters }),
+    /** The callbacks that run after each successful probe, before the PveCluster becomes Ready. */
+    probeHooks: new Set<(cluster: ProbedCluster, signal: AbortSignal) => Promise<void>>(),
+  };
+}
+
+/**
+ * Creates a work queue that is fair between namespaces.
+ *
+ * @param controller The label of the queue's metrics. Without it, the queue has no metrics.
+ * @param objects The queued objects. If given, the queue is also fair between a namespace's clusters.
+ */
+export function createQueue(
+  { options: { clock, random, observers } }: Manager,
+  controller?: ControllerName,
+  objects?: DependentCache,
+): WorkQueue {
+  const observer = controller && observers?.queue(controller);
+  const ownersOf = (key: string) => {
+    // A deleted object has no cluster.
+    const cluster = objects?.get(key)?.spec.clusterRef.name;
+    return [parseKey(key).namespace, ...(cluster === undefined ? [] : [cluster])];
+  };
+  return createWorkQueue({
+    clock,
+    random,
+    fairness: { ...WORKER_POOL, ownersOf },
+    ...(observer && { observer }),
+  });
+}
+
+/** Runs the controllers until the signal is aborted and the last reconcile has ended. */
+export async function runControllers(manager: Manager, controllers: readonly Controller[]): Promise<void> {
+  const { logger, clock, signal, observers } = manager.options;
+  const { policies, maintenances } = manager.caches;
+  const peersSynced = () => Promise.all([policies.waitForSync(signal), maintenances.waitForSync(signal)]);
+
+  async function run(controller: Controller): Promise<void> {
+    if (controller.waitsForPeers && !(await resolvesBeforeAbort(peersSynced(), signal))) return;
+    const observer = CONTROLLERS.some((name) => name === controller.name) && observers?.controllers;
+    await runController({
+      ...controller,
+      workers: WORKERS,
+      logger,
+      clock,
+      signal,
+      ...(observer && { observer }),
+    });
+  }
+
+  try {
+    await Promise.all(controllers.map(run));
+  } finally {
+    await manager.dependencies.events.stop(EVENTS_FLUSH_TIMEOUT_MS);
+    for (const controller of controllers) await controller.close?.();
+  }
+}

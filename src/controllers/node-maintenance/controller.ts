@@ -1,0 +1,36 @@
+import { isOperatorError } from '../../lib/errors.ts';
+import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../manager.ts';
+import { watchDependents } from '../triggers.ts';
+import { reconcileMaintenance } from './maintenance-reconciler.ts';
+import { adoptOrphan } from './orphaned-reboot.ts';
+
+/** Wires the controller that drains and reboots the nodes of each NodeMaintenance. */
+export function createMaintenanceController(manager: Manager): Controller {
+  const { dependencies, caches, maintenanceMemories, nodeAccess } = manager;
+  const queue = createQueue(manager, 'nodemaintenance', caches.maintenances);
+  watchDependents(queue, caches.maintenances, caches.clusters, dependencies.clusters.directory);
+  const isNamespaced = manager.options.namespaces.length > 0;
+  const options = { ...dependencies, maintenanceMemories, isNamespaced, nodeAccess };
+
+  /** The UIDs of the PveClusters that were checked for a reboot that an earlier process left behind. */
+  const checkedClusters = new Set<string>();
+  manager.probeHooks.add(async (cluster, signal) => {
+    if (checkedClusters.has(cluster.uid) || caches.maintenances.problem() !== undefined) return;
+    try {
+      const orphan = await adoptOrphan(cluster, options, signal);
+      checkedClusters.add(cluster.uid);
+      if (orphan !== undefined) queue.add(orphan);
+    } catch (error) {
+      // The next probe tries again.
+      if (!isOperatorError(error)) throw error;
+    }
+  });
+
+  return {
+    name: 'nodemaintenance',
+    queue,
+    deadline: PLANNING_DEADLINE,
+    waitsForPeers: true,
+    reconcile: (key, context) => reconcileMaintenance(key, context, options),
+  };
+}

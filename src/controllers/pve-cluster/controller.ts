@@ -1,0 +1,40 @@
+import { objectKey } from '../../kubernetes/kubernetes-object.ts';
+import { findNodes } from '../kubernetes-nodes/find-nodes.ts';
+import { nodesStatus } from '../kubernetes-nodes/nodes-status.ts';
+import { type Controller, createQueue, type Manager, PROBE_DEADLINE } from '../manager.ts';
+import { watchClusters } from '../triggers.ts';
+import { reconcileCluster } from './cluster-reconciler.ts';
+import { createConnections } from './connections.ts';
+
+/** Wires the controller that connects to each PveCluster and probes it. */
+export function createClusterController(manager: Manager): Controller {
+  const { dependencies, caches, nodeAccess, maintenanceMemories, probeHooks } = manager;
+  const { clock, kubernetesNodes } = dependencies;
+  const { directory } = dependencies.clusters;
+  const queue = createQueue(manager, 'pvecluster');
+  const connections = createConnections(manager.options.openProxmox);
+  watchClusters(queue, caches.clusters, directory);
+  const options: Parameters<typeof reconcileCluster>[2] = {
+    ...dependencies,
+    connections,
+    directory,
+    clusters: caches.clusters.list,
+    isNeeded: (key) => maintenanceMemories.needCluster(key, clock.now()),
+    kubernetesOf: (key) => nodesStatus(kubernetesNodes, key),
+    async onProbed(cluster, signal) {
+      const key = objectKey({ metadata: cluster });
+      // The first plan must know the Kubernetes nodes, because a node that is not Ready must not migrate.
+      if (!kubernetesNodes.has(key))
+        await findNodes(key, cluster.proxmox, { ...dependencies, nodeAccess }, signal);
+      for (const hook of probeHooks) await hook(cluster, signal);
+    },
+  };
+  return {
+    name: 'pvecluster',
+    queue,
+    deadline: PROBE_DEADLINE,
+    waitsForPeers: false,
+    reconcile: (key, context) => reconcileCluster(key, context, options),
+    close: () => connections.closeAll(),
+  };
+}
