@@ -14,10 +14,8 @@ import { once } from 'node:events';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { CHART_TOOLS } from './chart-tools.mjs';
-import { CONTROL_PLANE } from './control-plane.mjs';
 import { DEMO_TOOLS } from './demo/tools.mjs';
-import { withLock } from './lock.mjs';
+import { withLock } from './setup/lock.mjs';
 import {
   ALL_MANIFESTS,
   installPackages,
@@ -25,13 +23,15 @@ import {
   packagesAreCurrent,
   withoutPackageCommands,
   withProjectCommands,
-} from './packages.mjs';
-import { PrerequisiteError, requireNode, requireNpm } from './prerequisites.mjs';
-import { buildTools, downloadTools, findTools } from './tools.mjs';
+} from './setup/packages.mjs';
+import { PrerequisiteError, requireNode, requireNpm } from './setup/prerequisites.mjs';
+import { CHART_TOOLS } from './tools/chart-tools.mjs';
+import { CONTROL_PLANE } from './tools/control-plane.mjs';
+import { buildTools, downloadTools, findTools } from './tools/tools.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
-/** @type {ReadonlyMap<string, import('./tools.mjs').ToolSet>} */
+/** @type {ReadonlyMap<string, import('./tools/tools.mjs').ToolSet>} */
 const TOOL_SETS = new Map([
   ['--control-plane', CONTROL_PLANE],
   ['--chart-tools', CHART_TOOLS],

@@ -6,7 +6,7 @@
 // Like the installed program, it goes by its name: through a link called `kubectl-cslb` it is the plugin of kubectl.
 import { fileURLToPath } from 'node:url';
 import { missingNode } from './build/node-version.mjs';
-import { packagesAreCurrent } from './packages.mjs';
+import { packagesAreCurrent } from './setup/packages.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 

@@ -7,14 +7,15 @@
  *
  * With `--check` it writes nothing and exits with 1 when a file is out of date.
  */
+
+import { chartCrds } from './generate/charts/chart-crds.ts';
+import { chartReadmes } from './generate/charts/chart-readme.ts';
+import { generatePoliciesSchema } from './generate/charts/policies-schema.ts';
+import { generateDocs } from './generate/docs/api-page.ts';
+import { generateCslbPage } from './generate/docs/cslb-page.ts';
 import { staleFiles, writeFiles } from './generate/generated-file.ts';
-import { chartCrds } from './generate-charts/chart-crds.ts';
-import { chartReadmes } from './generate-charts/chart-readme.ts';
-import { generatePoliciesSchema } from './generate-charts/policies-schema.ts';
-import { generateDocs } from './generate-docs/api-page.ts';
-import { generateCslbPage } from './generate-docs/cslb-page.ts';
-import { generateTypes } from './generate-types/generated-files.ts';
-import { stampedFiles } from './generate-versions/stamped-files.ts';
+import { stampedFiles } from './generate/stamped-files.ts';
+import { generateTypes } from './generate/types/generated-files.ts';
 
 const root = new URL('../', import.meta.url);
 const check = process.argv.includes('--check');

@@ -17,10 +17,10 @@ import {
   NOTHING,
   slowestFiles,
   timeLine,
-} from './counts.ts';
-import { runLintSuite } from './lint-suite.ts';
-import { type MochaSuite, runMochaSuite, testFiles } from './mocha-suite.ts';
-import { inParts, type Part, runInTurn, runSideBySide } from './test-parts.ts';
+} from './test/counts.ts';
+import { runLintSuite } from './test/lint-suite.ts';
+import { type MochaSuite, runMochaSuite, testFiles } from './test/mocha-suite.ts';
+import { inParts, type Part, runInTurn, runSideBySide } from './test/test-parts.ts';
 
 interface Suite extends MochaSuite {
   /** Each takes some minutes. More would cost more: parts of `chart` and `e2e` have a control plane each. */

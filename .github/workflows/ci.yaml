@@ -28,7 +28,7 @@ jobs:
         uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: ~/.cache/pve-cslb-operator
-          key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('test/*/go.mod') }}
+          key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('scripts/tools/*/go.mod') }}
       - run: npm test
       # As root, which buildah needs to build and run an image without a container engine, and sshd to let somebody in.
       - name: Test the image, and cslb over SSH

@@ -170,7 +170,7 @@ jobs:
           merge-multiple: true
       - name: Create the release with its section of the changelog
         run: |
-          node scripts/changelog-section.ts "${GITHUB_REF_NAME#v}" > notes.md
+          node scripts/release/changelog-section.ts "${GITHUB_REF_NAME#v}" > notes.md
           gh release create "$GITHUB_REF_NAME" --verify-tag --title "$GITHUB_REF_NAME" --notes-file notes.md release/*
         env:
           GH_TOKEN: ${{ github.token }}

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { CONTROL_PLANE } from '../control-plane.mjs';
-import { findTools } from '../tools.mjs';
+import { CONTROL_PLANE } from '../tools/control-plane.mjs';
+import { findTools } from '../tools/tools.mjs';
 import type { Lab } from './lab.ts';
 import { LAB, NAMESPACE } from './values.ts';
 

@@ -11,7 +11,7 @@ import {
   requireBuild,
   type ToolSet,
   type Watcher,
-} from '../tools.mjs';
+} from '../tools/tools.mjs';
 import { createStatusLine } from './status-line.ts';
 import { DEMO_TOOLS } from './tools.mjs';
 import { balanceWithoutKubernetes } from './without-kubernetes.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Ajv } from 'ajv';
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { type DocumentedValue, documentedValues } from '../../scripts/generate-charts/documented-values.ts';
+import { type DocumentedValue, documentedValues } from '../../scripts/generate/charts/documented-values.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import { kubeconformProblems } from '../support/chart/kubeconform.ts';
 import { helmTemplate, refusal } from '../support/chart/render-chart.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { ensureControlPlane } from '../../scripts/control-plane.mjs';
+import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { eventually } from '../support/processes/eventually.ts';
 import { type CommandResult, runCommand } from '../support/processes/run-command.ts';
 import { waitFor } from '../support/processes/wait-for.ts';

@@ -16,7 +16,7 @@ describe('a borderline case ends as in every release', () => {
       const now = await outcomeOf(borderline, { runCslb, openRebootWorld });
       for (const { name } of RELEASES) {
         const then = JSON.parse(readFileSync(`${OUTCOMES_FOLDER}${name}.json`, 'utf8'))[title];
-        expect(then, `record it for ${name} with scripts/release-outcomes.ts`).to.be.a('string');
+        expect(then, `record it for ${name} with scripts/release/record-outcomes.ts`).to.be.a('string');
         // Accepting input that a release rejected breaks nobody.
         const isKept = now === then || then === 'exit code 2';
         expect(isKept ? [] : [`${title}: ${then}, now ${now}`], name).to.deep.equal(

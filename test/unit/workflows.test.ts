@@ -163,7 +163,8 @@ describe('the workflows', () => {
     const setup = workflow('release').jobs.charts?.steps?.find(({ uses }) =>
       uses?.startsWith('azure/setup-helm@'),
     );
-    const [, tested = ''] = /\shelm\.sh\/helm\/v4 (v\S+)/.exec(read('test/chart-tools/go.mod')) ?? [];
+    const [, tested = ''] =
+      /\shelm\.sh\/helm\/v4 (v\S+)/.exec(read('scripts/tools/chart-tools/go.mod')) ?? [];
     expect(setup?.with?.version).to.equal(tested);
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Audience, ensureDemoTools } from '../../../scripts/demo/missing-tools.ts';
 import { DEMO_TOOLS } from '../../../scripts/demo/tools.mjs';
-import { findTools } from '../../../scripts/tools.mjs';
+import { findTools } from '../../../scripts/tools/tools.mjs';
 import { scaledClock, systemClock } from '../../../src/lib/clock.ts';
 import { installGo } from '../../support/processes/tool-programs.ts';
 

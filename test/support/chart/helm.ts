@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ensureChartTool } from '../../../scripts/chart-tools.mjs';
+import { ensureChartTool } from '../../../scripts/tools/chart-tools.mjs';
 import { type CommandResult, runCommand } from '../processes/run-command.ts';
 
 const CHARTS = new URL('../../../helm/', import.meta.url);

@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleProgram } from '../../../scripts/build/bundle.ts';
-import { withLock } from '../../../scripts/lock.mjs';
+import { withLock } from '../../../scripts/setup/lock.mjs';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const CACHE = join(ROOT, '.cache', 'program');

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import { ensureControlPlane } from '../../../scripts/control-plane.mjs';
+import { ensureControlPlane } from '../../../scripts/tools/control-plane.mjs';
 import { type CommandResult, runCommand } from '../processes/run-command.ts';
 import { builtMain } from './built-program.ts';
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ensureControlPlane } from '../../../scripts/control-plane.mjs';
+import { ensureControlPlane } from '../../../scripts/tools/control-plane.mjs';
 import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
 import { freePort } from '../processes/free-port.ts';
 import { createReaper, type Reaper } from '../processes/reaper.ts';

@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { withoutPackageCommands } from '../../../scripts/packages.mjs';
+import { withoutPackageCommands } from '../../../scripts/setup/packages.mjs';
 import { runCommand } from '../processes/run-command.ts';
 
 /** What lets npm reach its registry from within a build, which sees nothing of this machine. */

@@ -1,0 +1,52 @@
+import type { ScenarioCourse } from '../../../test/support/scenarios/document.ts';
+
+/** Lasts for minutes, so that the recording is made on the way. */
+const SLOW = { migrationBandwidth: '32Mi' };
+
+/** What users may have stored at the moment when they upgrade. */
+export const SITUATIONS: Readonly<Record<string, ScenarioCourse>> = {
+  migrating: {
+    title: 'One migration has ended, another one runs',
+    proxmox: { ...SLOW, hotNodes: 2, guests: { 201: { type: 'qemu' } } },
+    policies: { lab: { migration: { concurrency: { total: 1 } } } },
+    steps: [
+      { wait: { within: '30m', resting: [101], migrations: { 201: 'Running' } } },
+      { run: '30s' },
+      { operator: 'stop' },
+    ],
+  },
+  approved: {
+    title: 'A plan was approved while no operator ran',
+    policies: { lab: { mode: 'Approve' } },
+    steps: [
+      { wait: { within: '1m', conditions: { Ready: 'True AwaitingApproval' } } },
+      { operator: 'stop' },
+      { approve: 'lab' },
+    ],
+  },
+  resting: {
+    title: 'A guest rests that would migrate again',
+    steps: [
+      { wait: { within: '3m', conditions: { Balanced: 'True Balanced' }, resting: [101] } },
+      { pve: { demand: { vmid: 201, memory: '14Gi' } } },
+      { pve: { demand: { vmid: 201, cpu: 3 } } },
+      { wait: { within: '5m', conditions: { Ready: 'True CoolingDown' }, blocked: { CoolingDown: 1 } } },
+      { operator: 'stop' },
+    ],
+  },
+  maintained: {
+    title: 'One node has rebooted, the next one is being emptied',
+    proxmox: {
+      ...SLOW,
+      nodes: { pve2: { newKernel: '6.17.9-1-pve' }, pve3: { newKernel: '6.17.9-1-pve' } },
+    },
+    credentials: { token: 'maintainer' },
+    policies: { lab: { suspend: true } },
+    maintenances: { kernel: {} },
+    steps: [
+      { wait: { within: '2h', maintenance: 'kernel', nodes: { pve2: 'Done', pve3: 'Draining' } } },
+      { run: '1m' },
+      { operator: 'stop' },
+    ],
+  },
+};

@@ -1,0 +1,36 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeSync } from 'node:fs';
+import { addCounts, type Counts, NOTHING } from './counts.ts';
+import type { Output } from './test-parts.ts';
+
+interface Check {
+  readonly title: string;
+  readonly command: readonly [string, ...string[]];
+}
+
+const CHECKS: readonly Check[] = [
+  { title: 'style and suspicious code (biome)', command: ['biome', 'check', '--error-on-warnings'] },
+  { title: 'types (tsc)', command: ['tsc', '--project', '.'] },
+  { title: 'types of the page (tsc)', command: ['tsc', '--project', 'src/page'] },
+  { title: 'unused files, exports and dependencies (knip)', command: ['knip'] },
+  { title: 'generated files match their sources', command: ['node', 'scripts/generate.ts', '--check'] },
+  { title: 'recordings of releases are unchanged', command: ['node', 'scripts/release/released-files.ts'] },
+];
+
+/** Runs every check, each counting as one test. */
+export async function runLintSuite(output: Output): Promise<Counts> {
+  let counts = NOTHING;
+  for (const check of CHECKS) counts = addCounts(counts, await runCheck(check, output));
+  return counts;
+}
+
+async function runCheck(check: Check, output: Output): Promise<Counts> {
+  const print = (line: string) => writeSync(output === 'inherit' ? process.stdout.fd : output, `${line}\n`);
+  print(`- ${check.title}`);
+  const [command, ...args] = check.command;
+  const [code] = await once(spawn(command, args, { stdio: ['ignore', output, output] }), 'exit');
+  const passed = code === 0;
+  print(passed ? '  passed' : `  FAILED: ${check.command.join(' ')}`);
+  return passed ? { ...NOTHING, passed: 1 } : { ...NOTHING, failures: [check.title] };
+}

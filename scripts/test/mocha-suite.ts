@@ -1,0 +1,77 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { globSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { type Counts, judgeMochaRun } from './counts.ts';
+import type { Output } from './test-parts.ts';
+
+/** The mocha tests in the files `*.test.ts` under `test/<name>`. */
+export interface MochaSuite {
+  readonly name: string;
+  /** The limit for one test, unless the test sets its own. */
+  readonly timeoutSeconds: number;
+  /** Modules with root hooks. */
+  readonly require: readonly string[];
+}
+
+const CHECK_MS = 500;
+const LINGER_MS = 15_000;
+
+export function testFiles({ name }: MochaSuite): readonly string[] {
+  return globSync(`test/${name}/**/*.test.ts`).sort();
+}
+
+/** Runs some files of a suite in one process. */
+export async function runMochaSuite(
+  suite: MochaSuite,
+  files: readonly string[],
+  mochaOptions: readonly string[],
+  output: Output,
+): Promise<Counts> {
+  const scratch = mkdtempSync(join(tmpdir(), 'pve-cslb-test-'));
+  const countsFile = join(scratch, 'counts.json');
+  try {
+    const child = spawn('mocha', [...mochaArguments(suite, countsFile), ...mochaOptions, ...files], {
+      // Halves the start of every Node process: mocha, and each `cslb` that a test starts from its sources.
+      env: { NODE_COMPILE_CACHE: resolve('.cache/compiled'), ...process.env },
+      stdio: ['inherit', output, output],
+    });
+    const watch = killWhenItLingers(child, countsFile, suite.name);
+    const [exitCode]: (number | null)[] = await once(child, 'exit');
+    clearInterval(watch);
+    return judgeMochaRun(readCounts(countsFile), exitCode ?? null);
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+function mochaArguments(suite: MochaSuite, countsFile: string): string[] {
+  return [
+    // .mocharc.json is for people who call mocha by hand.
+    '--no-config',
+    '--forbid-only',
+    `--timeout=${suite.timeoutSeconds}s`,
+    '--reporter=scripts/test/counts-reporter.mjs',
+    `--reporter-option=file=${countsFile}`,
+    ...suite.require.map((module) => `--require=${module}`),
+  ];
+}
+
+/**
+ * Kills mocha when it does not end after its last test, because a test left a timer, socket or server behind. That is a bug
+ * of the test. Killing mocha makes the suite fail, while mocha's own `--exit` would hide the bug.
+ */
+function killWhenItLingers(child: ChildProcess, countsFile: string, name: string): NodeJS.Timeout {
+  return setInterval(() => {
+    const reported = statSync(countsFile, { throwIfNoEntry: false });
+    if (reported === undefined || Date.now() - reported.mtimeMs < LINGER_MS) return;
+    console.error(`The ${name} tests are over but something they started keeps mocha running: killed.`);
+    child.kill('SIGKILL');
+  }, CHECK_MS);
+}
+
+function readCounts(file: string): Counts | undefined {
+  if (statSync(file, { throwIfNoEntry: false }) === undefined) return undefined;
+  return JSON.parse(readFileSync(file, 'utf8'));
+}

@@ -1,0 +1,33 @@
+import { fileURLToPath } from 'node:url';
+import { ensureTools } from './tools.mjs';
+
+const ENGINE = 'github.com/argoproj/argo-cd/gitops-engine';
+
+/**
+ * Argo CD's diff engine as a program. Nobody publishes one, so it is always built.
+ *
+ * @type {import('./tools.mjs').ToolSet}
+ */
+export const ARGOCD_DIFF = {
+  title: "Argo CD's diff engine",
+  purpose: 'a test',
+  directory: fileURLToPath(new URL('./argocd-diff', import.meta.url)),
+  variable: 'ARGOCD_DIFF',
+  cache: 'argocd-diff',
+  versions: [ENGINE],
+  source: 'main.go',
+  archives: {},
+  condaPackages: {},
+  tools: [
+    { name: 'argocd-diff', package: '.', module: ENGINE, linkerFlags: () => '-s -w', buildSeconds: 150 },
+  ],
+};
+
+/**
+ * Returns the folder with `argocd-diff`. Builds it first when it is missing.
+ *
+ * @param {NodeJS.ProcessEnv} environment
+ */
+export function ensureArgoCdDiff(environment) {
+  return ensureTools(ARGOCD_DIFF, environment);
+}

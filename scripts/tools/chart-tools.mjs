@@ -1,0 +1,101 @@
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { ensureTools } from './tools.mjs';
+
+const HELM = 'helm.sh/helm/v4';
+const KUBECONFORM = 'github.com/yannh/kubeconform';
+
+/** The releases with the versions of scripts/tools/chart-tools/go.mod. The sums are those that both projects publish beside them. */
+const HELM_RELEASE = 'v4.3.1';
+const KUBECONFORM_RELEASE = 'v0.8.0';
+const SHA256 = {
+  'darwin-amd64': {
+    helm: '34bec4eba761ba5c16d1965ee6b8f5b0abe5993974a802274e2a4f0418893d89',
+    kubeconform: '71dbc87ac9f24099a62b93570e65aa06312ba6ac8aea63b7f86e9d999edf5a92',
+  },
+  'darwin-arm64': {
+    helm: '6b4e61c8cd27d99e5a801e63ff25dd5c70b36875c2cd659d3e9ce6b76fc23198',
+    kubeconform: 'f84f4dfbebf4a6b0b230385fa065a39ea35e02608c2b50d025dcf64775a69d67',
+  },
+  'linux-amd64': {
+    helm: '0403a88ae20913d11b10a2467b50087721fea7581736da6b9d3992f5357fe54b',
+    kubeconform: '9bc2bffbf71f261128533edaf912153948b7ff238f9a531ae6d34466ec287883',
+  },
+  'linux-arm64': {
+    helm: '8cf8f66ecbc252ac8f7f06cca68aba88508ddfde3a6a34feb1678ad1694b4f88',
+    kubeconform: '1f53fc8e81258197a35e8603054162a5af1de8c5af13746c71ab680d9534ed87',
+  },
+};
+
+/**
+ * The tools that render, check and install the charts. They have a Go module of their own because helm needs other versions
+ * of Kubernetes' modules than the control plane.
+ *
+ * @type {import('./tools.mjs').ToolSet}
+ */
+export const CHART_TOOLS = {
+  title: 'the chart tools',
+  purpose: 'the tests and the demo',
+  directory: fileURLToPath(new URL('./chart-tools', import.meta.url)),
+  variable: 'CHART_TOOLS',
+  cache: 'chart-tools',
+  versions: [HELM, KUBECONFORM],
+  tools: [
+    {
+      name: 'kubeconform',
+      package: `${KUBECONFORM}/cmd/kubeconform`,
+      module: KUBECONFORM,
+      linkerFlags: (version) => `-s -w -X main.version=${version}`,
+      buildSeconds: 15,
+    },
+    {
+      name: 'helm',
+      package: `${HELM}/cmd/helm`,
+      module: HELM,
+      linkerFlags: (version) =>
+        `-s -w -X ${HELM}/internal/version.version=${version} -X ${HELM}/internal/version.gitTreeState=clean`,
+      buildSeconds: 190,
+    },
+  ],
+  archives: Object.fromEntries(
+    Object.entries(SHA256).map(([platform, sums]) => [
+      platform,
+      [
+        {
+          url: `https://get.helm.sh/helm-${HELM_RELEASE}-${platform}.tar.gz`,
+          digest: `sha256:${sums.helm}`,
+          tools: ['helm'],
+        },
+        {
+          url: `https://github.com/yannh/kubeconform/releases/download/${KUBECONFORM_RELEASE}/kubeconform-${platform}.tar.gz`,
+          digest: `sha256:${sums.kubeconform}`,
+          tools: ['kubeconform'],
+        },
+      ],
+    ]),
+  ),
+  // It has no kubeconform.
+  condaPackages: { helm: 'kubernetes-helm=4.2.0' },
+};
+
+/**
+ * The same for those who need only helm.
+ *
+ * @type {import('./tools.mjs').ToolSet}
+ */
+export const HELM_ALONE = only('helm');
+
+/** @param {'helm' | 'kubeconform'} name */
+function only(name) {
+  return { ...CHART_TOOLS, tools: CHART_TOOLS.tools.filter((tool) => tool.name === name) };
+}
+
+/**
+ * Returns the path of helm or kubeconform. Downloads or builds it first when it is missing.
+ *
+ * @param {'helm' | 'kubeconform'} name
+ * @param {NodeJS.ProcessEnv} environment
+ */
+export async function ensureChartTool(name, environment) {
+  return join(await ensureTools(only(name), environment), name);
+}

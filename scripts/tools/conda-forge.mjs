@@ -1,0 +1,56 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+
+const PROGRAMS = ['micromamba', 'mamba', 'conda'];
+const PROGRESS_MS = 10_000;
+
+/**
+ * @param {NodeJS.ProcessEnv} environment
+ * @returns {string | undefined} the first program on the PATH that installs packages of conda-forge
+ */
+export function findInstaller({ PATH = '' }) {
+  const folders = PATH.split(delimiter).filter((folder) => folder !== '');
+  return PROGRAMS.find((name) => folders.some((folder) => existsSync(join(folder, name))));
+}
+
+/**
+ * Installs packages of conda-forge. Writes only into `directory`: the person's environments, their list of environments and
+ * their package cache stay as they are. Their settings hold, for example that of a proxy.
+ *
+ * @param {string} installer
+ * @param {readonly string[]} packages in exact versions, such as `etcd=3.4.16`
+ * @param {string} directory an empty one
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {import('../setup/prerequisites.mjs').Watcher} watcher
+ * @returns {Promise<string>} the folder with their binaries
+ * @throws {Error} whose message says what went wrong
+ */
+export async function installFromCondaForge(installer, packages, directory, environment, { report, signal }) {
+  const prefix = join(directory, 'environment');
+  // This file makes the folder an environment. One that `create` makes would be added to the person's list.
+  mkdirSync(join(prefix, 'conda-meta'), { recursive: true });
+  writeFileSync(join(prefix, 'conda-meta', 'history'), '');
+  // The binaries need nothing but libc; their dependencies would double the download.
+  const args = ['install', '--yes', '--prefix', prefix, '--no-deps', '--override-channels'];
+  const startedAt = Date.now();
+  const progress = setInterval(
+    () => report(`  ${installer} ... ${Math.round((Date.now() - startedAt) / 1000)} s`),
+    PROGRESS_MS,
+  );
+  try {
+    const child = spawn(installer, [...args, '--channel', 'conda-forge', ...packages], {
+      env: { ...environment, CONDA_PKGS_DIRS: join(directory, 'packages'), CONDA_REGISTER_ENVS: 'false' },
+      stdio: ['ignore', 'ignore', 'pipe'],
+      signal,
+    });
+    const [output, [code, ended]] = await Promise.all([text(child.stderr), once(child, 'close')]);
+    if (code !== 0)
+      throw new Error(`${output.trim()}\n  ${installer} ended with ${ended ?? `exit code ${code}`}`);
+  } finally {
+    clearInterval(progress);
+  }
+  return join(prefix, 'bin');
+}

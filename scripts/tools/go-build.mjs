@@ -1,0 +1,112 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { constants, setPriority } from 'node:os';
+import { text } from 'node:stream/consumers';
+import { PrerequisiteError } from '../setup/prerequisites.mjs';
+
+const PROGRESS_MS = 10_000;
+
+/**
+ * One run of `go build`.
+ *
+ * @typedef {object} GoBuild
+ * @property {string} label names it to the person who waits
+ * @property {string} directory of the Go module
+ * @property {string} package
+ * @property {string} target the path of the binary
+ * @property {string} linkerFlags
+ */
+
+/**
+ * @param {GoBuild} build
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {import('../setup/prerequisites.mjs').Watcher} watcher
+ * @throws {PrerequisiteError} when `go build` fails
+ */
+export async function goBuild(
+  { label, directory, package: goPackage, target, linkerFlags },
+  environment,
+  { report, signal },
+) {
+  const startedAt = Date.now();
+  const elapsed = () => `${Math.round((Date.now() - startedAt) / 1000)} s`;
+  report(`Building ${label} ...`);
+  const progress = setInterval(() => report(`Building ${label} ... ${elapsed()}`), PROGRESS_MS);
+  const args = [
+    'build',
+    '-mod=readonly',
+    '-trimpath',
+    '-buildvcs=false',
+    '-ldflags',
+    linkerFlags,
+    '-o',
+    target,
+    goPackage,
+  ];
+  const child = spawn('go', args, {
+    cwd: directory,
+    env: goEnvironment(environment),
+    stdio: ['ignore', 'ignore', 'pipe'],
+    signal,
+  });
+  // People go on working meanwhile, or watch the demo.
+  if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
+  const stop = () => child.kill('SIGTERM');
+  process.once('SIGTERM', stop);
+  try {
+    // Shown only after a failure, because hundreds of lines about downloads would hide the progress.
+    const [output, [code, ended]] = await Promise.all([text(child.stderr), once(child, 'close')]);
+    if (code !== 0) {
+      throw new PrerequisiteError(
+        `${label} could not be built: go build ended with ${ended ?? `exit code ${code}`}. The first build needs the Go module proxy.\n${output.replaceAll(/^go: downloading .*\n/gm, '').trimEnd()}`,
+      );
+    }
+  } finally {
+    clearInterval(progress);
+    process.off('SIGTERM', stop);
+  }
+  report(`Built ${label} in ${elapsed()}.`);
+}
+
+/**
+ * Keeps the person's Go settings for proxy, caches and toolchain, and overrides those that would change the binaries.
+ *
+ * @param {NodeJS.ProcessEnv} environment
+ * @returns {NodeJS.ProcessEnv}
+ */
+export function goEnvironment(environment) {
+  return {
+    ...environment,
+    CGO_ENABLED: '0',
+    GOFLAGS: '',
+    GOWORK: 'off',
+    GOOS: process.platform,
+    GOARCH: goArchitecture(process.arch),
+  };
+}
+
+/** As Go and most releases name it: `linux-amd64`. */
+export function platform() {
+  return `${process.platform}-${goArchitecture(process.arch)}`;
+}
+
+/** @param {string} architecture */
+function goArchitecture(architecture) {
+  return architecture === 'x64' ? 'amd64' : architecture;
+}
+
+/**
+ * @param {string} goMod text of a go.mod
+ * @param {string} module
+ * @returns {string} the required version, such as `v1.36.3`
+ */
+export function pinnedVersion(goMod, module) {
+  for (const line of goMod.split('\n')) {
+    const [name, version] = line
+      .replace(/^\s*require\s/, '')
+      .trim()
+      .split(/\s+/);
+    if (name === module && version !== undefined && /^v\d/.test(version)) return version;
+  }
+  throw new Error(`go.mod requires no ${module}`);
+}

@@ -1,0 +1,313 @@
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { basename, join } from 'node:path';
+import { withLock } from '../setup/lock.mjs';
+import { PrerequisiteError, requireGo } from '../setup/prerequisites.mjs';
+import { findInstaller, installFromCondaForge } from './conda-forge.mjs';
+import { goBuild, goEnvironment, pinnedVersion, platform } from './go-build.mjs';
+import { unpackArchive } from './tool-archive.mjs';
+
+const SCRATCH = '.download-';
+
+/**
+ * One binary, and the package of a Go module that it can be built from.
+ *
+ * @typedef {object} Tool
+ * @property {string} name of the binary
+ * @property {string} package that is built
+ * @property {string} module whose version the linker is told
+ * @property {(version: string) => string} linkerFlags
+ * @property {number} buildSeconds about how long a first build takes on two cores
+ */
+
+/**
+ * Binaries that belong together. This machine gets each from the first source that has it: the project that publishes it,
+ * conda-forge, or a Go module of this repository.
+ *
+ * @typedef {object} ToolSet
+ * @property {string} title as a sentence names it, such as `the control plane`
+ * @property {string} purpose what needs the tools
+ * @property {string} directory of the Go module
+ * @property {string} variable of the environment, for people who already have a folder with the binaries
+ * @property {string} cache the folder in the project's cache
+ * @property {readonly string[]} versions the modules whose versions decide about the folder in the cache
+ * @property {readonly Tool[]} tools that are needed, in the order of their builds, quick ones first
+ * @property {Readonly<Record<string, readonly import('./tool-archive.mjs').ToolArchive[]>>} archives by platform, such as `linux-amd64`
+ * @property {Readonly<Record<string, string>>} condaPackages by tool, in exact versions: `{ etcd: 'etcd=3.4.16' }`
+ * @property {string} [source] in `directory`, when a tool is a Go program of this repository
+ */
+
+/** @typedef {import('../setup/prerequisites.mjs').Watcher} Watcher */
+
+/** @type {Watcher} */
+const TERMINAL = { report: (line) => console.error(line) };
+
+/**
+ * Returns the folder that holds the tools of a set. When the set's variable names a folder, it is that one. Otherwise it is
+ * a cache outside the checkout. Missing tools are downloaded into it, or built where that fails. Several processes may call
+ * this at the same time.
+ *
+ * @param {ToolSet} set
+ * @param {NodeJS.ProcessEnv} environment
+ * @returns {Promise<string>}
+ * @throws {PrerequisiteError} when a binary is missing and can neither be downloaded nor built
+ */
+export async function ensureTools(set, environment) {
+  await downloadTools([set], environment);
+  return findTools(set, environment) ?? buildTools(set, environment);
+}
+
+/**
+ * @param {ToolSet} set
+ * @param {NodeJS.ProcessEnv} environment
+ * @returns {string | undefined} the folder that holds the tools; undefined when one is missing in the cache
+ * @throws {PrerequisiteError} when one is missing in the folder that the person has named
+ */
+export function findTools(set, environment) {
+  const given = environment[set.variable];
+  if (!given) {
+    const directory = toolDirectory(set, environment);
+    return missingTools(set, directory).length === 0 ? directory : undefined;
+  }
+  const missing = missingTools(set, given).map(({ name }) => name);
+  if (missing.length === 0) return given;
+  throw new PrerequisiteError(
+    `${set.variable} is ${given}, which has no ${missing.join(', no ')}: point it at ${folderWith(set)}, or unset it to have them downloaded.`,
+  );
+}
+
+/**
+ * Downloads what is missing and published. The rest has to be built. Does nothing when TOOL_DOWNLOADS is `off`.
+ *
+ * @param {readonly ToolSet[]} sets
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {Watcher} [watcher]
+ * @throws {PrerequisiteError} when a tool is missing in a folder that the person has named
+ */
+export async function downloadTools(sets, environment, watcher = TERMINAL) {
+  const incomplete = () => sets.filter((set) => findTools(set, environment) === undefined);
+  if (incomplete().length === 0 || environment.TOOL_DOWNLOADS === 'off') return;
+  const cache = cacheDirectory(environment);
+  await withLock(
+    join(cache, 'download.lock'),
+    async () => {
+      removeLeftovers(cache);
+      await Promise.all(incomplete().map((set) => downloadReleases(set, environment, watcher)));
+      await downloadCondaPackages(incomplete(), environment, watcher);
+    },
+    () => watcher.report('Waiting for another run that is downloading tools ...'),
+    watcher.signal,
+  );
+}
+
+/**
+ * @param {ToolSet} set
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {Watcher} [watcher]
+ * @returns {Promise<string>} the folder that holds the tools
+ * @throws {PrerequisiteError}
+ */
+export async function buildTools(set, environment, watcher = TERMINAL) {
+  requireBuild(set, environment);
+  const directory = toolDirectory(set, environment);
+  await withLock(
+    join(directory, 'build.lock'),
+    () => buildMissing(set, directory, environment, watcher),
+    () => watcher.report(`Waiting for another run that is building ${set.title} ...`),
+    watcher.signal,
+  );
+  return directory;
+}
+
+/**
+ * @param {ToolSet} set
+ * @param {NodeJS.ProcessEnv} environment
+ * @returns {readonly Tool[]} those that are missing
+ * @throws {PrerequisiteError} when this machine cannot build them
+ */
+export function requireBuild(set, environment) {
+  const missing = missingTools(set, toolDirectory(set, environment));
+  const isOnConda = missing.every(({ name }) => set.condaPackages[name] !== undefined);
+  const hint =
+    isOnConda && findInstaller(environment) === undefined ? 'install micromamba to download them, or ' : '';
+  requireGo(
+    {
+      needed: `${inWords(missing)} for ${set.purpose}`,
+      remedy: `${hint}set ${set.variable} to ${folderWith(set)}`,
+    },
+    set.directory,
+    goEnvironment(environment),
+  );
+  return missing;
+}
+
+/** @param {NodeJS.ProcessEnv} environment */
+function cacheDirectory(environment) {
+  return join(environment.XDG_CACHE_HOME || join(homedir(), '.cache'), 'pve-cslb-operator');
+}
+
+/**
+ * A folder of its own for each choice of versions.
+ *
+ * @param {ToolSet} set
+ * @param {NodeJS.ProcessEnv} environment
+ */
+function toolDirectory(set, environment) {
+  const source = set.source === undefined ? '' : readFileSync(join(set.directory, set.source), 'utf8');
+  const pins = [...pinnedVersions(set).values(), set.archives, set.condaPackages, source];
+  const digest = createHash('sha256').update(JSON.stringify(pins)).digest('hex').slice(0, 8);
+  return join(cacheDirectory(environment), set.cache, `${platform()}-${digest}`);
+}
+
+/**
+ * What downloads left that were killed.
+ *
+ * @param {string} cache
+ */
+function removeLeftovers(cache) {
+  const leftovers = readdirSync(cache).filter((name) => name.startsWith(SCRATCH));
+  for (const name of leftovers) rmSync(join(cache, name), { recursive: true, force: true });
+}
+
+/**
+ * Gives `work` an empty folder that is on the disk of the tools, so that a rename puts a complete file in its place.
+ *
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {(scratch: string) => Promise<void>} work
+ */
+async function withScratch(environment, work) {
+  const scratch = mkdtempSync(join(cacheDirectory(environment), SCRATCH));
+  try {
+    await work(scratch);
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+/**
+ * @param {ToolSet} set
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {Watcher} watcher
+ */
+async function downloadReleases(set, environment, watcher) {
+  const directory = toolDirectory(set, environment);
+  const names = missingTools(set, directory).map(({ name }) => name);
+  const archives = set.archives[platform()] ?? [];
+  const wanted = archives.filter(({ tools }) => tools.some((tool) => names.includes(tool)));
+  await Promise.all(
+    wanted.map(async (archive) => {
+      watcher.report(`Downloading ${archive.tools.join(', ')} from ${new URL(archive.url).host} ...`);
+      try {
+        await withScratch(environment, async (scratch) => {
+          await unpackArchive(archive, scratch, watcher);
+          takeTools(scratch, archive.tools, directory);
+        });
+      } catch (error) {
+        watcher.signal?.throwIfAborted();
+        watcher.report(`  ${error instanceof Error ? error.message : error}.`);
+      }
+    }),
+  );
+}
+
+/**
+ * Takes all of them at once, because the list of packages is large.
+ *
+ * @param {readonly ToolSet[]} sets
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {Watcher} watcher
+ */
+async function downloadCondaPackages(sets, environment, watcher) {
+  const packages = sets.flatMap((set) =>
+    missingTools(set, toolDirectory(set, environment)).flatMap(({ name }) => set.condaPackages[name] ?? []),
+  );
+  const installer = findInstaller(environment);
+  if (packages.length === 0 || installer === undefined) return;
+  watcher.report(`Downloading ${packages.join(', ')} from conda-forge with ${installer} ...`);
+  try {
+    await withScratch(environment, async (scratch) => {
+      const binaries = await installFromCondaForge(installer, packages, scratch, environment, watcher);
+      for (const set of sets) {
+        takeTools(binaries, Object.keys(set.condaPackages), toolDirectory(set, environment));
+      }
+    });
+  } catch (error) {
+    watcher.signal?.throwIfAborted();
+    watcher.report(`  ${error instanceof Error ? error.message : error}.`);
+  }
+}
+
+/**
+ * @param {string} folder has them at any depth
+ * @param {readonly string[]} names
+ * @param {string} target
+ */
+function takeTools(folder, names, target) {
+  mkdirSync(target, { recursive: true });
+  for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    const name = basename(file);
+    if (names.includes(name)) renameSync(join(folder, file), join(target, name));
+  }
+}
+
+/** @param {ToolSet} set */
+function pinnedVersions(set) {
+  const goMod = readFileSync(join(set.directory, 'go.mod'), 'utf8');
+  return new Map(set.versions.map((module) => [module, pinnedVersion(goMod, module)]));
+}
+
+/** @param {readonly Tool[]} tools */
+export function buildDuration(tools) {
+  const seconds = tools.reduce((sum, { buildSeconds }) => sum + buildSeconds, 0);
+  return `about ${seconds < 60 ? `${seconds} seconds` : `${Math.ceil(seconds / 60)} minutes`} on 2 cores`;
+}
+
+/**
+ * @param {ToolSet} set
+ * @param {string} directory
+ */
+function missingTools(set, directory) {
+  return set.tools.filter(({ name }) => !existsSync(join(directory, name)));
+}
+
+/** @param {ToolSet} set */
+function folderWith({ tools }) {
+  return `a folder with ${inWords(tools)}`;
+}
+
+/** @param {readonly Tool[]} tools */
+function inWords(tools) {
+  const names = tools.map(({ name }) => name);
+  return [names.slice(0, -1).join(', '), ...names.slice(-1)].filter((part) => part !== '').join(' and ');
+}
+
+/**
+ * @param {ToolSet} set
+ * @param {string} directory
+ * @param {NodeJS.ProcessEnv} environment
+ * @param {Watcher} watcher
+ */
+async function buildMissing(set, directory, environment, watcher) {
+  const missing = missingTools(set, directory);
+  if (missing.length === 0) return;
+  const versions = pinnedVersions(set);
+  watcher.report(`Building ${inWords(missing)} into ${directory}, once: ${buildDuration(missing)}.`);
+  const scratch = mkdtempSync(join(directory, '.build-'));
+  try {
+    for (const [index, tool] of missing.entries()) {
+      const target = join(scratch, tool.name);
+      const build = {
+        label: `${tool.name} (${index + 1} of ${missing.length})`,
+        directory: set.directory,
+        package: tool.package,
+        target,
+        linkerFlags: tool.linkerFlags(String(versions.get(tool.module))),
+      };
+      await goBuild(build, environment, watcher);
+      renameSync(target, join(directory, tool.name));
+    }
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
