@@ -13,11 +13,11 @@ function listed(guests: readonly Pick<Guest, 'vmid'>[]): string {
   return `${countOf(guests.length, 'guest')} (${someOf(guests.map(({ vmid }) => String(vmid)))})`;
 }
 
-/** Lists what a placement had to assume because it could not be read. */
+/** Lists the assumptions that a placement had to make about unreadable data. */
 export function findDoubts(known: KnownCluster, placement: LossPlacement): readonly FailoverProblem[] {
   const { nodes, unreadable, ha, failoverFacts } = known.cluster;
   const { loss, restarts, migrations, homeless } = placement;
-  // HA chooses by the guests of all nodes, and an unreadable node may have the missing capacity.
+  // HA's choice depends on the guests of all nodes, and an unreadable node may have the missing capacity.
   const allMatter = homeless.length > 0 || restarts.some(({ by }) => by === 'HA');
   const matters = (node: string) => allMatter || loss.nodes.includes(node) || !known.index.node(node);
   const stale = nodes.find(({ name, availability }) => availability === 'Unknown' && matters(name));
@@ -50,7 +50,10 @@ export function findDoubts(known: KnownCluster, placement: LossPlacement): reado
 /** The HA states of a guest between the failure of its node and HA's attempt to recover it. */
 const AWAITS_RECOVERY: readonly (string | undefined)[] = ['started', 'fence'];
 
-/** Proxmox reports neither which guests of an offline node were running, nor how much memory they need. */
+/**
+ * Returns the doubt about the guests of offline nodes. Proxmox reports neither which of them were running nor
+ * how much memory they need.
+ */
 function offlineDoubt({ offlineGuests, index }: KnownCluster, loss: Loss): FailoverProblem | undefined {
   const pending = offlineGuests.filter(({ ha }) => AWAITS_RECOVERY.includes(ha?.state));
   if (pending.length > 0) {
@@ -114,7 +117,10 @@ function restartDoubt(
   );
 }
 
-/** A directory can be shared. A PCI or USB mapping may or may not have a second device on a node. */
+/**
+ * Returns the guest's PCI and USB mappings, which may have only one device per node. Directory mappings can
+ * be shared.
+ */
 function exclusiveMappings(guest: Guest): readonly string[] {
   const devices = examined(guest)?.mappedDevices?.devices ?? [];
   return devices.filter(({ key }) => !key.startsWith('virtiofs')).map(({ mapping }) => mapping);

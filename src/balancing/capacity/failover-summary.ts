@@ -40,7 +40,7 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
   ]).join(' ');
 }
 
-/** Describes a problem and its remedy, with another sentence between them if there is one. */
+/** Describes a problem and its remedy, with an optional sentence between them. */
 export function describeProblem(
   loss: Loss,
   { answer, message, remedy }: FailoverProblem,
@@ -54,7 +54,7 @@ export function describeMigration({ guest, target }: PriorMigration): string {
   return `${guest.vmid} to ${target}`;
 }
 
-/** `pve1 is lost`, or `pve1 and pve2 are lost`. */
+/** Formats a loss as `pve1 is lost` or `pve1 and pve2 are lost`. */
 export function describeLoss(loss: Loss): string {
   return `${loss.name} ${loss.nodes.length > 1 && !isDomain(loss) ? 'are' : 'is'} lost`;
 }
@@ -69,7 +69,7 @@ function describeLosses(losses: readonly Loss[]): string {
   ]).join(' or ');
 }
 
-/** Counts each guest once, by the worst that any of the losses does to it. */
+/** Counts the guests by outcome. A guest that several losses affect counts once, with its worst outcome. */
 function countFates(verdicts: readonly LossVerdict[]): string {
   const fates = new Map<number, string>();
   for (const { restarts } of verdicts) for (const { guest, by } of restarts) fates.set(guest.vmid, by);
@@ -86,7 +86,8 @@ function countFates(verdicts: readonly LossVerdict[]): string {
 }
 
 /**
- * A note about the loss that leaves the fewest CPUs, if those are too few. That slows guests but stops none.
+ * Describes the worst CPU shortage after a loss, if there is one. A shortage slows guests down but does not
+ * stop them, so it is only a note.
  */
 export function describeCpuShortage({ online }: KnownCluster, { verdicts }: Failover): string | undefined {
   const shortages = verdicts
@@ -107,13 +108,13 @@ export function describeCpuShortage({ online }: KnownCluster, { verdicts }: Fail
   );
 }
 
-/** A note about the guests that count with their configured memory because they have just started. */
+/** Names the guests that are counted at their configured memory because they have just started. */
 export function describeBooting(guests: readonly Guest[]): string | undefined {
   if (guests.length === 0) return undefined;
   return `Guests that have just started count with their configured memory: ${someOf(guests.map(({ vmid }) => String(vmid)))}.`;
 }
 
-/** A note if the guests are configured with more memory than one of the losses leaves. */
+/** Returns a note if the guests' configured memory exceeds the memory that remains after a loss. */
 export function describeOvercommitment(known: KnownCluster, { verdicts }: Failover): string | undefined {
   const { online } = known;
   const configured = runningOn(

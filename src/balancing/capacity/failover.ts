@@ -18,12 +18,12 @@ import {
   type LossVerdict,
 } from './verdict.ts';
 
-/** Whether a cluster survives each of some losses. */
+/** The result of checking a cluster against a list of losses. */
 export interface Failover {
   readonly answer: Answer;
-  /** One for each loss that was checked, in the order given. */
+  /** The verdict for each checked loss, in the order given. */
   readonly verdicts: readonly LossVerdict[];
-  /** The loss that decides the answer. Undefined if all that were checked are survived. */
+  /** The verdict that decides the answer. Undefined if the cluster survives every checked loss. */
   readonly worst: LossVerdict | undefined;
   /** The number of losses that were not checked. */
   readonly unchecked: number;
@@ -34,16 +34,16 @@ export interface Failover {
 }
 
 export interface FailoverLimits {
-  /** Limits the time for everything. */
+  /** The time limit for the whole check. */
   readonly shouldStop?: TimeCheck;
-  /** Starts a further time limit for the search of one loss. */
+  /** Starts an additional time limit for the placement search of one loss. */
   readonly startSearch?: () => TimeCheck;
   readonly maxLosses?: number;
 }
 
 /**
- * Decides whether the guests of lost nodes run again: by quorum, Ceph, Proxmox HA and the capacity that is
- * left. The commands, the condition `SurvivesNodeLoss` and the web UI all report this verdict.
+ * Decides whether the guests of lost nodes run again, based on quorum, Ceph, Proxmox HA and the remaining
+ * capacity. The commands, the condition `SurvivesNodeLoss` and the web UI all report this verdict.
  */
 export function assessFailover(
   known: KnownCluster,
@@ -56,7 +56,7 @@ export function assessFailover(
   const judge = (loss: Loss, isOver: TimeCheck) =>
     verdictOn(known, placeAfterLoss(known, loss, isOver), hasMobileGuest);
   const wanted = losses.slice(0, maxLosses);
-  // Every loss is first checked without a search, so that one hard search cannot hide a plain no.
+  // Every loss is first checked without a search, so that one slow search cannot hide an obvious failure.
   const quick = wanted.flatMap((loss) => (shouldStop() ? [] : [judge(loss, () => true)]));
   const verdicts = quick.map((verdict) => {
     if (!verdict.isCutShort || shouldStop()) return verdict;
@@ -75,12 +75,12 @@ export function assessFailover(
   };
 }
 
-/** Whether the loss stops the whole cluster or its storage, so that places do not matter. */
+/** Whether the loss stops the whole cluster or its storage, which makes placement irrelevant. */
 export function stopsCluster({ problems }: Pick<LossVerdict, 'problems'>): boolean {
   return problems.some(({ answer, cause }) => answer === 'No' && (cause === 'Quorum' || cause === 'Ceph'));
 }
 
-/** The loss that stops the cluster, or else leaves the most memory without a place. */
+/** Returns the worst verdict: one that stops the cluster, or else the one with the most unplaced memory. */
 function worstOf(verdicts: readonly LossVerdict[]): LossVerdict | undefined {
   const missing = ({ homeless }: LossVerdict) =>
     homeless.reduce((sum, { guest }) => sum + guestRoomBytes(guest), 0);

@@ -18,19 +18,19 @@ import type { PriorMigration, Restart } from './verdict.ts';
 export interface FoundRoom {
   readonly restarts: readonly Restart[];
   readonly migrations: readonly PriorMigration[];
-  /** Those for which it found no place. */
+  /** The guests for which no node was found. */
   readonly homeless: readonly Guest[];
-  /** Whether there certainly is none for all of them. */
+  /** Whether the result is certain, so that no further search could place all guests. */
   readonly isProven: boolean;
-  /** More guests than there are nodes or domains left for them, since a required rule keeps them apart. */
+  /** The guests that a required anti-affinity keeps down because too few nodes or domains remain. */
   readonly keptApart: readonly Guest[];
 }
 
 /**
- * Finds a place for the guests that are on lost nodes. If there is none as things are, it looks for
- * migrations of other guests that make room, as for a drained node.
+ * Finds a node for each guest of the lost nodes. If the guests do not fit, it searches for migrations of
+ * other guests that free enough capacity, as it would for a drain.
  *
- * @param cluster Has the lost nodes, with the guests that need a place and no others.
+ * @param cluster Includes the lost nodes, which must hold only the guests to place.
  */
 export function findRoom(
   cluster: Cluster,
@@ -71,7 +71,7 @@ export function findRoom(
   return { ...direct, ...(isBetter && best), isProven: every !== undefined && !search.isStopped() };
 }
 
-/** After a failure only required rules and memory count. The lost nodes are like drained ones. */
+/** Returns the settings after a failure: only required rules and memory count, and lost nodes are drained. */
 function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): BalanceSettings {
   const { memoryOvercommitShare: _, cpuOvercommitShare: __, ...placement } = settings.placement;
   return {
@@ -88,14 +88,14 @@ function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): Ba
   };
 }
 
-/** The search places guests, and leaves rules alone that were broken before. */
+/** Returns the problem without the goal of repairing rules that were already broken. */
 export function withoutRepairs(problem: Problem): Problem {
   const { separations } = problem.rules;
   const rules = separations.rules.map((rule) => ({ ...rule, restore: false }));
   return { ...problem, rules: { ...problem.rules, separations: { ...separations, rules } } };
 }
 
-/** Reads from an assignment where the guests of lost nodes start, and which others migrate for them. */
+/** Converts an assignment into restarts, unplaced guests and the migrations that must come first. */
 function outcomeOf({ problem, place }: Assignment, steps: readonly Step[], lost: ReadonlySet<string>) {
   const nameOf = (node: number) => problem.nodes[node]?.name ?? '';
   const places = problem.units.flatMap((unit, position) =>
@@ -115,7 +115,7 @@ function outcomeOf({ problem, place }: Assignment, steps: readonly Step[], lost:
   };
 }
 
-/** Guests of a required Affinity start together, and so do those of Affinities that share a guest. */
+/** Groups the guests that must start together. Required affinities that share a guest form one group. */
 export function joinUnits(guests: readonly Guest[], index: ClusterIndex): readonly Unit[] {
   const left = new Map(guests.map((guest) => [guest.vmid, guest]));
   return guests.flatMap((guest) => {
@@ -133,8 +133,8 @@ export function joinUnits(guests: readonly Guest[], index: ClusterIndex): readon
 }
 
 /**
- * For each required AntiAffinity: the guests that are too many for the nodes or domains that are left. The
- * largest wait.
+ * Returns the guests of required anti-affinities that outnumber the remaining nodes or domains. The largest
+ * guests are the ones that stay down.
  */
 function findTooMany(cluster: Cluster, index: ClusterIndex, lost: ReadonlySet<string>): ReadonlySet<Guest> {
   const open = onlineNodes(cluster).filter(({ name }) => !lost.has(name));
@@ -152,10 +152,7 @@ function findTooMany(cluster: Cluster, index: ClusterIndex, lost: ReadonlySet<st
   return waiting;
 }
 
-/**
- * Whether no migrations could ever make room for all: a guest fits nowhere, or all together need more than
- * there is.
- */
+/** Whether no migrations can help: one guest fits on no node, or the total demand exceeds the free memory. */
 function isHopeless(problem: Problem): boolean {
   const { units, nodes, origin, misplaced, mayReceive, room, allowedTargets } = problem;
   const most = Float64Array.from(room.free);

@@ -16,19 +16,19 @@ import type { Obstacle } from './verdict.ts';
 
 /** What Proxmox HA does with a guest of a lost node. */
 export type HaRecovery =
-  /** HA takes it to the node. It starts there unless there is an obstacle. */
+  /** HA moves the guest to the node, where it starts unless there is an obstacle. */
   | { readonly kind: 'Moved'; readonly node: string; readonly obstacle: Obstacle | undefined }
-  /** Every remaining node runs a guest that HA keeps apart from it. */
+  /** Every remaining node runs a guest that an HA rule keeps apart from this one. */
   | { readonly kind: 'KeptApart' }
-  /** HA has no node for it. */
+  /** HA has no node for the guest. */
   | { readonly kind: 'Stranded'; readonly obstacle: Obstacle };
 
 /** HA leaves guests in these states where they are. */
 const LEFT_ALONE: readonly (string | undefined)[] = ['error', 'freeze', 'disabled', 'ignored'];
 
 /**
- * Follows HA, which assigns all guests in the order of their IDs, and then relocates those that do not start
- * (docs/proxmox-api.md §10.2). Guests that HA leaves alone are not in the result.
+ * Predicts HA's recovery. HA assigns all guests in the order of their IDs, and then relocates those that fail
+ * to start (docs/proxmox-api.md §10.2). Guests that HA ignores are not in the result.
  */
 export function recoverByHa(
   known: KnownCluster,
@@ -53,7 +53,7 @@ export function recoverByHa(
     return places.get(vmid)?.name ?? (lost.includes(guest.node) ? undefined : guest.node);
   };
 
-  /** Undefined if every node is a candidate. */
+  /** Returns the nodes that HA considers for the guest, or undefined if it considers all of them. */
   function candidatesFor({ vmid }: Guest, tried: readonly string[]): ReadonlySet<string> | undefined {
     if (tried.length === 0 && index.rulesOf(vmid).length === 0) return undefined;
     const taken = new Set(index.apartFrom(vmid).map(placeOf));
@@ -88,7 +88,7 @@ export function recoverByHa(
   return found;
 }
 
-/** The guests that HA recovers, sorted by their IDs as texts: `ct:200`, `vm:1000`, `vm:101`. */
+/** Returns the guests that HA recovers, sorted by service ID as strings: `ct:200`, `vm:1000`, `vm:101`. */
 function servicesOn({ guests, disarmed }: KnownCluster, lost: readonly string[]): readonly Guest[] {
   return lost
     .flatMap((node) => guests.get(node) ?? [])
@@ -108,7 +108,11 @@ function obstacleOn(guest: Guest, name: string, index: ClusterIndex): StartObsta
   return node?.availability === 'Online' ? startObstacle(asRestarted(guest, index), node, index) : undefined;
 }
 
-/** @param taken The nodes of the guests that HA keeps apart from this one. */
+/**
+ * Explains why HA finds no node for the guest.
+ *
+ * @param taken The nodes of the guests that HA keeps apart from this one.
+ */
 function withoutNode(
   { vmid }: Guest,
   online: ReadonlySet<string>,
@@ -128,7 +132,7 @@ function withoutNode(
   return { kind: 'Stranded', obstacle: { why: `its ${affinity} leaves HA no node`, remedy } };
 }
 
-/** The online nodes that the guest's node affinity likes best. */
+/** Returns the online nodes with the highest priority in the guest's node affinity. */
 function preferredNodes(vmid: number, online: ReadonlySet<string>, index: ClusterIndex): readonly string[] {
   const rule = index.rulesOf(vmid).find((each): each is NodeAffinity => each.kind === 'NodeAffinity');
   if (rule === undefined) return [...online];
@@ -143,7 +147,7 @@ function preferredNodes(vmid: number, online: ReadonlySet<string>, index: Cluste
   return others.length > 0 || rule.strict ? others : [...online];
 }
 
-/** The node with most of the guest's partners, or all of the nodes when none has any. */
+/** Returns the node that runs most of the guest's affinity partners, or all nodes if none runs a partner. */
 function besidePartners(
   nodes: readonly string[],
   partners: readonly (string | undefined)[],

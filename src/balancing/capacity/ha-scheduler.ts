@@ -2,7 +2,7 @@ import type { ClusterNode, Guest } from '../cluster.ts';
 import type { HaSchedulerName } from '../high-availability.ts';
 
 /**
- * Whose load HA sees on a node: that of its own services, or of all running guests (docs/proxmox-api.md
+ * Which guests HA counts towards a node's load: only HA services, or all running guests (docs/proxmox-api.md
  * §10.6).
  */
 export type HaCounting = 'Services' | 'Guests';
@@ -10,7 +10,7 @@ export type HaCounting = 'Services' | 'Guests';
 /** A node as HA's scheduler sees it. */
 export interface HaNode {
   readonly name: string;
-  /** Whether its size is known. */
+  /** Whether the node's CPU count and memory size are known. */
   readonly isMeasured: boolean;
   readonly cpus: number;
   readonly memoryBytes: number;
@@ -24,7 +24,8 @@ export function isActiveService({ ha }: Guest): boolean {
 }
 
 /**
- * The static scheduler adds up what guests are configured with. The dynamic one starts from the node's load.
+ * Converts a node to the HA scheduler's view. The static scheduler adds up the guests' configured sizes. The
+ * dynamic scheduler starts from the node's measured load.
  */
 export function toHaNode(
   node: ClusterNode,
@@ -56,10 +57,14 @@ export function addUsage(node: HaNode, { cpuCount, memoryMaxBytes }: Guest, sign
   node.usedBytes += sign * memoryMaxBytes;
 }
 
-/** Chooses the best allowed node for a guest, the first of equals. By default every node is allowed. */
+/** Chooses the best allowed node for a guest; the first node wins a tie. By default every node is allowed. */
 export type HaScheduler = (guest: Guest, allowed?: ReadonlySet<string>) => HaNode | undefined;
 
-/** @param nodes Sorted by name. The scheduler sees later changes of their usage. */
+/**
+ * Creates a model of the named HA scheduler.
+ *
+ * @param nodes Sorted by name. The scheduler sees later changes to their usage.
+ */
 export function createHaScheduler(name: HaSchedulerName, nodes: readonly HaNode[]): HaScheduler {
   const rated = name === 'basic' ? nodes : nodes.filter(({ isMeasured }) => isMeasured);
   const rate = name === 'basic' ? undefined : createTopsis(rated);
@@ -84,8 +89,8 @@ const CPU_WEIGHTS = [1, 2] as const;
 const MEMORY_WEIGHTS = [5, 10] as const;
 
 /**
- * Rates nodes by TOPSIS, over what the cluster would look like with the guest on each: 0 is best. A large
- * cluster needs a million ratings, so the arrays are reused.
+ * Scores each node with TOPSIS, by the cluster's load if the guest ran there. A score of 0 is best. A large
+ * cluster needs a million scores, so the arrays are reused.
  */
 function createTopsis(nodes: readonly HaNode[]): (guest: Guest) => Float64Array {
   const count = nodes.length;

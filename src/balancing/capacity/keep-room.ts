@@ -14,8 +14,8 @@ const WHY =
   'Migrations that even out the load would leave running guests without a place if nodes fail (placement.failures)';
 
 /**
- * For a cluster that survives the loss of nodes: the plan, or as much of it as keeps that so. Only migrations
- * for rules, drained nodes and full ones may give up the room.
+ * Shortens a plan, if necessary, so that the cluster keeps its failover capacity. Only migrations for rules,
+ * drains and overloaded nodes may use up that capacity.
  */
 export function keepRoom(
   plan: Plan,
@@ -31,12 +31,12 @@ export function keepRoom(
   const survives = (made: readonly PlannedMigration[]) =>
     findLostCapacity(withGuestsMoved(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
   if (migrations.length === 0 || survives(migrations)) return plan;
-  // Also where the plan does not restore a rule or a drain yet: its migrations may prepare for that.
+  // This includes plans that do not yet satisfy a rule or finish a drain, since they may prepare for that.
   if (plan.unmet.before > 0 || plan.fullNodes.length > 0) {
     const needed = replan({ ...cluster, unsettledLoad: WHY }, settings);
     return needed.migrations.length > 0 ? needed : withheld(plan, shouldStop);
   }
-  // Finds migrations that keep the room, of which the next one gives it up.
+  // A binary search finds a prefix of the migrations that keeps the capacity and cannot be extended.
   let [kept, lost] = [0, migrations.length];
   while (lost - kept > 1) {
     const middle = Math.floor((kept + lost) / 2);
@@ -51,7 +51,7 @@ function withheld(plan: Plan, shouldStop: TimeCheck): Plan {
   return {
     ...withoutMigrations(plan),
     exhausted: plan.balanced === false ? WHY : undefined,
-    // With more time, the look at the losses might have found room.
+    // With more time, the failover check might have found enough capacity.
     cutShort: plan.cutShort || shouldStop(),
   };
 }

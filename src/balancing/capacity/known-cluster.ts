@@ -12,7 +12,7 @@ import { type HaCounting, type HaNode, toHaNode } from './ha-scheduler.ts';
 import { type Sizing, withSizing } from './sizing.ts';
 import { spillOver } from './spill-over.ts';
 
-/** What the verdicts on all losses have in common. */
+/** The precomputed cluster data that the checks of all losses share. */
 export type KnownCluster = ReturnType<typeof knowCluster>;
 
 export function knowCluster(given: Cluster, settings: BalanceSettings, sizing: Sizing = {}) {
@@ -20,7 +20,7 @@ export function knowCluster(given: Cluster, settings: BalanceSettings, sizing: S
     withSwappedMemory(withoutZfsCache(inOrder(given), settings)),
     sizing,
   );
-  // What keeps guests or nodes out of plans for some minutes or hours says nothing about capacity.
+  // Temporary blocks, such as locks and cooldowns, are cleared because they do not affect capacity.
   const lasting: Cluster = {
     ...sized,
     unsettledLoad: 'loads do not matter',
@@ -39,18 +39,18 @@ export function knowCluster(given: Cluster, settings: BalanceSettings, sizing: S
   const grown = new Set(resized.map(({ node }) => node));
   const haViews = new Map<string, readonly Readonly<HaNode>[]>();
   return {
-    /** Nodes are sorted by name. */
+    /** The cluster, with its nodes sorted by name. */
     cluster,
     index,
     settings,
-    /** By node. */
+    /** The guests, by node name. */
     guests,
     online,
     /** The nodes on which the policy lets an admin start guests. */
     open: online.filter((node) => hasCapacity(node) && isOpen(node.name, settings)),
-    /** By node: the memory that is free for guests, in bytes. Nodes with unknown statistics are left out. */
+    /** The free memory for guests in bytes, by node name. Nodes with unknown statistics are left out. */
     rooms: new Map(online.map((node) => [node.name, memoryRoomBytes(node, index, settings.placement)])),
-    /** The guests that count with more memory than they use now. */
+    /** The guests that are counted with more memory than they use now. */
     resized,
     /** The migrations that keep growing guests from overfilling their nodes. `cluster` includes them. */
     migrations,
@@ -90,7 +90,7 @@ export function runningOn({ guests, index }: KnownCluster, nodes: readonly strin
   return running;
 }
 
-/** Copies only the few guests that have anything to leave out. */
+/** Returns the guest without its temporary blocks. Most guests have none, and are not copied. */
 function atEase(guest: Guest): Guest {
   const { restsUntil, leftNodes, lock, activeTask, settling } = guest;
   if (!settling && (restsUntil ?? leftNodes ?? lock ?? activeTask) === undefined) return guest;

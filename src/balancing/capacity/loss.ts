@@ -5,12 +5,12 @@ import type { Placement } from '../placement.ts';
 
 /** Nodes that are lost together. */
 export interface Loss {
-  /** Of the node or of the domain. */
+  /** The name of the node, the pair of nodes or the domain. */
   readonly name: string;
   readonly nodes: readonly string[];
 }
 
-/** The loss of each node that may have running guests, by name. */
+/** Returns one loss for each node that is not offline, sorted by name. */
 export function singleNodes({ nodes }: Pick<Cluster, 'nodes'>): readonly Loss[] {
   return nodes
     .filter(({ availability }) => availability !== 'Offline')
@@ -18,7 +18,7 @@ export function singleNodes({ nodes }: Pick<Cluster, 'nodes'>): readonly Loss[] 
     .sort((left, right) => compareNames(left.name, right.name));
 }
 
-/** The loss of any two of these nodes at once. */
+/** Returns one loss for each pair of nodes. */
 function twoNodes(cluster: Pick<Cluster, 'nodes'>): readonly Loss[] {
   const singles = singleNodes(cluster);
   return singles.flatMap((one, position) =>
@@ -29,7 +29,7 @@ function twoNodes(cluster: Pick<Cluster, 'nodes'>): readonly Loss[] {
   );
 }
 
-/** The loss of each domain of the policy. */
+/** Returns one loss for each of the policy's domains. */
 export function wholeDomains(
   { nodes }: Pick<Cluster, 'nodes'>,
   { domains = [] }: Pick<Placement, 'domains'>,
@@ -42,8 +42,8 @@ export function wholeDomains(
 }
 
 /**
- * The losses that a policy wants to survive: each node and, with `failures`, each domain and each pair that
- * it asks for. A domain that is the whole cluster is left out.
+ * Returns the losses to check for a policy. Single nodes are always checked. Setting `failures` adds the
+ * domains, and `failures: 2` adds all pairs. A domain that covers the whole cluster is left out.
  */
 export function policyLosses(cluster: Pick<Cluster, 'nodes'>, placement: Placement): readonly Loss[] {
   if (placement.failures === undefined) return singleNodes(cluster);

@@ -21,8 +21,8 @@ export interface FailoverCapacity {
 }
 
 /**
- * Checks the losses that the policy wants to survive. `capacity` is defined if there is memory for all lost
- * nodes: that is worth keeping even while the answer is not yes for another reason.
+ * Runs the failover check for a policy. `capacity` is defined if there is enough memory for every node loss.
+ * That capacity is worth keeping even if the check fails for another reason.
  */
 export function judgeNodeLoss(
   cluster: Cluster,
@@ -46,7 +46,7 @@ export function judgeNodeLoss(
   if (unchecked > 0) return { nodeLoss, capacity: undefined };
   const capacity = capacityOf(verdicts, {});
   if (capacity || known.resized.length === 0) return { nodeLoss, capacity };
-  // A guest that reboots must not free plans from keeping the capacity.
+  // Retry with actual memory use, so that a rebooting guest does not allow plans to use up the capacity.
   const sizing = { configured: 'None' } as const;
   const current = knowCluster(cluster, settings, sizing);
   const placements = losses.flatMap((loss) =>
@@ -65,9 +65,7 @@ function capacityOf(all: readonly LossPlacement[], sizing: Sizing): FailoverCapa
     : undefined;
 }
 
-/**
- * The first loss after which a changed cluster is not proven to have a place for every guest that had one.
- */
+/** Returns the first loss for which a change to the cluster may leave additional guests unplaced. */
 export function findLostCapacity(
   changed: Cluster,
   settings: BalanceSettings,

@@ -14,7 +14,7 @@ export function openNodes({ open }: KnownCluster, lost: readonly string[]): read
   return open.filter(({ name }) => !lost.includes(name));
 }
 
-/** What keeps a restarted guest off a node, wherever the other guests are. */
+/** Returns what keeps a restarted guest off a node, regardless of where other guests run. */
 export function lastingObstacle(guest: Guest, node: OnlineNode, index: ClusterIndex): Obstacle | undefined {
   const pin = index
     .requiredRulesOf(guest.vmid)
@@ -25,11 +25,11 @@ export function lastingObstacle(guest: Guest, node: OnlineNode, index: ClusterIn
 }
 
 /**
- * Places guests without a search: the largest first, each on the node with the most free memory. That settles
- * clusters with plenty of memory, and those with too little in total.
+ * Places guests greedily: the largest first, each on the node with the most free memory. This is conclusive
+ * for clusters with plenty of memory, and for those with too little in total.
  *
- * @param guests As `asRestarted` returns them.
- * @param rooms By node: the memory that HA has left, in bytes.
+ * @param guests The guests as `asRestarted` returns them.
+ * @param freeMemory The free bytes after HA's restarts, by node name.
  */
 export function placeQuickly(
   guests: readonly Guest[],
@@ -71,9 +71,7 @@ export function placeQuickly(
   return { restarts, migrations: [], homeless, keptApart: [], isProven: homeless.length === 0 || isHopeless };
 }
 
-/**
- * Whether a rule of these guests applies to others of the lost nodes, so that it matters where those start.
- */
+/** Whether these guests share a required rule with other guests that also have to be restarted. */
 function dependsOnOthers(guests: readonly Guest[], lost: readonly string[], index: ClusterIndex): boolean {
   const own = new Set(guests.map(({ vmid }) => vmid));
   const rules = new Set([...own].flatMap((vmid) => index.requiredRulesOf(vmid)));

@@ -8,7 +8,9 @@ import { asRestarted, boundBy } from './restart.ts';
 import { placeAfterLoss } from './survive-loss.ts';
 import type { HomelessGuest, LossPlacement } from './verdict.ts';
 
-/** The cheapest known fix for the guests without a place: a setting comes before more memory. */
+/**
+ * Returns the cheapest known fix for the unplaced guests. Changing a setting is preferred to adding memory.
+ */
 export function findRemedy(known: KnownCluster, placement: LossPlacement): string {
   const { loss, homeless, restarts, migrations } = placement;
   const { index } = known;
@@ -63,7 +65,7 @@ export function findRemedy(known: KnownCluster, placement: LossPlacement): strin
   return all.length === 0 ? 'relax the required rules of these guests' : someOf(all, 2, '; ');
 }
 
-/** @param missing The bytes that each node lacks. */
+/** Advises how much memory to free or add, given the bytes that each node lacks. */
 export function describeShortage(missing: readonly (readonly [node: string, bytes: number])[]): string {
   return `free or add ${someOf(
     missing.map(([node, bytes]) => `${Math.ceil(bytes / 2 ** 30)}Gi on ${node}`),

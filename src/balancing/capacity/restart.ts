@@ -9,8 +9,8 @@ import type { BoundBy } from './verdict.ts';
 const ONLY_BLOCK_MIGRATION = ['clipboard=vnc', 'ivshmem', 'virtiofs'];
 
 /**
- * What keeps the guest from starting on any other node while its own is lost; undefined when nothing does. A
- * guest that was not examined is assumed to have nothing of its node.
+ * Returns the local resource that keeps the guest from starting on any other node, if there is one. A guest
+ * that was not examined is assumed to have none.
  */
 export function boundBy(
   { examination, replicationTargets }: Guest,
@@ -28,14 +28,17 @@ export function boundBy(
   return lost.every(({ kind }) => kind === 'Disk') ? 'LocalDisk' : 'LocalImage';
 }
 
-/** A VM starts without its unused disks and those of its snapshots. Proxmox makes a cloud-init disk anew. */
+/**
+ * Returns the volumes that a guest needs to start. Unused and snapshot-only disks are not needed, and Proxmox
+ * regenerates a cloud-init disk.
+ */
 function neededVolumes(volumes: readonly GuestVolume[]): readonly GuestVolume[] {
   return volumes.filter((volume) => volume.kind !== 'CloudInit' && isInUse(volume));
 }
 
 /**
- * The guest as it starts on another node after its own was lost. What Proxmox says about its migration no
- * longer matters, and a VM with the CPU of its node takes that of the new one.
+ * Returns the guest as it would start on another node after a failure. Migration preconditions no longer
+ * apply, and a VM with the CPU type `host` uses the new node's CPU.
  */
 export function asRestarted(guest: Guest, index: ClusterIndex): Guest {
   const examination = examined(guest);
@@ -66,8 +69,8 @@ export function asRestarted(guest: Guest, index: ClusterIndex): Guest {
 }
 
 /**
- * A storage that the guest needs and the credentials cannot see. `asRestarted` assumes that every node has
- * it.
+ * Returns a storage that the guest needs and the credentials cannot see. `asRestarted` assumes that such a
+ * storage is available on every node.
  */
 export function hiddenStorage(guest: Guest, index: ClusterIndex): string | undefined {
   return neededVolumes(examined(guest)?.volumes ?? []).find((volume) => isHidden(volume, index))?.storage;

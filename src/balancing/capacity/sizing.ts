@@ -1,29 +1,29 @@
 import { type Cluster, type Guest, guestRoomBytes, onlineNodes, withFigures } from '../cluster.ts';
 import { memoryDemandBytes } from '../optimize/unit.ts';
 
-/** How much memory the guests count with. */
+/** How much memory the failover check assumes for each guest. */
 export interface Sizing {
-  /** Which guests count with their configured memory instead of their present use; `Booting` if absent. */
+  /** Which guests are counted at their configured memory instead of their current use. Default: `Booting`. */
   readonly configured?: 'None' | 'Booting' | 'All';
-  /** How much more every guest needs on top of that: 0.2 for 20 %. */
+  /** The additional memory that every guest needs, as a fraction: 0.2 for 20 %. */
   readonly growth?: number;
 }
 
-/** A guest that has run for less than this has not taken its memory yet. */
+/** A guest with a shorter uptime has not allocated all of its memory yet. */
 const BOOTING_SECONDS = 600;
 
-/** A live migration resets a VM's uptime, but not its memory. */
+/** Whether the guest has just booted. A live migration also resets a VM's uptime, but does not count. */
 function isBooting({ uptimeSeconds, arrivedLive }: Guest): boolean {
   return uptimeSeconds < BOOTING_SECONDS && !arrivedLive;
 }
 
-/** Enlarges guests, and the used memory of their nodes with them. Also returns the guests that it changed. */
+/** Applies the sizing to the guests and to their nodes' used memory. Also returns the resized guests. */
 export function withSizing(cluster: Cluster, { configured = 'Booting', growth = 0 }: Sizing) {
   const totals = new Map(onlineNodes(cluster).map(({ name, figures }) => [name, figures.memoryTotalBytes]));
   const countsInFull = (guest: Guest) =>
     (configured === 'All' || (configured === 'Booting' && isBooting(guest))) &&
     guestRoomBytes(guest) < guest.memoryMaxBytes &&
-    // A container's limit that is above its node's memory is no size.
+    // A container limit above the node's total memory means "unlimited", so it is not used as a size.
     (guest.type === 'qemu' || guest.memoryMaxBytes < (totals.get(guest.node) ?? 0));
   const resized: Guest[] = [];
   const added = new Map<string, number>();

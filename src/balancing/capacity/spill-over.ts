@@ -9,7 +9,7 @@ import { withGuestsMoved } from './what-if.ts';
 
 /**
  * Migrates guests off the nodes that they have outgrown, each to the node with the most free memory. Guests
- * with rules stay, because each migration is checked by itself.
+ * with rules stay, because migrations are checked one at a time and could break a rule together.
  */
 export function spillOver(cluster: Cluster, settings: BalanceSettings) {
   const index = indexCluster(cluster, settings);

@@ -5,16 +5,18 @@ import { ownTargetBlock } from '../target-block.ts';
 import type { BoundBy, Obstacle } from './verdict.ts';
 
 export interface StartObstacle extends Obstacle {
-  /** Whether the start certainly fails, and HA can then migrate the guest on. That needs its disks. */
+  /**
+   * Whether the start certainly fails and HA can then relocate the guest, which requires access to its disks.
+   */
   readonly allowsRelocation?: boolean;
   /** Whether Proxmox also rejects a migration to the node. */
   readonly blocksMigration?: boolean;
 }
 
 /**
- * What keeps a guest from starting on a node, however much memory is free there.
+ * Returns what keeps a guest from starting on a node, regardless of free memory.
  *
- * @param guest As `asRestarted` returns it.
+ * @param guest The guest as `asRestarted` returns it.
  */
 export function startObstacle(
   guest: Guest,
@@ -57,14 +59,14 @@ export function startObstacle(
         ? { why, remedy: `add a Pin for ${guest.vmid} to the policy`, isUncertain: true }
         : { why, remedy, allowsRelocation: true };
     case 'QemuTooOld':
-      // A VM whose machine version is not pinned starts with an older one.
+      // The VM can still start with an older QEMU unless its machine version is pinned.
       return { why, remedy: `upgrade ${name}`, isUncertain: true };
     default:
       return { why, remedy };
   }
 }
 
-/** Why a guest starts on no other node. */
+/** The reason why a guest cannot start on another node, for each kind of local resource. */
 export const BOUND_BECAUSE: Readonly<Record<BoundBy, string>> = {
   LocalDisk: 'it has disks on local storage',
   LocalImage: 'it has an image or a directory of its node',

@@ -21,10 +21,10 @@ import {
 } from './verdict.ts';
 
 /**
- * Finds where the guests of lost nodes would start: first those of HA, then those that an admin starts. It
- * assumes the best of what could not be read, so only `assessFailover` gives a verdict.
+ * Finds where the guests of lost nodes would start: first the HA guests, then those that an admin starts. The
+ * result is optimistic about unreadable data, so use `assessFailover` for a verdict.
  *
- * @param shouldStop Limits the search, which only tight clusters need.
+ * @param shouldStop Limits the search, which only nearly full clusters need.
  */
 export function placeAfterLoss(
   known: KnownCluster,
@@ -41,8 +41,8 @@ export function placeAfterLoss(
 }
 
 /**
- * Proxmox VE 9.2 counts all running guests, older releases only those of HA. With 9.1 it depends on the
- * updates that are installed, so the answer is the worse one.
+ * Returns the ways in which HA may count load. Proxmox VE 9.2 counts all running guests, and older releases
+ * count only HA guests. In 9.1 it depends on the installed updates, so both are checked.
  */
 function countingsOf(known: KnownCluster, loss: Loss): readonly HaCounting[] {
   if (!known.hasGuestsOutsideHa || !loss.nodes.some((node) => known.guests.get(node)?.some(({ ha }) => ha)))
@@ -59,7 +59,7 @@ function countingsOf(known: KnownCluster, loss: Loss): readonly HaCounting[] {
     : ['Services', 'Guests'];
 }
 
-/** Sorts the running guests by what HA makes of them. `others` are left to an admin. */
+/** Groups the running guests by the outcome of HA's recovery. An admin has to start the `others`. */
 function followHa(known: KnownCluster, loss: Loss, scheduler: HaSchedulerName, counting: HaCounting) {
   const running = new Set(runningOn(known, loss.nodes));
   const recoveries = recoverByHa(known, loss.nodes, scheduler, counting);
@@ -131,9 +131,9 @@ function placeOthers(
 }
 
 /**
- * The cluster once HA has done its part. Only guests that still need a place are on lost nodes.
+ * Returns the cluster after HA's recovery. The lost nodes keep only the guests that still need a node.
  *
- * @param others Those that a person starts again.
+ * @param others The guests that an admin has to start.
  */
 function afterHa(
   { cluster: { nodes, guests, ...cluster }, settings }: KnownCluster,
@@ -143,7 +143,7 @@ function afterHa(
 ): Cluster {
   const arrived = restarts.map(({ guest, node }) => ({ ...guest, node }));
   const loads = arrived.map((guest) => ({ ...guest, memoryBytes: memoryDemandBytes(guest) }));
-  // The planner knows only guests of nodes with known figures.
+  // The planner ignores guests on nodes without statistics, so such a lost node borrows another node's.
   const isKnown = (node: ClusterNode) => node.availability === 'Online' && hasCapacity(node);
   const like = onlineNodes({ nodes }).find(hasCapacity);
   const measurable = (node: ClusterNode): ClusterNode =>

@@ -2,10 +2,7 @@ import type { Guest } from '../cluster.ts';
 import type { OutageSubject } from '../outage/outage.ts';
 import type { Loss } from './loss.ts';
 
-/**
- * What a guest has on its node alone: a local disk, an image or directory, or a device that is passed
- * through.
- */
+/** The local resource that ties a guest to its node: a disk, an image or directory, or a device. */
 export type BoundBy = 'LocalDisk' | 'LocalImage' | 'Passthrough';
 
 /** `Yes` and `No` are proven. Everything else is `Unknown`. */
@@ -25,9 +22,9 @@ export interface LossPlacement {
   readonly restarts: readonly Restart[];
   /** The migrations of other guests that have to come first, in order. */
   readonly migrations: readonly PriorMigration[];
-  /** The guests that are meant to start elsewhere and have no place, the largest first. */
+  /** The guests that should restart elsewhere but have no node, the largest first. */
   readonly homeless: readonly HomelessGuest[];
-  /** The guests that are not meant to start elsewhere, by VMID. */
+  /** The guests that stay down by design until their node is back, sorted by VMID. */
   readonly waiting: readonly WaitingGuest[];
   /** Whether more time might have changed the answer. */
   readonly isCutShort: boolean;
@@ -47,24 +44,24 @@ export interface PriorMigration {
 
 export interface HomelessGuest {
   readonly guest: Guest;
-  /** The node on which Proxmox HA would try to start it. */
+  /** The node on which Proxmox HA would try to start the guest. */
   readonly haNode: string | undefined;
-  /** What keeps it down, if that is not a lack of memory. */
+  /** What keeps the guest down. Absent if the cause is a lack of memory. */
   readonly obstacle?: Obstacle;
 }
 
 export interface Obstacle {
-  /** A clause in which "it" is the guest. */
+  /** The cause, as a clause in which "it" refers to the guest. */
   readonly why: string;
-  /** An imperative in lower case without a period. */
+  /** The fix, as an imperative in lower case without a period. */
   readonly remedy: string;
-  /** Set if the guest might start all the same. */
+  /** Whether the guest might start despite the obstacle. */
   readonly isUncertain?: boolean;
 }
 
 export interface WaitingGuest {
   readonly guest: Guest;
-  /** `KeptApart`: every other node runs a guest that a rule keeps apart from it. */
+  /** The cause. `KeptApart` means that an anti-affinity rules out every remaining node. */
   readonly why: BoundBy | 'KeptApart';
 }
 
@@ -86,6 +83,6 @@ export interface FailoverProblem {
 
 /** The whole answer for one loss. */
 export interface LossVerdict extends LossPlacement {
-  /** The gravest first. Empty exactly if the answer is `Yes`. */
+  /** The problems, the most severe first. Empty if and only if the answer is `Yes`. */
   readonly problems: readonly FailoverProblem[];
 }

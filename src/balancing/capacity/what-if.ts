@@ -14,7 +14,7 @@ export interface NewNode {
   readonly cpus: number;
 }
 
-/** The cluster after migrations, if nothing else changes. `targets` are by VMID. */
+/** Returns the cluster after migrations, if nothing else changes. `targets` maps VMIDs to node names. */
 export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, string>): Cluster {
   const added = new Map<string, number>();
   const add = (node: string, bytes: number) => added.set(node, (added.get(node) ?? 0) + bytes);
@@ -34,8 +34,8 @@ export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, s
 }
 
 /**
- * The cluster with one more node. Apart from its size it is like the largest one. It has one vote, all shared
- * storages and no Ceph daemon. Undefined without an online node.
+ * Returns the cluster with one more node, or undefined if no node is online. Apart from its size, the new
+ * node copies the largest one. It has one vote, all shared storages and no Ceph daemon.
  */
 export function withNode(cluster: Cluster, { memoryBytes, cpus }: NewNode): Cluster | undefined {
   const [like] = onlineNodes(cluster).toSorted(
@@ -73,7 +73,7 @@ export function withNode(cluster: Cluster, { memoryBytes, cpus }: NewNode): Clus
   };
 }
 
-/** Proxmox cannot list a node that does not exist among a guest's migration targets. */
+/** Adds a hypothetical node to the migration targets that Proxmox reported for the guest. */
 function allowedOn(guest: Guest, node: string): Guest {
   const examination = examined(guest);
   if (examination?.allowedNodes === undefined || examination.mappedDevices) return guest;

@@ -4,14 +4,14 @@ import { assessKubernetes, type KubernetesCluster } from './kubernetes.ts';
 import type { Outage, OutageFinding, OutageVerdict, Reading } from './outage.ts';
 import { assessQuorum, type Quorum } from './quorum.ts';
 
-/** What the nodes of a Proxmox cluster provide together. */
+/** The services that depend on several nodes of a Proxmox cluster. */
 export interface ClusterServices {
   readonly quorum: Reading<Quorum>;
   /** The value is undefined if the nodes are known to run no Ceph. */
   readonly ceph: Reading<CephState | undefined>;
 }
 
-/** Everything that an outage is assessed by. */
+/** The input of an outage assessment. */
 export interface OutageFacts extends ClusterServices {
   /** The Kubernetes clusters among the guests. Absent if the caller does not ask about Kubernetes. */
   readonly kubernetes?: Reading<readonly KubernetesCluster[]> | undefined;
@@ -21,11 +21,14 @@ export interface OutageAssessment {
   readonly verdict: OutageVerdict;
   /** The reasons for the verdict, `Unsafe` before `Unknown`. Empty if it is `Safe`. */
   readonly objections: readonly OutageFinding[];
-  /** What is not perfect, but no reason against the outage. */
+  /** Findings that are worth reporting but do not affect the verdict. */
   readonly notes: readonly OutageFinding[];
 }
 
-/** Decides whether the rest of the cluster keeps working during an outage. `Safe` needs every fact. */
+/**
+ * Decides whether the rest of the cluster keeps working during an outage. The verdict is `Safe` only if every
+ * fact could be read.
+ */
 export function assessOutage(outage: Outage, facts: OutageFacts): OutageAssessment {
   const findings = [
     ...assessQuorum(outage, facts.quorum),

@@ -6,8 +6,8 @@ interface Replicas {
 }
 
 /**
- * The number of replicas left to the worst-placed object of a pool. Any placement that the CRUSH rule allows
- * is assumed to exist. Undefined if the rule is unknown or selects no known OSD.
+ * Returns the fewest replicas that any object of the pool would have left. Any placement that the CRUSH rule
+ * allows is assumed to exist. Undefined if the rule is unknown or selects no known OSD.
  */
 export function replicasLeft(
   { size, rule }: CephPool,

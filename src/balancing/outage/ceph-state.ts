@@ -15,25 +15,25 @@ export interface CephState {
 }
 
 export interface CephDaemon {
-  /** Such as `mon.a` or `osd.3`. */
+  /** The daemon's name, such as `mon.a` or `osd.3`. */
   readonly name: string;
-  /** The machine that it runs on, which need not be a Proxmox node. Undefined if unknown. */
+  /** The daemon's host, which need not be a Proxmox node. Undefined if unknown. */
   readonly host: string | undefined;
   readonly isUp: boolean;
 }
 
 interface MetadataServer extends CephDaemon {
-  /** Whether it serves a file system. Otherwise it is a standby. */
+  /** Whether the server is active for a file system, as opposed to a standby. */
   readonly isActive: boolean;
 }
 
 export interface Osd extends CephDaemon {
-  /** Whether CRUSH assigns data to it. */
+  /** Whether CRUSH assigns data to the OSD. */
   readonly isIn: boolean;
   /** Whether `host` is a node of the Proxmox cluster. */
   readonly isOnNode: boolean;
   readonly deviceClass: string | undefined;
-  /** The CRUSH buckets above it. */
+  /** The CRUSH buckets that contain the OSD. */
   readonly buckets: readonly { readonly type: string; readonly name: string }[];
 }
 
@@ -41,7 +41,7 @@ export interface CephPool {
   readonly name: string;
   readonly size: number;
   readonly minSize: number;
-  /** Its CRUSH rule. Undefined if that is unknown. */
+  /** The pool's CRUSH rule. Undefined if unknown. */
   readonly rule: readonly CrushSelection[] | undefined;
 }
 

@@ -11,7 +11,7 @@ const NO_MDS_CHECK = 'MDS_ALL_DOWN';
 /** The manager's own pools, which no guest depends on. */
 const MANAGER_POOLS = ['.mgr', 'device_health_metrics'];
 
-/** Checks that Ceph keeps serving I/O. Nodes that are only its clients may go down whatever its state. */
+/** Checks that Ceph keeps serving I/O. A node that is only a Ceph client may shut down in any Ceph state. */
 export function assessCeph(
   outage: Outage,
   reading: Reading<CephState | undefined>,
@@ -26,7 +26,10 @@ export function assessCeph(
   });
 }
 
-/** A host that is no known node may be any of them under another name, or a guest on any of them. */
+/**
+ * Whether the nodes may hold Ceph data. An OSD host with an unknown name counts, because it may be an alias
+ * of a node or a guest on one.
+ */
 function mayHoldData({ osds }: CephState, nodes: readonly string[]): boolean {
   return osds.some(({ host = '', isOnNode, isIn, isUp }) => (isOnNode ? nodes.includes(host) : isIn || isUp));
 }
@@ -44,7 +47,7 @@ function assessShutdown({ nodes }: Outage, ceph: CephState): readonly Finding[] 
       ...(weight === 'Doubtful' && check !== undefined && { check }),
     }),
   );
-  // Ceph is healthy between two steps of a rolling restart.
+  // Ceph looks healthy between two steps of a rolling restart, so running tasks are checked too.
   const restarts = ceph.restartTasks.map(
     (task): Finding => ({ verdict: 'Unsafe', message: `The task ${task} stops Ceph daemons` }),
   );
@@ -67,7 +70,10 @@ function assessFailure({ nodes }: Outage, ceph: CephState): readonly Finding[] {
   ];
 }
 
-/** Ceph answers for one daemon at a time, so its consent adds to our count and does not replace it. */
+/**
+ * Reports Ceph's ok-to-stop results. They cover one daemon at a time, so they supplement the replica count
+ * and do not replace it.
+ */
 function stopCheckFindings(ceph: CephState, nodes: readonly string[]): readonly Finding[] {
   return daemonsOn(ceph, nodes).flatMap((name): readonly Finding[] => {
     const reading = ceph.stopChecks[name];
@@ -82,7 +88,10 @@ function stopCheckFindings(ceph: CephState, nodes: readonly string[]): readonly 
   });
 }
 
-/** Counts what is left. If the result depends on daemons with an unknown host, it is `Unknown`. */
+/**
+ * Counts the remaining monitors, replicas and metadata servers. A result that depends on daemons with an
+ * unknown host is `Unknown`.
+ */
 function assessRedundancy(ceph: CephState, nodes: readonly string[]): readonly Finding[] {
   const stops: IsDown = ({ host }) => host !== undefined && nodes.includes(host);
   const isDown: IsDown = (daemon) => !daemon.isUp || stops(daemon);

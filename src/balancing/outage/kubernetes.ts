@@ -3,25 +3,27 @@ import { type Outage, type OutageFinding, type Reading, unreadableFinding } from
 
 /** A Kubernetes cluster that has nodes among the guests. */
 export interface KubernetesCluster {
-  /** '' for the cluster in which the operator runs. */
+  /** The cluster's name; '' for the cluster in which the operator runs. */
   readonly name: string;
   readonly etcdMembers: readonly KubernetesMember[];
   readonly apiServers: readonly KubernetesMember[];
-  /** Undefined if the operator's pod is on no node that may go down. */
+  /** The operator's pod. Undefined unless it runs on a node that may go down. */
   readonly operator: OperatorPod | undefined;
 }
 
 export interface KubernetesMember {
   readonly name: string;
-  /** The Proxmox node whose outage stops it. Undefined if it runs elsewhere, or migrates away first. */
+  /** The Proxmox node whose outage stops this member. Undefined if it runs elsewhere or migrates first. */
   readonly shutsDownWith: string | undefined;
-  /** Why it cannot be relied on now, as the end of a sentence that starts with its name. */
+  /** Why the member is unavailable, as a phrase that follows its name: "is not Ready". */
   readonly unavailable: string | undefined;
 }
 
 export interface OperatorPod {
   readonly node: KubernetesMember;
-  /** Nodes that stay up, each with what keeps the pod from it, as the end of a sentence. */
+  /**
+   * The nodes that stay up. `obstacle` says why the pod cannot run there, as a phrase after the node's name.
+   */
   readonly alternatives: readonly {
     readonly name: string;
     readonly obstacle: string | undefined;
@@ -29,7 +31,7 @@ export interface OperatorPod {
   }[];
 }
 
-/** Each cluster needs a majority of its etcd members and one API server. The operator needs a node. */
+/** Checks that each cluster keeps an etcd majority and an API server, and that the operator keeps a node. */
 export function assessKubernetes(
   outage: Outage,
   clusters: Reading<readonly KubernetesCluster[]>,

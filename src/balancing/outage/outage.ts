@@ -1,4 +1,4 @@
-/** The vocabulary that all parts of the outage assessment share. */
+/** The types that all parts of the outage assessment share. */
 
 /** Everything that goes down together. */
 export interface Outage {
@@ -31,9 +31,9 @@ export interface OutageFinding {
   readonly message: string;
   /** The cheapest known fix, as an imperative in lower case without a period. */
   readonly remedy?: string;
-  /** Whether it follows from the configuration, so that waiting does not help. */
+  /** Whether the finding follows from the configuration, so that waiting does not help. */
   readonly isPermanent?: boolean;
-  /** The name by which a user can accept it in `ignoredCephWarnings`. */
+  /** The name by which a user can accept the finding in `ignoredCephWarnings`. */
   readonly check?: string;
 }
 

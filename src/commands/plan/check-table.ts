@@ -13,13 +13,13 @@ import type { Style } from '../terminal/style.ts';
 import { type ItemColumn, noteLines, paragraphs, printable, tableOf, wrapBehind } from '../terminal/table.ts';
 import type { ExplainedCheck } from './explained-check.ts';
 
-/** Why a guest waits for its own node; parts of sentences. */
+/** The clauses that explain why a guest stays down until its node is back. */
 const WAITS_BECAUSE: Readonly<Record<WaitingGuest['why'], string>> = {
   ...BOUND_BECAUSE,
   KeptApart: 'a rule keeps it apart from guests on all other nodes',
 };
 
-/** The pairs of a large cluster are thousands. */
+/** The maximum number of table rows. A large cluster has thousands of node pairs. */
 const MAX_ROWS = 250;
 const MAX_DETAILS = 10;
 

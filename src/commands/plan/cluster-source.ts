@@ -31,14 +31,14 @@ import { describeOptions, type OptionTable, type OptionValues } from '../option-
 import { PROXLB_OPTION } from '../proxlb-option.ts';
 import { printable } from '../terminal/table.ts';
 
-/** The commands take all other settings from the file of a policy. */
+/** How messages refer to the settings that have flags. All other settings come from the policy file. */
 const PLAN_TERMS: SettingTerms = {
   ...SPEC_TERMS,
   chooseOptimize: 'try --strategy Optimize',
   honourProxlbTags: 'use --proxlb-tags',
 };
 
-/** Which cluster a command plans for, and how. */
+/** The options that select the cluster, the policy and the strategy. */
 export const PLANNED_CLUSTER_OPTIONS = {
   snapshot: { value: 'FILE', help: 'plan for a cluster that `cslb snapshot` has recorded' },
   policy: {
@@ -56,8 +56,8 @@ export const PLANNED_CLUSTER_OPTIONS = {
 } as const;
 
 /**
- * The same for a command that makes no plan.
- * @param parts What it minds of the policy.
+ * Returns the cluster and policy options for a command that makes no plan.
+ * @param parts The parts of the policy that the command uses, for the help text.
  */
 export function lookOptions(parts: string) {
   const source = 'Default: the one in the snapshot, or else a BalancePolicy that sets nothing';
@@ -68,7 +68,7 @@ export function lookOptions(parts: string) {
   } as const;
 }
 
-/** What the help of a command says of its own options and of the connection. */
+/** Formats the help text for a command's own options and the connection options. */
 export function describeClusterOptions(own: OptionTable): string {
   return `Options:
 ${describeOptions(own)}
@@ -80,9 +80,9 @@ Each option of a live cluster can be set in the environment, --token-id as CSLB_
 }
 
 /**
- * Where a command finds the cluster and the policy that it looks at. A live cluster has no snapshot.
- * @param command Its name, for messages.
- * @throws OperatorError `Usage` unless there is one cluster
+ * Resolves the options that select a cluster and a policy. `snapshot` is undefined for a live cluster.
+ * @param command The command's name, for error messages.
+ * @throws OperatorError `Usage` unless the options select exactly one cluster
  */
 export function clusterSource(
   command: string,
@@ -110,26 +110,30 @@ export function clusterSource(
 
 /** A cluster as a command has read it, live or from a snapshot. */
 export interface SeenCluster {
-  /** What it calls itself, or its file is called. */
+  /** The cluster's name, or the name of the snapshot file. */
   readonly name: string;
   readonly inventory: Inventory;
-  /** The recorded one, or else one that sets nothing. */
+  /** The policy in the snapshot, or else the default policy. */
   readonly policy: BalancePolicy;
-  /** Whether the configuration and preconditions of the guest are there to be read. */
+  /** Whether the guest's configuration and migration preconditions are available. */
   hasExamination(guest: GuestOnNode): boolean;
-  /** Finds what of them binds the guest to its node. */
+  /** Reads the configuration and preconditions to find what ties the guest to its node. */
   examine(guest: GuestOnNode): Promise<GuestExamination>;
-  /** Examines a locked guest by its configuration alone. That shows where it can start, not migrate. */
+  /** Examines a locked guest by its configuration alone, which is enough to tell where it can restart. */
   examineLocked(guest: GuestOnNode): Promise<GuestExamination>;
   /** Reads votes, Ceph and permissions. `assumption` is a sentence if they had to be assumed. */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
-  /** A sentence about what was not in the snapshot, and answered as if there were no problem. */
+  /** Returns a note that lists the responses missing from the snapshot, which were assumed to be harmless. */
   assumed(): string | undefined;
-  /** What the user lacks the rights to see, as sentences. */
+  /** Returns notes about data that the credentials may not read. */
   unseen(): readonly string[];
 }
 
-/** @throws OperatorError `InvalidInput` when the file is no snapshot, and whatever keeps a live cluster from being read */
+/**
+ * Loads the cluster from a snapshot or from the API, and passes it to `use`.
+ * @throws OperatorError `InvalidInput` if the file is not a snapshot, or any error from reading a live
+ *   cluster
+ */
 export async function withSeenCluster<T>(
   { snapshot, connection }: Pick<ReturnType<typeof clusterSource>, 'snapshot' | 'connection'>,
   io: CommandIo,
@@ -141,7 +145,7 @@ export async function withSeenCluster<T>(
   );
 }
 
-/** Looks at the cluster that the options of a command name, with the policy that they name. */
+/** Loads the cluster and the policy that the options select, and passes them to `use`. */
 export async function lookAtCluster<T>(
   command: string,
   options: Parameters<typeof clusterSource>[1],
@@ -159,7 +163,11 @@ export async function lookAtCluster<T>(
   });
 }
 
-/** @throws OperatorError `InvalidInput` when the policy has misspelled exclusions, unless it is a record that the user cannot correct */
+/**
+ * Returns the settings of the given policy, or by default those of the cluster's policy.
+ * @throws OperatorError `InvalidInput` for misspelled exclusions. A recorded policy is not checked, because
+ *   the user cannot correct it.
+ */
 export function settingsFor(
   { inventory, policy }: SeenCluster,
   given = policy,
@@ -190,7 +198,10 @@ export async function readLiveCluster(
   };
 }
 
-/** @throws OperatorError `InvalidInput` when the file (`-` is standard input) is no snapshot */
+/**
+ * Loads a cluster from a snapshot file; `-` is standard input.
+ * @throws OperatorError `InvalidInput` if the file is not a snapshot
+ */
 export async function readSnapshot(file: string, io: CommandIo): Promise<SeenCluster> {
   const text = await readText(file, io);
   const parse = async (): Promise<unknown> => JSON.parse(printableJson(text));
@@ -245,7 +256,7 @@ async function readInventoryIn(json: unknown, file: string) {
     const reader = createSnapshotReader(json);
     return { inventory: await readInventoryOnce(reader), reader };
   } catch (error) {
-    // The answers come from the file, so any fault in them is a fault of the file.
+    // The responses come from the file, so any error in them means that the file is invalid.
     throw isOperatorError(error) ? invalidInput(`${nameOf(file)}: ${error.message}`, error) : error;
   }
 }

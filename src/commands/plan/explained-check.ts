@@ -16,26 +16,26 @@ import { present } from '../../lib/listing.ts';
 import { cpuTimeLimit } from '../../planning/planning-time.ts';
 import type { SeenCluster } from './cluster-source.ts';
 
-/** What a user asks about a cluster. By default it is what the condition `SurvivesNodeLoss` answers. */
+/** The scenario to check. The default is the same as for the condition `SurvivesNodeLoss`. */
 export interface CapacityQuestion {
   /** Nodes that are lost together. */
   readonly without?: readonly string[] | undefined;
-  /** Whether to lose only the whole domains of the policy. */
+  /** Whether to check only the loss of the policy's domains. */
   readonly domains?: boolean | undefined;
   readonly newNodes?: readonly NewNode[] | undefined;
-  /** 0.2 for 20 %. */
+  /** The memory growth of every guest, as a fraction: 0.2 for 20 %. */
   readonly growth?: number | undefined;
-  /** Whether all guests count with their configured memory. */
+  /** Whether all guests are counted at their configured memory. */
   readonly isConfigured?: boolean | undefined;
 }
 
 export type ExplainedCheck = Awaited<ReturnType<typeof explainCheck>>;
 
-/** CPU time for the search of one loss, and for all losses. Nearly all take a few milliseconds. */
+/** The CPU time limits for one loss and for the whole check. Most losses take a few milliseconds. */
 const LOSS_CPU_MS = 2_000;
 const TOTAL_CPU_MS = 120_000;
 
-/** The failover verdict, with notes about everything that limits it. */
+/** Returns the failover verdict, with notes about its assumptions and limits. */
 export async function explainCheck(
   seen: SeenCluster,
   settings: BalanceSettings,
@@ -95,7 +95,7 @@ function lossesOf(
   return losses;
 }
 
-/** The cluster with everything that may keep a running guest on its node. */
+/** Returns the cluster with an examination of every running guest. */
 export async function examineRunning(seen: SeenCluster): Promise<Cluster> {
   const { cluster } = seen.inventory;
   const running = cluster.guests.filter(

@@ -18,17 +18,17 @@ import { describeUnmatchedExclusions, examineRunning } from './explained-check.t
 import { showRoom } from './made-room.ts';
 import { checkUsedCapacity } from './used-capacity.ts';
 
-/** What a user says of a new guest. */
+/** A new guest as the user describes it. */
 export interface WantedGuest extends Omit<GuestRequest, 'like'> {
-  /** The VMID of a guest like it. */
+  /** The VMID of an existing guest to use as a model. */
   readonly like: number | undefined;
-  /** How many guests of this kind. */
+  /** The number of identical guests to place. */
   readonly count: number;
-  /** Whether to look for migrations that make room, if there is none. */
+  /** Whether to search for migrations that free capacity if the guest does not fit. */
   readonly makeRoom: boolean;
 }
 
-/** Finds the best node for each new guest, with sentences about everything that limits the choice. */
+/** Finds the best node for each new guest, with notes about everything that limits the choice. */
 export async function explainChoice(cluster: SeenCluster, settings: BalanceSettings, wanted: WantedGuest) {
   const { inventory } = cluster;
   const found = likeIn(inventory.cluster, wanted);
@@ -61,7 +61,7 @@ export async function explainChoice(cluster: SeenCluster, settings: BalanceSetti
   return { choices, room, notes, breaksFailover: used?.breaksPolicy === true };
 }
 
-/** Undefined when no migrations make enough room. */
+/** Finds migrations that free enough capacity for the guest. Undefined if there are none. */
 async function makeRoom(seen: SeenCluster, request: GuestRequest, settings: BalanceSettings) {
   const cluster = await examineRunning(seen);
   const expected = expectGuest(cluster, request, settings);
@@ -75,7 +75,10 @@ function whatToDo({ makeRoom, count }: WantedGuest): string {
   return `${found}Stop guests or add a node first${other}.`;
 }
 
-/** @throws {OperatorError} `InvalidInput` when the cluster does not have the guest */
+/**
+ * Returns the guest that `--like` or `--clone` names.
+ * @throws OperatorError `InvalidInput` if the cluster has no such guest
+ */
 function likeIn({ guests, unreadable }: Cluster, { like, isClone }: WantedGuest): Guest | undefined {
   const option = isClone ? '--clone' : '--like';
   const found = guests.find(({ vmid }) => vmid === like);
@@ -88,7 +91,7 @@ function likeIn({ guests, unreadable }: Cluster, { like, isClone }: WantedGuest)
   );
 }
 
-/** @throws {OperatorError} `InvalidInput` when no node has the storage, or there is no such pool */
+/** Rejects an unknown storage or pool with an `InvalidInput` error. */
 function refuseUnknown({ cluster, pools }: Inventory, { disk, pool }: WantedGuest): void {
   if (disk !== undefined && cluster.storages.every(({ name }) => name !== disk.storage)) {
     throw invalidInput(
@@ -114,7 +117,10 @@ function overfilledNote(choices: readonly NodeChoice[], { relieveAbove }: Balanc
   return `${who}: with ${guest}, ${best.name} would use more than ${marks.join(' and ')} (relieveAbove).`;
 }
 
-/** The loads of the table are without stopped guests, since many of these never run again. */
+/**
+ * Warns about nodes that would be overloaded if their stopped guests ran too. The table leaves stopped guests
+ * out, because many of them never run again.
+ */
 function crowdedNote(choices: readonly NodeChoice[]): string | undefined {
   const loads = new Map(choices.map(({ crowded }) => [crowded?.name, crowded]));
   const crowded = [...loads.values()]

@@ -22,7 +22,8 @@ export type ExplainedPlan = Awaited<ReturnType<typeof explainPlan>>;
 export type WantedPlan = Awaited<ReturnType<typeof readWantedPlan>>;
 
 /**
- * What the user wants of a plan. Undefined: what the policy of the snapshot says, or else one that sets nothing.
+ * Reads the policy and strategy options. An undefined value falls back to the snapshot's policy, or else to
+ * the default policy.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
 export async function readWantedPlan(
@@ -37,10 +38,10 @@ export async function readWantedPlan(
 }
 
 /**
- * The plan that the operator would make, with sentences about everything that limits it. Without a quorum it has no migrations,
- * because Proxmox would refuse them.
+ * Returns the plan that the operator would make, with notes about everything that limits it. Without a quorum
+ * the plan has no migrations, because Proxmox would reject them.
  *
- * @param earlier Examinations that explain the guests which the plan itself does not read.
+ * @param earlier Existing examinations, used to explain guests that this plan does not examine.
  */
 export async function explainPlan(
   cluster: SeenCluster,
@@ -74,7 +75,7 @@ export async function explainPlan(
     ? { ...withTieWarnings(allowed, known, settings), advice }
     : { ...allowed, migrations: [], predicted, unmet: { ...unmet, after: unmet.before } };
   return {
-    /** Of the cluster. */
+    /** The cluster's name. */
     name: cluster.name,
     made,
     notes: notesOn(made, cluster),

@@ -11,13 +11,16 @@ import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table
 
 export type MadeRoom = ReturnType<typeof showRoom>;
 
-/** The migrations that make room for a new guest, with a command for root on the source: `qm` and `pct` find a guest only on its node. */
+/**
+ * Adds a shell command to each migration that frees capacity for a new guest. Root has to run the command on
+ * the source node, because `qm` and `pct` only find local guests.
+ */
 export function showRoom(room: RoomForGuest, index: ClusterIndex) {
   const migrations = room.migrations.map((each) => ({ ...each, command: commandFor(each, index) }));
   return { ...room, migrations };
 }
 
-/** The part of `cslb place --output json`. */
+/** Returns the migrations for `cslb place --output json`. */
 export function roomReport({ node, migrations }: MadeRoom): object {
   return {
     node,
@@ -42,7 +45,7 @@ function commandFor({ guest, target }: RoomMigration, index: ClusterIndex): stri
   return `qm migrate ${vmid} ${target}${isStopped ? '' : ' --online'}${copies ? ' --with-local-disks' : ''}`;
 }
 
-/** The lines of the table of migrations. */
+/** Formats the table of migrations. */
 export function roomLines(room: MadeRoom, style: Style): readonly string[] {
   const { node, migrations } = room;
   const columns: readonly ItemColumn<MadeRoom['migrations'][number]>[] = [
@@ -70,7 +73,7 @@ export function roomLines(room: MadeRoom, style: Style): readonly string[] {
   ];
 }
 
-/** What is used of a node; a part of sentences. */
+/** Formats a node's CPU and memory load for use in a sentence. */
 export function describeLoads({ cpuUsedShare, memoryUsedShare }: UsedShares): string {
   return `${formatPercent(cpuUsedShare, '-')} CPU and ${formatPercent(memoryUsedShare, '-')} memory`;
 }

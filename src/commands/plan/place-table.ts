@@ -5,8 +5,9 @@ import { type ItemColumn, paragraphs, printable, tableOf, wrapBehind, wrapText }
 import { describeLoads, type MadeRoom, roomLines } from './made-room.ts';
 
 /**
- * Formats choices for people, in 80 columns unless names are too long. The first line is the answer.
- * @param wanted How many guests; undefined when the user wants just one.
+ * Formats the chosen nodes for the terminal, in 80 columns unless names are too long. The first line is the
+ * answer.
+ * @param wanted The number of guests; undefined for a single guest.
  */
 export function formatChoices(
   choices: readonly NodeChoice[],
@@ -33,7 +34,7 @@ export function formatChoices(
   ]);
 }
 
-/** The nodes with their loads once all new guests run, that with most of them first. */
+/** Returns the chosen nodes with their final loads, sorted by the number of new guests, highest first. */
 export function receivingNodes(choices: readonly NodeChoice[]) {
   const chosen = Map.groupBy(
     choices.flatMap(({ best }) => best ?? []),
@@ -58,7 +59,9 @@ function answer(node: ConsideredNode | undefined, style: Style): string {
   return `${style('green', printable(node.name, 63))} is the best node. With the guest it uses ${describeLoads(node)}.`;
 }
 
-/** The loads are those with the guest, as in the answer. */
+/**
+ * Formats the table of the other nodes. Their loads include the new guest, like the load in the first line.
+ */
 function otherLines(others: NodeChoice['others'], style: Style, title: string): string[] {
   const node: ItemColumn<ConsideredNode> = { title, cell: ({ name }) => printable(name, 63) };
   const [titles = '', ...rows] = tableOf(others, [node, ...LOADS]);

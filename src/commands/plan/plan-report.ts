@@ -3,7 +3,7 @@ import type { Plan } from '../../balancing/plan.ts';
 import type { CommandIo } from '../command.ts';
 import { noteLines } from '../terminal/table.ts';
 
-/** Prints a report for programs. The notes are for people. */
+/** Prints a machine-readable report to stdout, and the notes to stderr. */
 export function writeReport(
   report: object,
   output: 'json' | 'yaml',
@@ -15,8 +15,8 @@ export function writeReport(
 }
 
 /**
- * The output of `cslb plan --output json|yaml`. Shares and imbalances are fractions (0.2 for 20 %). Unknown values are null;
- * `balanced` is null when the cluster cannot be judged.
+ * Returns the output of `cslb plan --output json|yaml`. Loads and imbalances are fractions (0.2 for 20 %).
+ * Unknown values are null, and `balanced` is null if the cluster cannot be evaluated.
  */
 export function planReport(plan: Plan): object {
   return {

@@ -8,8 +8,8 @@ import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
 import { type ItemColumn, paragraphs, printable, tableOf, wrapBehind, wrapText } from '../terminal/table.ts';
 
 /**
- * Formats a plan for people, in 80 columns unless names are too long. The last sentence says whether the cluster is balanced and
- * what the migrations would change.
+ * Formats a plan for the terminal, in 80 columns unless names are too long. The last sentence says whether
+ * the cluster is balanced and what the migrations would change.
  */
 export function formatPlan(plan: Plan, notes: readonly string[], style: Style): string {
   return paragraphs([
@@ -38,7 +38,7 @@ function nodeLines(nodes: readonly NodeAssessment[], style: Style): string[] {
   return tableOf(nodes, columns, style);
 }
 
-/** Each migration, with its reason in the line below. */
+/** Formats each migration, with its reason on the next line. */
 function migrationLines(migrations: readonly PlannedMigration[], style: Style): string[] {
   const columns: readonly ItemColumn<PlannedMigration>[] = [
     { title: '#', align: 'right', cell: (_, index) => String(index + 1) },
@@ -86,7 +86,7 @@ function verdict(plan: Plan, style: Style): string {
     plan.migrations.length === 0
       ? nothing
       : `${countOf(plan.migrations.length, 'migration')} ${outcome(plan.imbalance, plan.predicted)}${continues(plan)}`;
-  // A plan for Optimize looks at each resource.
+  // An Optimize plan reports one spread per resource.
   const load = resources.length === 0 ? `imbalance ${percent(value)}` : `spread ${spreads(resources)}`;
   const found = present([
     value === undefined
@@ -115,7 +115,7 @@ function outcome(before: Imbalance, after: Imbalance): string {
   return `${verb} ${after.resources.length === 0 ? percent(after.value) : spreads(after.resources)}`;
 }
 
-/** The first part of a long plan may lower one spread and raise another. */
+/** Mentions that a plan is partial, because its first part may lower one spread and raise another. */
 function continues({ evensOut }: Plan): string {
   return evensOut === 'InPart' ? ', and more would follow in the next run' : '';
 }

@@ -7,10 +7,10 @@ import type { SeenCluster } from './cluster-source.ts';
 import { examineRunning } from './explained-check.ts';
 
 /**
- * A warning if new guests use up the cluster's failover capacity. `breaksPolicy` is set if the policy's
- * `failures` holds without them and not with them.
+ * Returns a warning if new guests use up the cluster's failover capacity. `breaksPolicy` is true if the
+ * cluster satisfies the policy's `failures` only without the new guests.
  *
- * @param withNewGuests Adds them to a cluster.
+ * @param withNewGuests Adds the new guests to a cluster.
  */
 export async function checkUsedCapacity(
   seen: SeenCluster,
@@ -25,7 +25,7 @@ export async function checkUsedCapacity(
       findLostCapacity(withNewGuests(cluster), settings, capacity, cpuTimeLimit(PLANNING_CPU_MS / 2));
     return { hadCapacity: capacity !== undefined, loss };
   };
-  // Reading every guest takes long, so without `failures` it only confirms what the inventory suggests.
+  // Examining every guest is slow. Without `failures`, that happens only if the inventory suggests a problem.
   if (failures === undefined && compare(seen.inventory.cluster).loss === undefined) return undefined;
   const { hadCapacity, loss } = compare(await examineRunning(seen));
   const wish = `placement.failures: ${failures}`;

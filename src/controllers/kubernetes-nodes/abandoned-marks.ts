@@ -10,12 +10,12 @@ import type { NodeSource, OtherNodes } from './node-access.ts';
 import { hasForeignMark, releaseAdvice, releaseNode } from './release-nodes.ts';
 
 /**
- * A maintenance gives its Kubernetes nodes back itself. This sweep does it for a maintenance that vanished
- * first, and closes the connections of deleted PveClusters.
+ * The options of the periodic cleanup. A maintenance normally releases its own Kubernetes nodes. The cleanup
+ * releases those of deleted maintenances, and closes the connections of deleted PveClusters.
  */
 
 export interface SweepOptions extends KubernetesNodesOptions {
-  /** Whether a host reboots in this PveCluster, also for a maintenance that is gone. */
+  /** Whether a host of this PveCluster is rebooting, even if its maintenance has been deleted. */
   isRebooting(clusterKey: string): boolean;
   /** Whether the cache of NodeMaintenances is complete. If it is not, no mark counts as abandoned. */
   knowsMaintenances(): boolean;
@@ -24,15 +24,18 @@ export interface SweepOptions extends KubernetesNodesOptions {
 type Context = Pick<ReconcileContext, 'signal' | 'logger'>;
 
 const SWEEP_INTERVAL_MS = 30_000;
-/** Longer than a Node still looks Ready after its shutdown, and than a new process needs to find a reboot. */
+/**
+ * The delay before an abandoned node is released. It covers the time for which a stopped Node still looks
+ * Ready, and the time that a restarted operator needs to discover a reboot.
+ */
 const GRACE_MS = 90_000;
-/** How long the credentials of a deleted PveCluster are kept for nodes that are not given back yet. */
+/** How long the credentials of a deleted PveCluster are kept to release its remaining nodes. */
 const MAX_RETIRED_MS = 86_400_000;
 const HOLDING_STATES: readonly MaintainedNode['state'][] = ['Draining', 'Drained', 'Rebooting', 'Settling'];
 
 export function createMarkSweeper(options: SweepOptions): (context: Context) => Promise<ReconcileResult> {
   const { nodeAccess, clock } = options;
-  /** Since when each node of a store has been abandoned, in monotonic time. */
+  /** The monotonic time at which each node was first seen abandoned, by store and node name. */
   const abandonedSince = new WeakMap<object, ReadonlyMap<string, number>>();
   const retiredSince = new WeakMap<OtherNodes, number>();
 
@@ -83,7 +86,10 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
   };
 }
 
-/** Spares the requests if nothing is marked. Other clusters are first read by their PveCluster's poll. */
+/**
+ * Whether the source may have marked nodes and is worth polling. Another cluster is skipped until its
+ * PveCluster has read it once.
+ */
 function mayHaveMarks({ kind, store }: NodeSource): boolean {
   return store.writers.size > 0 || (store.latest()?.some(holderOf) ?? kind !== 'Other');
 }
@@ -101,7 +107,10 @@ function isAbandoned(source: NodeSource, node: KubernetesNode, options: SweepOpt
   return !maintenance?.status?.nodes?.some(({ state }) => HOLDING_STATES.includes(state));
 }
 
-/** A foreign mark is abandoned only if the node is our guest and no operator holds the cluster's lock. */
+/**
+ * Whether this operator may remove the node's mark. Another owner's mark is removed only if the node is a
+ * guest of this PveCluster and no operator holds the cluster's lock.
+ */
 async function isOurs(
   source: NodeSource,
   node: KubernetesNode,

@@ -51,8 +51,8 @@ export async function orFailure<T>(work: Promise<T>): Promise<T | RequestFailure
 }
 
 /**
- * Awaits a request, and throws a `RequestFailure` if it fails. The message never quotes the response: whoever
- * creates a PveCluster chooses the server, and could otherwise read pages that only the operator can reach.
+ * Awaits a request, and throws a `RequestFailure` if it fails. The message never quotes the response. A
+ * PveCluster's author chooses the server, and could otherwise read URLs that only the operator can reach.
  *
  * @param permission The RBAC verb and resource that the request needs, such as `list pods`.
  */
@@ -76,7 +76,7 @@ export async function request<T>({ cluster }: ApiServer, permission: string, sen
 }
 
 const PAGE_SIZE = 100;
-/** Enough for the volume attachments of a cluster with Kubernetes' maximum of 5,000 nodes. */
+/** The page limit, which fits the volume attachments of a cluster with the maximum of 5,000 nodes. */
 const MAX_PAGES = 500;
 const LIST_TIMEOUT_MS = 45_000;
 /** A generous estimate of the memory that a parsed object takes for each character of its JSON. */
@@ -84,9 +84,12 @@ const BYTES_PER_CHARACTER = 8;
 
 interface Listing<T> extends Pick<ListOptions, 'fieldSelector'> {
   readonly kind: ResourceKind;
-  /** Returns what is kept of an object; undefined to drop it. */
+  /** Converts an object to a list item, or returns undefined to skip it. */
   parse(object: RawObject): T | undefined;
-  /** The account for a result that the caller keeps. Other results are charged only while they are read. */
+  /**
+   * The memory account for a result that the caller keeps. By default, memory is charged only during the
+   * read.
+   */
   readonly account?: AnswerAccount | undefined;
 }
 

@@ -15,7 +15,7 @@ export interface DrainTarget {
   readonly node: KubernetesNode;
   readonly store: NodeStore;
   readonly authority: DrainAuthority;
-  /** Its Cluster API Machine, if the operator can reach one. */
+  /** The node's Cluster API Machine, if the operator can reach one. */
   readonly machine: MachineTarget | undefined;
 }
 
@@ -32,12 +32,12 @@ export interface DrainWait {
   readonly stalled: boolean;
 }
 
-/** More than a kubelet runs by default. It bounds the concurrent requests to a tenant's server. */
+/** The maximum number of concurrent evictions. It is above a kubelet's default pod limit. */
 const MAX_EVICTIONS = 128;
 
 /**
- * Cordons and marks the node, unless it is both already, and keeps Cluster API from replacing it. The mark is
- * written first, because the cleanup finds everything else by it.
+ * Cordons and marks the node if necessary, and keeps Cluster API from replacing it. The mark is written
+ * first, because the cleanup uses it to find the other changes.
  */
 export async function cordonNode(
   { node, store, authority, machine }: DrainTarget,
@@ -66,7 +66,7 @@ export async function cordonNode(
   return mark;
 }
 
-/** Whether the pod came to the node despite the cordon. Evicting it would only bring the next one. */
+/** Whether the pod was scheduled despite the cordon. If it were evicted, its replacement would return too. */
 export function hasReturned(pod: Pod, mark: DrainMark | undefined): boolean {
   return mark !== undefined && pod.createdAt > Date.parse(mark.newestPod) && ignoresCordon(pod);
 }
@@ -99,7 +99,7 @@ export async function evictPods(
       .slice(0, MAX_EVICTIONS)
       .map(async (pod) => {
         const failure = await orFailure(authority.evict(pod, options, signal));
-        // With 404 the pod is gone, and with 409 another one has its name by now.
+        // A 404 means that the pod is gone, and a 409 that a new pod has taken its name.
         if (!failure || failure.status === 404 || failure.status === 409) return [];
         return [`${pod.key} (${describeRejection(failure)})`];
       }),

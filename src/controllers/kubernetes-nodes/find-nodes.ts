@@ -24,7 +24,7 @@ export interface FoundNodes {
   readonly gone: readonly FormerMatch[];
   /** Guests that were nodes when their cluster could last be read. */
   readonly unreadable: readonly FormerMatch[];
-  /** What the operator lacks to do its job, as a sentence. */
+  /** A message about missing access or permissions, if any. */
   readonly problem: string | undefined;
 }
 
@@ -36,7 +36,7 @@ interface FormerMatch {
 
 export const NODE_GONE = 'The guest is there, but Kubernetes has no such node any more.';
 
-/** UUIDs belong to one connection: another connection may lead to another cluster. */
+/** The UUID cache of each connection. A new connection may lead to a different Proxmox cluster. */
 const identifiers = new WeakMap<ProxmoxCluster, IdentifyVms>();
 
 /** Finds out which guests are Kubernetes nodes, and stores the result in `kubernetesNodes`. */
@@ -83,7 +83,7 @@ export async function findNodes(
   return found;
 }
 
-/** The matches of the last poll. After a restart, the PveCluster's status has them. */
+/** Returns the matches of the last poll. After a restart, they come from the PveCluster's status. */
 function formerMatches(
   key: string,
   { kubernetesNodes, clusters }: KubernetesNodesOptions,
@@ -108,7 +108,7 @@ function hasCluster(source: NodeSource, cluster: string): boolean {
   }
 }
 
-/** Drops the Machine of a guest whose Node is known, because the Node says more. */
+/** Drops a guest's Machine if its Node is known too, because the Node has more information. */
 function withoutRepeats(matches: readonly NodeMatch[]): readonly NodeMatch[] {
   const isNode = ({ source }: NodeMatch) => source.kind !== 'Machines';
   const withNode = new Set(matches.filter(isNode).map(({ vmid }) => vmid));

@@ -6,7 +6,7 @@ import type { FoundNodes } from './find-nodes.ts';
 import { etcdMembers, type KubernetesNode, whyUnfit } from './kubernetes-node.ts';
 import type { NodeMatch } from './match-nodes.ts';
 
-/** The cluster, with each guest marked that is a Kubernetes node. */
+/** Returns the cluster with `kubernetesNode` set on each guest that is a Kubernetes node. */
 export function withKubernetesNodes(cluster: Cluster, found: FoundNodes | undefined): Cluster {
   const roles = found && rolesOf(found);
   if (!roles?.size) return cluster;
@@ -19,7 +19,10 @@ export function withKubernetesNodes(cluster: Cluster, found: FoundNodes | undefi
   };
 }
 
-/** Says which control planes fail with one node, as long as neither `kubernetesNodes` nor a rule says where they are to be. */
+/**
+ * Warns about control-plane nodes that share a host, unless `kubernetesNodes` or a rule already governs their
+ * placement.
+ */
 export function describeControlPlanesTogether(
   cluster: Cluster,
   settings: PlacementSettings,
@@ -46,7 +49,7 @@ function rolesOf({ matches, unreadable }: FoundNodes): ReadonlyMap<number, Kuber
     ...[...Map.groupBy(matches, ({ node }) => node.cluster).values()].flatMap(rolesInCluster),
     ...unreadable.map((node) => ({ ...node, isControlPlane: false, groups: [], unfit })),
   ];
-  // The operator's own cluster comes first, so that no other server can replace what it reports.
+  // The first role wins. The operator's own cluster comes first, so a tenant's server cannot override it.
   for (const { vmid, ...role } of all) if (!roles.has(vmid)) roles.set(vmid, role);
   return roles;
 }
@@ -56,7 +59,7 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
   const etcd = new Set(etcdMembers(nodes));
   const hasSplitRoles = nodes.some((node) => node.runsApiServer !== etcd.has(node));
   const isControlPlane = (node: KubernetesNode) => node.runsApiServer || etcd.has(node);
-  // etcd may lose its quorum if a second member pauses, wherever the first one runs.
+  // While one member is down, pausing a second one for a migration could cost etcd its quorum.
   const away = matches.find(({ node }) => isControlPlane(node) && whyUnfit(node) !== undefined);
   const awayName = away?.source.isTrusted || away?.vmid !== undefined ? away.node.name : 'another one';
   const waits = away && `is a control plane, and stays while ${awayName} ${whyUnfit(away.node)}`;

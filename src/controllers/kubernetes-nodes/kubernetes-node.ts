@@ -14,9 +14,9 @@ export interface KubernetesNode {
   readonly providerId: string | undefined;
   readonly kernelVersion: string | undefined;
   readonly runsApiServer: boolean;
-  /** k3s and RKE2 label their etcd members. Other distributions do not: see `etcdMembers`. */
+  /** Whether the node has the etcd role label, which only k3s and RKE2 set. See `etcdMembers`. */
   readonly hasEtcdRole: boolean;
-  /** The workers that replace one another: those of a MachineDeployment, or all of the cluster. */
+  /** The node's group of interchangeable workers: its MachineDeployment, or '' for the whole cluster. */
   readonly pool: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];
@@ -46,13 +46,13 @@ export interface DrainMark {
   readonly by: string;
   /** When the drain started, by the operator's clock. RFC 3339. */
   readonly since: string;
-  /** Whether the operator cordoned the node, and not a person before it. */
+  /** Whether to uncordon the node on release. False if a user had cordoned it before the drain. */
   readonly uncordon: boolean;
-  /** When the node's newest pod at the time of the cordon was created, by the API server's clock. */
+  /** The creation time of the newest pod on the node when it was cordoned, by the API server's clock. */
   readonly newestPod: string;
   /** The PveCluster's UID, which distinguishes operators that reach the same Kubernetes cluster. */
   readonly owner: string | undefined;
-  /** Whether the node's Machine is to be looked up in the node's own cluster when it is given back. */
+  /** Whether the node's Machine is in the node's own cluster, where the release has to look it up. */
   readonly localMachine: boolean;
 }
 
@@ -95,7 +95,7 @@ export function parseNode({ metadata, spec, status }: RawObject, cluster: string
   };
 }
 
-/** Returns undefined if there is no mark, or a user has broken it. */
+/** Parses the annotation. Returns undefined if it is missing or malformed. */
 function parseDrainMark(text: string | undefined): DrainMark | undefined {
   const { by, since, uncordon, newestPod, owner, localMachine } = fieldsIn(text ?? '');
   if (typeof by !== 'string' || !by.includes('/') || !isTime(since)) return undefined;
@@ -132,8 +132,8 @@ export function hasCondition(status: unknown, type: string): boolean {
 }
 
 /**
- * Why the node must not migrate and cannot be relied on, as the end of a sentence. Upgrades of Talos, k3s and
- * Cluster API cordon a node first, as `kubectl drain` does.
+ * Returns why the node must not migrate and cannot be relied on, as a phrase that follows its name. A cordon
+ * counts because Talos, k3s and Cluster API cordon a node before they upgrade it.
  */
 export function whyUnfit({ isDeleted, isCordoned, isReady }: KubernetesNode): string | undefined {
   if (isDeleted) return 'is being deleted';
@@ -141,7 +141,9 @@ export function whyUnfit({ isDeleted, isCordoned, isReady }: KubernetesNode): st
   return isReady ? undefined : 'is not Ready';
 }
 
-/** The etcd members among one cluster's nodes. Without the role, etcd is assumed beside each API server. */
+/**
+ * Returns one cluster's etcd members. If no node has the etcd role, each API server is assumed to run etcd.
+ */
 export function etcdMembers(nodes: readonly KubernetesNode[]): readonly KubernetesNode[] {
   const labelled = nodes.filter(({ hasEtcdRole }) => hasEtcdRole);
   return labelled.length > 0 ? labelled : nodes.filter(({ runsApiServer }) => runsApiServer);

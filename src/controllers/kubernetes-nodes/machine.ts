@@ -9,10 +9,13 @@ import {
 
 /** The annotation that keeps a MachineHealthCheck from replacing a Machine. Only its presence counts. */
 export const SKIP_REMEDIATION = 'cluster.x-k8s.io/skip-remediation';
-/** The start of the operator's values, which distinguishes its annotation from a person's. */
+/** The prefix that distinguishes the operator's annotation value from a user's. */
 const OPERATOR = 'pve-cslb-operator';
 
-/** The node that a Cluster API Machine has become, or is becoming. v1beta1 and v1beta2 agree on these fields. */
+/**
+ * Converts a Cluster API Machine to the node that it provisions. The fields are the same in v1beta1 and
+ * v1beta2.
+ */
 export function parseMachine(machine: RawObject): KubernetesNode {
   const { namespace, name, annotations } = machine.metadata;
   const node = parseNode(machine, `${namespace}/${textOf(fieldsOf(machine.spec).clusterName) ?? ''}`);

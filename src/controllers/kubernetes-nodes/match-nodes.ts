@@ -3,24 +3,24 @@ import { type KubernetesNode, providedGuest } from './kubernetes-node.ts';
 import type { NodeSource } from './node-access.ts';
 
 /**
- * Finds out which guest a Kubernetes node is, by the VM's system UUID alone. Nodes are labelled and shut down by the result, so whatever
- * contradicts it leaves the node without a guest.
+ * Matches Kubernetes nodes to guests by system UUID. Nodes are labelled and shut down based on the result, so
+ * any conflicting evidence leaves a node unmatched.
  */
 
 export interface IdentifiedVm extends VirtualMachine {
-  /** In lower case. */
+  /** The VM's SMBIOS system UUID, in lower case. */
   readonly systemUuid: string;
 }
 
 export interface NodeMatch {
   readonly node: KubernetesNode;
-  /** Where the node is from. */
+  /** The source that listed the node. */
   readonly source: NodeSource;
-  /** Undefined when the node runs elsewhere, is in doubt, or its guest was not looked at yet. */
+  /** The matching guest. Undefined if the node runs elsewhere, is ambiguous, or its VM was not read yet. */
   readonly vmid: number | undefined;
-  /** The Proxmox node on which the guest is. */
+  /** The Proxmox node that hosts the guest. */
   readonly host?: string;
-  /** Why it is in doubt which guest the node is. A sentence without its full stop. */
+  /** Why the match is ambiguous, as a sentence without its period. */
   readonly doubt: string | undefined;
 }
 
@@ -34,7 +34,7 @@ export function matchNodes(
   return nodes.map((node) => {
     const same = vmsOf.get(node.systemUuid ?? '') ?? [];
     const running = same.filter(({ isRunning }) => isRunning);
-    // A backup that was resourced beside the original has its UUID, too.
+    // Running VMs are preferred, because a restored backup has the same UUID as its original.
     const found = running.length > 0 ? running : same;
     const [vm] = found;
     if (vm === undefined) return { node, source, vmid: undefined, doubt: undefined };

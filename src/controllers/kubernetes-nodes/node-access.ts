@@ -18,12 +18,12 @@ import { createNodeStore, MAX_EMPTY_AGE_MS, type NodeStore } from './node-store.
 import { type ConnectionOptions, connectOtherCluster } from './other-clusters.ts';
 
 /**
- * Decides what each PveCluster may do to Kubernetes nodes. Whoever creates a PveCluster chooses the servers
- * that say which guest is which node, so no response grants anything: the operator's own permissions go to
- * trusted namespaces, and another cluster's go to the PveCluster that has its Secret.
+ * Decides what each PveCluster may do to Kubernetes nodes. A PveCluster's author controls the servers that it
+ * names, so their responses never grant access. Only trusted namespaces may use the operator's own
+ * permissions. Only the PveCluster that references another cluster's Secret may use that cluster.
  */
 
-/** Nodes or Machines as one PveCluster may use them. An authority that it lacks is undefined. */
+/** A list of Nodes or Machines, with one PveCluster's write access. A missing authority is undefined. */
 export type NodeSource = OwnNodes | Machines | OtherNodes;
 
 interface Source {
@@ -50,9 +50,9 @@ export interface OtherNodes extends Source {
   readonly drain: DrainAuthority;
   /** The PveCluster that names the cluster, as `namespace/name`. */
   readonly clusterKey: string;
-  /** That PveCluster's UID. */
+  /** The PveCluster's UID. */
   readonly owner: string;
-  /** Whether that PveCluster is gone, or no longer names the cluster. */
+  /** Whether the PveCluster is deleted or no longer names the cluster. */
   isRetired(): boolean;
   close(): Promise<void>;
 }
@@ -64,7 +64,7 @@ export interface NodeAccessOptions extends ConnectionOptions {
   readonly nodeLabels?: NodeLabels | undefined;
   /** The namespaces whose maintenances may drain the operator's own Nodes. */
   readonly evictsPodsFor?: readonly string[] | undefined;
-  /** Absent if the operator runs outside of Kubernetes. */
+  /** The operator's own pod. Absent if the operator runs outside of Kubernetes. */
   readonly ownPod?: NamespacedName | undefined;
   /** The watched namespaces; all if empty. */
   readonly namespaces: readonly string[];
@@ -96,7 +96,7 @@ export function createNodeAccess(options: NodeAccessOptions) {
       label: mayLabel ? machineLabelAuthority(server) : undefined,
       machines: mayLabel || mayDrain ? machineAuthority(server) : undefined,
     };
-    // The permission to read Machines comes with those to change Nodes.
+    // The chart allows reading Machines only if it also allows changing Nodes.
     return changesNodes ? [own, managed] : [own];
   }
 
@@ -136,10 +136,10 @@ export function createNodeAccess(options: NodeAccessOptions) {
   return {
     ownPod,
     labels: nodeLabels,
-    /** With permissions in some namespaces only, the operator usually may not list its own Nodes. */
+    /** Whether to poll the operator's own Nodes. A namespace-scoped operator usually may not list them. */
     pollsOwnNodes: namespaces.length === 0 || changesNodes,
 
-    /** Everything that may have nodes among a PveCluster's guests. The operator's own cluster is first. */
+    /** Returns the sources whose nodes may be guests of a PveCluster. The operator's own cluster is first. */
     sourcesOf(clusterKey: string): readonly NodeSource[] {
       const { namespace } = parseKey(clusterKey);
       const mayLabel = nodeLabels?.namespaces.includes(namespace) ?? false;
@@ -150,10 +150,10 @@ export function createNodeAccess(options: NodeAccessOptions) {
       return [...own, ...named.map(({ name }) => otherSource(clusterKey, object.metadata.uid, name))];
     },
 
-    /** The connections to other clusters that are open, retired ones included. */
+    /** Returns the open connections to other clusters, including retired ones. */
     connections: (): readonly OtherNodes[] => [...others.values()],
 
-    /** The operator's own sources, to undo marks whose maintenance is gone. No PveCluster has a say there. */
+    /** Returns the operator's own sources, independent of any PveCluster, for removing abandoned marks. */
     cleanupSources: (): readonly NodeSource[] =>
       changesNodes ? ownSources(true, evictsPodsFor.length > 0, true) : [],
 

@@ -93,7 +93,7 @@ export function machineAuthority(server: ApiServer) {
 
 export function drainAuthority(server: ApiServer) {
   return {
-    /** The Machines beside the Nodes, if the cluster manages itself. */
+    /** Access to the Machines in the same cluster, for a cluster that manages itself. */
     machines: machineAuthority(server),
 
     /** Cordons and marks the Node in one write, unless it has changed since it was read. */
@@ -155,7 +155,7 @@ async function patchMachine(
   await firstServed(patch);
 }
 
-/** Returns the result for the first version of Machines that has one. */
+/** Tries each API version of Machines, and returns the first result. */
 async function firstServed<T>(send: (kind: ResourceKind) => Promise<T>): Promise<T | undefined> {
   for (const kind of MACHINES) {
     const result = await orFailure(send(kind));
@@ -166,7 +166,10 @@ async function firstServed<T>(send: (kind: ResourceKind) => Promise<T>): Promise
   return undefined;
 }
 
-/** Like `firstServed`. RBAC also denies kinds that do not exist, so after a 403 discovery decides. */
+/**
+ * Like `firstServed`, but checks API discovery after a 403, because RBAC also denies kinds that are not
+ * installed.
+ */
 async function inServedVersion<T>(
   server: ApiServer,
   send: (kind: ResourceKind) => Promise<T>,

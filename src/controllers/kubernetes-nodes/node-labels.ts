@@ -2,13 +2,13 @@ import { GROUP } from '../../api/resource.ts';
 import type { PlacementDomain } from '../../balancing/placement.ts';
 import { matchesAnyGlob } from '../../lib/glob.ts';
 
-/** Where a Kubernetes node is, for its scheduler. */
+/** The topology labels that tell the Kubernetes scheduler where a node runs. */
 
 /** The names of the labels. */
 export interface LabelNames {
   readonly host: string;
   readonly domain: string;
-  /** Only where the well-known one can be set. */
+  /** The well-known zone label. Absent for objects on which it cannot be set. */
   readonly zone?: string;
 }
 
@@ -19,13 +19,13 @@ export const NODE_LABELS: LabelNames = {
   domain: `topology.${GROUP}/domain`,
   zone: ZONE_LABEL,
 };
-/** Cluster API carries labels of a Machine to its Node that are in this domain. */
+/** The labels for Machines. Cluster API copies labels with this prefix from a Machine to its Node. */
 export const MACHINE_LABELS: LabelNames = {
   host: 'node.cluster.x-k8s.io/pve-cslb-host',
   domain: 'node.cluster.x-k8s.io/pve-cslb-domain',
 };
 
-/** What the well-known zone label follows. CSI drivers for Proxmox take the host for it. */
+/** The possible sources of the zone label. CSI drivers for Proxmox expect the host. */
 export const ZONES = ['Host', 'Domain'] as const;
 export type Zone = (typeof ZONES)[number];
 
@@ -45,10 +45,10 @@ export function maySetForeignZone(labels: Readonly<Record<string, string>>, isTr
   return zone === labels[NODE_LABELS.host] || zone === labels[NODE_LABELS.domain];
 }
 
-/** Null for a label that is not to be there, as in a merge patch. */
+/** The labels to change. Null removes a label, as in a merge patch. */
 export type LabelChange = Readonly<Record<string, string | null>>;
 
-/** What has to change so that the labels say where the node is; undefined when they do. */
+/** Returns the label changes for a node on this host, or undefined if its labels are up to date. */
 export function labelChange(
   labels: Readonly<Record<string, string>>,
   names: LabelNames,

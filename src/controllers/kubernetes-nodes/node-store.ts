@@ -7,7 +7,7 @@ export type NodeList = readonly KubernetesNode[] | RequestFailure;
 
 /** A read-only cache of the Nodes, or the Machines, of one API server. */
 export interface NodeStore {
-  /** Lists the nodes now. Decisions to shut down or to write use nothing else. */
+  /** Lists the nodes without the cache. Every decision to write or to shut down must use this method. */
   read(signal: AbortSignal): Promise<NodeList>;
   /** Returns a recent list, which all PveClusters share. */
   poll(signal: AbortSignal): Promise<NodeList>;
@@ -22,7 +22,7 @@ export interface NodeStore {
 }
 
 const MAX_AGE_MS = 10_000;
-/** For Machines, which most clusters do not have. */
+/** The cache lifetime for an empty list of Machines. Most clusters have none. */
 export const MAX_EMPTY_AGE_MS = 60_000;
 
 export function createNodeStore(

@@ -6,9 +6,9 @@ import { findNodes, type KubernetesNodesOptions } from './find-nodes.ts';
 import type { NodeMatch } from './match-nodes.ts';
 import { labelChange, MACHINE_LABELS, maySetForeignZone, NODE_LABELS } from './node-labels.ts';
 
-/** The poll interval with which a label follows a migration within seconds. */
+/** The poll interval for labelled nodes, short enough to update a label seconds after a migration. */
 const LABEL_POLL_MS = 5_000;
-/** The poll interval with which a node that is not Ready is noticed before it migrates. */
+/** The poll interval for other nodes, short enough to notice NotReady before a migration. */
 const READINESS_POLL_MS = 15_000;
 const IDLE_POLL_MS = 60_000;
 /** Maximum fraction of time spent polling one cluster, so slow clusters are polled less often. */
@@ -42,7 +42,7 @@ export async function reconcileKubernetesNodes(
   return { kind: 'RequeueAfter', milliseconds: Math.max(intervalMs, throttleMs) };
 }
 
-/** Returns why a node could not be labelled, as a sentence. */
+/** Updates the labels of the matched nodes. Returns a message if a node could not be labelled. */
 async function labelNodes(
   key: string,
   matches: readonly NodeMatch[],

@@ -18,7 +18,7 @@ export function nodesStatus(known: KnownNodes, clusterKey: string): PveClusterSt
   const problem =
     found.problem === undefined ? undefined : { problem: shorten(found.problem, MAX_PROBLEM_LENGTH) };
   const isGuest = ({ vmid, doubt }: NodeMatch) => vmid !== undefined || doubt !== undefined;
-  // Nodes without a guest are worth reporting only beside others.
+  // Unmatched nodes are reported only if at least one node is, or was, a guest.
   if (!matches.some(isGuest) && gone.length + unreadable.length === 0) return problem;
   const placed = new Set(
     [...known.values()]

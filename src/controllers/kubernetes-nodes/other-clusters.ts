@@ -29,7 +29,7 @@ export interface OpenedKubernetes {
   close(): Promise<void>;
 }
 
-/** @param tenant The namespace that pays for the memory of the responses. */
+/** Opens a client for another cluster. The memory of its responses is charged to the namespace `tenant`. */
 export type OpenKubernetes = (credentials: InlineCredentials, tenant: string) => OpenedKubernetes;
 
 export interface ConnectionOptions {
@@ -41,17 +41,20 @@ export interface ConnectionOptions {
 interface Target {
   readonly cluster: string;
   readonly tenant: string;
-  /** Returns undefined once the PveCluster no longer names the cluster. The last credentials then stay. */
+  /**
+   * Returns the Secret's name, or undefined if the PveCluster no longer names the cluster. The connection
+   * then keeps its last credentials.
+   */
   secret(): NamespacedName | undefined;
 }
 
-/** Reads the Secret before each list of nodes, so that a corrected one counts within seconds. */
+/** Creates the connection. The Secret is read before each node list, so changes apply within seconds. */
 export function connectOtherCluster(
   { cluster, tenant, secret }: Target,
   { client, clock, openKubernetes }: ConnectionOptions,
 ) {
   let current: (OpenedKubernetes & { readonly credentials: InlineCredentials }) | undefined;
-  /** The account that pays for the nodes in the store. */
+  /** The memory account for the cached nodes. */
   let stored: AnswerAccount | undefined;
   const unknown = (why: string, status?: number) =>
     new RequestFailure(`the nodes of '${cluster}' are not known: ${why}`, status);

@@ -7,7 +7,7 @@ import type { Pod } from './pod.ts';
 import { whyExcluded, whyFull } from './scheduling.ts';
 import { type KubernetesView, runsOnHost } from './shutdown-targets.ts';
 
-/** Collects what the outage assessment needs of the Kubernetes clusters that lose nodes in a reboot. */
+/** Collects the Kubernetes facts for the outage assessment of a reboot. */
 
 export interface TargetWithPods extends DrainTarget {
   readonly pods: readonly Pod[];
@@ -19,7 +19,7 @@ interface Reboot {
   readonly ownPod: NamespacedName | undefined;
 }
 
-/** Throws `RequestFailure` if the pods of a node cannot be read. */
+/** Describes each cluster that loses nodes. Throws `RequestFailure` if a node's pods cannot be read. */
 export async function readKubernetesClusters(
   { host, targets, ownPod }: Reboot,
   view: KubernetesView,
@@ -64,7 +64,7 @@ export function findOwnPod<T extends TargetWithPods>(
     .at(0);
 }
 
-/** A Node looks Ready for most of a minute after its VM has stopped. Proxmox knows sooner. */
+/** Reports a node whose VM is not running. The Node itself stays Ready for up to a minute after that. */
 function whyGuestDown({ name, cluster }: KubernetesNode, view: KubernetesView): string | undefined {
   const { vmid } = view.polled.find(({ node }) => node.name === name && node.cluster === cluster) ?? {};
   if (vmid === undefined) return undefined;
@@ -93,7 +93,7 @@ async function readAlternatives(
   const alternatives = [];
   for (const node of nodes) {
     const down = whyDown(node);
-    // A node that is down has taints that pass.
+    // The taints of an unavailable node are temporary, so they are not checked.
     const excluded = down === undefined ? whyExcluded(pod, node) : undefined;
     const obstacle = down ?? excluded ?? (await whyNoCapacity(node));
     alternatives.push({ name: node.name, obstacle, isPermanent: excluded !== undefined });

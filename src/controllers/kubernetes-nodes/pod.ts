@@ -3,12 +3,12 @@ import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
 import { hasCondition, isObjectName, type RawObject, stringsOf, type Taint } from './kubernetes-node.ts';
 import { parseResources, type Resources } from './resource-quantities.ts';
 
-/** What a drain has to know of a pod. */
+/** The fields of a pod that a drain needs. */
 export interface Pod extends NamespacedName {
-  /** `namespace/name` */
+  /** The pod's `namespace/name`. */
   readonly key: string;
   readonly uid: string;
-  /** Milliseconds since the epoch, by the API server's clock. */
+  /** The creation time in milliseconds since the epoch, by the API server's clock. */
   readonly createdAt: number;
   /** The UID of the controller that would replace the pod. */
   readonly controller: string | undefined;

@@ -5,13 +5,13 @@ import { holderOf, isSkippedByOperator, SKIP_REMEDIATION } from './machine.ts';
 import type { NodeSource } from './node-access.ts';
 import type { DrainAuthority } from './node-api.ts';
 
-/** Undoes what a drain has done to Nodes and Machines. It needs no Proxmox: the objects say what to undo. */
+/** Undoes a drain's changes to Nodes and Machines. It works from their annotations, without Proxmox. */
 
 /**
- * Gives back one marked Node or annotated Machine. Returns what it waits for, with the command by which a
- * person can do the same.
+ * Releases one marked Node or annotated Machine. If that has to wait, returns the reason and the command for
+ * a manual release.
  *
- * @param awaitsReady Whether a plain Node stays cordoned until it is Ready. A node of Cluster API always does,
+ * @param awaitsReady Whether a plain Node stays cordoned until it is Ready. A Cluster API node always does,
  *   because a MachineHealthCheck would otherwise delete its VM.
  */
 export async function releaseNode(
@@ -36,7 +36,7 @@ export async function releaseNode(
   return { message: `${asSentence(failure)} ${advice}`, stalled: failure.isDenied };
 }
 
-/** Removes the mark last, so that an interrupted release is repeated. */
+/** Releases the Machine and then the Node. The mark is removed last, so an interrupted release is retried. */
 async function uncordon(authority: DrainAuthority, node: KubernetesNode, signal: AbortSignal): Promise<void> {
   const name = node.drainMark?.localMachine ? node.machine : undefined;
   const machine = name && (await authority.machines.get(name, signal));
@@ -54,7 +54,7 @@ export function releaseAdvice({ kind }: NodeSource, node: KubernetesNode): strin
   return `To give ${describeNode(node)} back yourself: \`${command}\`.`;
 }
 
-/** Whether the mark may be that of an operator in another Kubernetes cluster, or from before a restore. */
+/** Whether the mark has another owner: a different operator, or this PveCluster before a restore. */
 export function hasForeignMark(source: NodeSource, { drainMark }: KubernetesNode): boolean {
   return source.kind === 'Other' && (drainMark?.owner ?? source.owner) !== source.owner;
 }

@@ -16,7 +16,7 @@ export interface IdentifiedGuest extends Pick<Guest, 'vmid' | 'name' | 'node' | 
 }
 
 export type GuestShutdown =
-  /** A guest that is no Kubernetes node has no targets. */
+  /** The guest may be shut down. `targets` is empty if the guest is not a Kubernetes node. */
   | { readonly kind: 'Allowed'; readonly targets: readonly DrainTarget[] }
   /** A person has to deal with the guest. The reason is part of a sentence. */
   | { readonly kind: 'Kept'; readonly why: string };
@@ -29,7 +29,7 @@ export interface KubernetesView {
   readonly cluster: Pick<Cluster, 'guests' | 'nodes'>;
 }
 
-/** A container has the kernel of its Proxmox node. */
+/** Matches a Proxmox kernel, which both hosts and their containers report. */
 const PROXMOX_KERNEL = /-pve$/;
 const UNTRUSTED =
   'it is a node of this Kubernetes cluster, which the operator shuts down only with `rbac.evictPods`, for `rbac.nodeNamespaces`';
@@ -49,7 +49,7 @@ export function decideShutdown(guest: IdentifiedGuest, view: KubernetesView): Gu
   return why === undefined ? { kind: 'Allowed', targets: [] } : kept(why);
 }
 
-/** Each Node and Machine that the guest is needs an authority of its own. */
+/** Allows the shutdown only if the PveCluster may change every Node and Machine that matches the guest. */
 function authorize(matches: readonly NodeMatch[]): GuestShutdown {
   const targets: Omit<DrainTarget, 'machine'>[] = [];
   let machine: MachineTarget | undefined;
@@ -68,7 +68,10 @@ function authorize(matches: readonly NodeMatch[]): GuestShutdown {
   return { kind: 'Allowed', targets: targets.map((target) => ({ ...target, machine })) };
 }
 
-/** Why a guest may be one of the nodes although no system UUID matches. A false alarm does no harm. */
+/**
+ * Returns why a guest may be a Kubernetes node although no system UUID matches. A false positive only delays
+ * the reboot.
+ */
 function whySuspected(
   { vmid, name, type, systemUuid }: IdentifiedGuest,
   { source, nodes }: SourceNodes,
@@ -89,7 +92,8 @@ function whySuspected(
     const [any] = systemUuid === undefined ? nodes : [];
     return any && `it may be a node of ${clusterOf(any)}, because it has no SMBIOS UUID`;
   }
-  // A container shows neither its VMID nor a UUID of its own. Proxmox nodes may be Kubernetes nodes too.
+  // A kubelet in a container reports neither a VMID nor its own UUID, so only names can be compared. Host
+  // names are included because a kubelet may also run directly on a host.
   const containers = cluster.guests.filter((guest) => guest.type === 'lxc');
   const known = new Set([...containers, ...cluster.nodes].map((each) => hostOf(each.name)));
   const unknown = nodes.find((node) => hasProxmoxKernel(node) && !known.has(hostOf(node.name)));

@@ -4,7 +4,7 @@ import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { type KubernetesNode, providedGuest } from './kubernetes-node.ts';
 import type { IdentifiedVm } from './match-nodes.ts';
 
-/** Reads some more system UUIDs, as long as a node may be one of the VMs. */
+/** Reads the next batch of system UUIDs that may match a node, and returns all VMs identified so far. */
 export type IdentifyVms = (
   vms: readonly VirtualMachine[],
   nodes: readonly KubernetesNode[],
@@ -16,11 +16,11 @@ export type IdentifyVms = (
 }>;
 
 const MAX_READS = 50;
-/** How long a UUID is believed. The VMID may belong to another VM afterwards. */
+/** How long a UUID is cached. The VMID may have been reused after that. */
 const MAX_AGE_MS = 600_000;
-/** The delay after a failed read, as while the VM's host is down. */
+/** The delay before retrying a failed read, for example while the VM's host is down. */
 const RETRY_MS = 30_000;
-/** The `providerID` of nodes that are certainly no guests. Any other node, such as `talos://…`, may be one. */
+/** Matches the `providerID` of other clouds. Any other node, such as `talos://…`, may be a guest. */
 const OTHER_CLOUD =
   /^(?:aws|azure|digitalocean|equinixmetal|gce|hcloud|ibm|linode|oci|openstack|scaleway|vsphere|vultr):/;
 

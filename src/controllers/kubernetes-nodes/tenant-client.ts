@@ -5,7 +5,7 @@ import { type OpenAccount, WHOLE_CLUSTER_BYTES } from '../../proxmox/answers/ans
 import { createJsonMeter } from '../../proxmox/client/json-meter.ts';
 import type { OpenedKubernetes } from './other-clusters.ts';
 
-/** Opens a client for a server that a tenant has chosen. Its responses have the limits of Proxmox responses. */
+/** Opens a client for a tenant's API server, with the same response size limits as for Proxmox. */
 export function openTenantClient(options: ApiClientOptions, openAccount: OpenAccount): OpenedKubernetes {
   async function readBody(body: AsyncIterable<Uint8Array>): Promise<string> {
     const account = openAccount(WHOLE_CLUSTER_BYTES);

@@ -9,9 +9,11 @@ import { type KubernetesShutdown, NO_SHUTDOWN, readKubernetesShutdown } from './
 import type { MaintenanceCycle } from './maintenance-cycle.ts';
 import type { BeforeReboot, LeavingGuest } from './next-step.ts';
 
-/** Guests that no migration takes off their node, and that its reboot may shut down if the maintenance says so. */
+/** Finds the guests that cannot migrate, which `guestsThatCannotMove: Shutdown` lets a reboot shut down. */
 
-/** What keeps a guest on its node, whatever the other nodes are like. What another node lacks may change. */
+/**
+ * The blocks that tie a guest to its node. Blocks caused by a target are left out, because they may clear.
+ */
 const BONDS: readonly BlockKind[] = [
   'ContainerNeedsRestart',
   'Passthrough',
@@ -23,8 +25,8 @@ const BONDS: readonly BlockKind[] = [
 const MAX_GUESTS = 256;
 
 /**
- * The guests that stay for a reason of their own, by VMID. A plan may name a reason of another node instead, without having examined
- * the guest. HA shuts its guests down and starts them by its own rules.
+ * Returns the guests that are tied to their node, sorted by VMID. Stuck guests are examined here, because a
+ * plan may reject all targets without examining the guest. HA guests are left to HA's shutdown policy.
  */
 async function boundGuests(
   { proxmox, signal }: MaintenanceCycle,
@@ -36,7 +38,7 @@ async function boundGuests(
   const index = indexCluster(cluster, settings);
   const isBound = async ({ kubernetesNode: _, ...guest }: Guest): Promise<boolean> => {
     if (known.has(guest.vmid)) return true;
-    // Most reasons show without a call.
+    // Most blocks are visible without a request.
     const block =
       guestBlock(guest, index, settings) ??
       guestBlock({ ...guest, examination: await proxmox.examineGuest(guest, signal) }, index, settings);
@@ -45,7 +47,7 @@ async function boundGuests(
   const asked = cluster.guests.filter(
     (guest) => stuck.has(guest.vmid) && !guest.ha && guest.status === 'running',
   );
-  // One after the other, they would take longer than a reconcile may.
+  // Examining the guests sequentially would exceed the reconcile timeout.
   const answers = await Promise.all(asked.map(isBound));
   const bound = asked.filter((_, at) => answers[at]);
   return bound.sort((one, other) => one.vmid - other.vmid).slice(0, MAX_GUESTS);

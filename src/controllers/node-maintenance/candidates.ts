@@ -14,13 +14,15 @@ import type { MaintenanceCycle } from './maintenance-cycle.ts';
 import { inState, waitsForNothing } from './node-entries.ts';
 import type { Why } from './obstacles.ts';
 
-/** Which nodes are left to do. */
+/** The nodes that still need maintenance. */
 export interface Candidates {
-  /** Nodes that have not begun. The one whose guests need the least memory comes first. */
+  /** The nodes that have not started yet, sorted by their guests' memory, smallest first. */
   readonly waiting: readonly MaintainedNode[];
-  /** All that the spec names, by name, then others that are done. */
+  /**
+   * All nodes that the spec selects, sorted by name, followed by finished nodes that it no longer selects.
+   */
   readonly nodes: readonly MaintainedNode[];
-  /** What is wrong with the names, or why it is unknown whether all nodes are done. */
+  /** A problem with `spec.nodes`, or the reason why a node's state is unknown. */
   readonly why: Why | undefined;
 }
 
@@ -38,7 +40,7 @@ export async function findCandidates(cycle: MaintenanceCycle, inventory: Invento
     named.map(async (name): Promise<MaintainedNode> => {
       const known = status.nodes?.find((each) => each.name === name);
       const stored: MaintainedNode = known ?? { name, state: 'Waiting', since: formatTime(now) };
-      // It may be back.
+      // A node that was off may be back, so its note is cleared.
       const entry = waitsForNothing(stored) ? inState(stored, 'Waiting', now) : stored;
       if (entry.state !== 'Waiting' && entry.state !== 'Done') return entry;
       if (isOffWithPermission(spec, name, inventory))
@@ -52,7 +54,7 @@ export async function findCandidates(cycle: MaintenanceCycle, inventory: Invento
       return entry.state === state ? entry : inState(entry, state, now);
     }),
   );
-  // The spec may name them again.
+  // Finished nodes stay in the list, because the spec may select them again.
   const left = (status.nodes ?? []).filter(
     ({ name, state }) => state === 'Done' && names.includes(name) && !named.includes(name),
   );
@@ -71,7 +73,10 @@ export async function findCandidates(cycle: MaintenanceCycle, inventory: Invento
   };
 }
 
-/** Whether an unreadable node that was done may need a reboot by now. One that is off installs no kernel. */
+/**
+ * Whether a finished node that cannot be read may need another reboot. An offline node cannot have installed
+ * a new kernel.
+ */
 function mayBeDueAgain(
   { onlyIf, bootedBefore = '' }: NodeMaintenanceSpec,
   { name, since }: MaintainedNode,
@@ -88,7 +93,7 @@ function whyUnknown(names: readonly string[]): Why | undefined {
   return { reason: 'NodeUnavailable', message };
 }
 
-/** Whether the node is off, and people have said that the others need not wait for it. */
+/** Whether the node is offline and `nodesThatMayBeOff` allows that. */
 export function isOffWithPermission(
   { nodesThatMayBeOff = [] }: Pick<NodeMaintenanceSpec, 'nodesThatMayBeOff'>,
   node: string,
@@ -102,7 +107,7 @@ function describeOff(node: string): string {
   return `${node} is off, which spec.nodesThatMayBeOff allows, and has its turn when it is back. If it never will be, remove it from the cluster: \`pvecm delnode ${node}\`.`;
 }
 
-/** Whether the node still needs what the spec asks for. Throws when it cannot be asked. */
+/** Whether the node still needs the maintenance's action. Throws if the node cannot be read. */
 export async function isLeftToDo(
   cycle: MaintenanceCycle,
   node: MaintainedNode,
@@ -119,7 +124,7 @@ export async function isLeftToDo(
       return await hasBootedBefore(cycle, node.name);
     case 'EachWindow': {
       const now = cycle.clock.now();
-      // An admin may have rebooted it in this window.
+      // An admin may have rebooted the node in this window.
       const done = Math.max(
         Date.parse(node.doneTime ?? '') || 0,
         uptimeSeconds > 0 ? now - uptimeSeconds * 1_000 : 0,
@@ -134,7 +139,10 @@ export async function isLeftToDo(
   }
 }
 
-/** A time in the future selects no node yet, because each node would reboot over and over until then. */
+/**
+ * Whether the node booted before `bootedBefore`. A future time selects no node, because each node would
+ * otherwise reboot repeatedly until then.
+ */
 async function hasBootedBefore(
   { record, proxmox, signal }: MaintenanceCycle,
   node: string,
@@ -146,12 +154,15 @@ async function hasBootedBefore(
 
 const DAY_SECONDS = 86_400;
 
-/** Whether its last reboot was for a newer kernel, and it booted the old one again. The API does not show that a kernel is pinned. */
+/**
+ * Whether the node booted its old kernel although a newer one was installed. This is the only sign of a
+ * pinned kernel, which the API does not report.
+ */
 export function keepsKernel({ kernelBefore, kernelAfter, kernelInstalled }: MaintainedNode): boolean {
   return kernelAfter !== undefined && kernelAfter === kernelBefore && kernelAfter !== kernelInstalled;
 }
 
-/** How old an answer may be. */
+/** How long a node's kernel versions are cached. */
 const KERNELS_AGE_MS = 540_000;
 
 async function readKernels(
@@ -162,7 +173,7 @@ async function readKernels(
   const known = memory.kernels.get(node);
   if (known) {
     const ageMs = clock.monotonic() - known.readAt;
-    // An admin may have rebooted the node since. One that is down has no uptime.
+    // An admin may have rebooted the node since the last read. An offline node has an uptime of 0.
     const hasRebooted = uptimeSeconds > 0 && uptimeSeconds * 1_000 < ageMs;
     if (ageMs < KERNELS_AGE_MS && !hasRebooted) return known.kernels;
   }

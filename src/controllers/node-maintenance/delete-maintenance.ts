@@ -23,18 +23,18 @@ export async function finishDeletion(context: MaintenanceContext): Promise<Recon
     const conditions = failedConditions({ reason, message, stalled, event: false, level: 'warn' }, [
       'Complete',
     ]);
-    // Policies need not wait for it.
+    // The active node is cleared, so that policies do not wait for the release.
     await record.storeConditions(conditions, ({ node: _, migrations: __, ...status }) => {
       const node = nodeAtWork(status);
       return node ? withNode(status, inState(node, 'Waiting', clock.now())) : status;
     });
     return { kind: 'RequeueAfter', milliseconds: stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
   }
-  // Another tool's finalizer may keep the object. It must not keep the cluster.
+  // Another tool's finalizer may keep the object, whose status must then no longer block policies.
   if (finalizers.some((finalizer) => finalizer !== REBOOT))
     await record.store(({ node: _, nodes: __, migrations: ___, ...status }) => status);
   await record.keep(REBOOT, false);
-  // The guests of a failed node are still started from memory if the node comes back.
+  // The in-memory state is kept, so that a failed node's guests are started if the node comes back.
   if (unfinishedReboot(record.status, clock.now())) return { kind: 'RequeueAfter', milliseconds: AT_ONCE_MS };
   return forget(objectKey(record.object), context);
 }
@@ -48,12 +48,12 @@ async function releaseForDeletion(context: MaintenanceContext) {
   const isOtherCluster = !proxmox && clusters.directory.get(key)?.kind === 'Ready';
   const isGone = clusters.cluster(key) === undefined && (!proxmox || isReleaseOverdue(context));
   if (!isOtherCluster && !isGone) return left;
-  // The lock is out of reach for good, and a user who deletes everything at once must not wait forever.
+  // The lock is permanently unreachable. Deleting all objects together must not hang on it.
   logger.warn({ detail: left.message }, 'Could not release the lock of a deleted maintenance');
   return (await releaseKubernetesNodes(context, record.object, signal)) && left;
 }
 
-/** Releases what the operator has for a maintenance that is gone. */
+/** Drops the in-memory state of a deleted maintenance. */
 export function forget(
   key: string,
   { memories, holds, maintenanceMemories }: MaintenanceReconcilerOptions,

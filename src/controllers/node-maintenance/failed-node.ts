@@ -11,12 +11,15 @@ import { readBeforeReboot, whyPaused } from './node-facts.ts';
 import { readLostInterfaces, readRebooting, readSettling } from './reboot.ts';
 import { readStopped } from './restart-guests.ts';
 
-/** Judges failed nodes anew. Most faults pass: a server boots slowly, a migration ends late, an admin mends something. */
+/**
+ * Re-evaluates failed nodes. Most failures are temporary: a server boots slowly, a migration ends late, or an
+ * admin fixes the cause.
+ */
 
-/** How often the operator does so. */
+/** How often a failed node is checked. */
 export const FAILED_POLL_MS = 300_000;
 
-/** How the maintenance goes on with the node by itself; undefined while the node still needs a person. */
+/** Returns the status change that resumes a failed node, or undefined if the node has not recovered. */
 export async function recoveryOf(
   cycle: MaintenanceCycle,
   failed: MaintainedNode,
@@ -27,10 +30,10 @@ export async function recoveryOf(
   const waiting = inState(failed, 'Waiting', now);
   const anew = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waiting);
   if (reboot?.node !== failed.name) {
-    // The node does not show whether guests would come back again.
+    // There is no way to check whether guests would keep returning, so an undone drain waits for its retry.
     if (failed.reason === 'NodeFailed' && !isAnotherTime(cycle, failed)) return undefined;
     const facts = await readBeforeReboot(cycle, waiting, inventory);
-    // Nothing keeps its guests any more.
+    // The node has recovered if nothing blocks its drain any more.
     return nextStep(waiting, facts, cycle.clock.now()).kind === 'Wait' ? undefined : anew;
   }
   const { power, sinceRequestMs } = await readRebooting(cycle, failed, reboot);
@@ -40,7 +43,7 @@ export async function recoveryOf(
   if (missing.length + unfinished.length > 0) return undefined;
   const guests = await ifNodeAnswers(readStopped(cycle, reboot, inventory));
   if (guests === undefined || guests.unfinished.length > 0) return undefined;
-  // Proxmox would refuse to start them.
+  // Without the privilege, Proxmox would reject the request to start the guests.
   const isForbidden =
     guests.toStart.length > 0 && (await cycle.proxmox.missingPowerPrivileges(cycle.signal, true)).length > 0;
   if (isForbidden) return undefined;
@@ -52,7 +55,7 @@ export async function recoveryOf(
 
 const DAY_MS = 86_400_000;
 
-/** A node that does not obey is not asked again before the next window, or the next day. */
+/** Whether a failed node may be retried: in the next window, or after a day if the window never closes. */
 function isAnotherTime({ record, clock }: MaintenanceCycle, { since }: MaintainedNode): boolean {
   const { spec } = record.object;
   const now = clock.now();

@@ -13,8 +13,8 @@ import { REBOOT_POLL_MS } from './poll-intervals.ts';
 import { releaseHold } from './release-hold.ts';
 
 /**
- * Stores the error that ended a reconcile. No step checks a timeout while errors last, so this function sets
- * `Stalled` if they leave a node half done for longer than `timeouts.reboot`.
+ * Stores the error that ended a reconcile. The steps cannot enforce their timeouts while reconciles fail, so
+ * this function sets `Stalled` if a node stays unfinished for longer than `timeouts.reboot`.
  */
 export async function storeFailedReconcile(
   context: MaintenanceContext,
@@ -29,7 +29,7 @@ export async function storeFailedReconcile(
   if (!rebooting) context.holds.release(own);
   memory.failingSince ??= clock.monotonic();
   const isUnwanted = spec.suspend || isOperatorError(error, 'ClusterNotFound');
-  // The reconcile's own signal is aborted if the error is its deadline.
+  // The grace signal is used because the reconcile's own signal is aborted after a timeout.
   const left =
     isUnwanted && !rebooting && record.status.hold
       ? await releaseHold(

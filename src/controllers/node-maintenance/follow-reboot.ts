@@ -13,7 +13,7 @@ import { report } from './report.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
 import { recordHold } from './restored-reboot.ts';
 
-/** Follows a node from the request for its reboot until the cluster uses it again. Gives the pause until the next step. */
+/** Tracks a node from its reboot request until it is back in service. Returns the requeue delay. */
 export async function followReboot(cycle: MaintenanceCycle, node: MaintainedNode): Promise<number> {
   const { record, proxmox, signal, clock } = cycle;
   await recordHold(cycle, node.name);
@@ -33,7 +33,11 @@ export async function followReboot(cycle: MaintenanceCycle, node: MaintainedNode
   return await carryOut(cycle, node, whileSettling(node, facts, clock.now()), lacking);
 }
 
-/** @param lacking What the cluster still lacks of the node, as sentences. */
+/**
+ * Executes one step of a reboot.
+ *
+ * @param lacking Messages that explain why the node is not back in service yet.
+ */
 async function carryOut(
   cycle: MaintenanceCycle,
   node: MaintainedNode,
@@ -43,11 +47,11 @@ async function carryOut(
   const { proxmox, clock, signal, record } = cycle;
   const { name } = node;
   const now = clock.now();
-  // Policies must begin nothing until the next node is known.
+  // Keeping `node` set blocks policies until the next node is chosen.
   const reached = { node: name, pauseMs: AT_ONCE_MS };
   switch (step.kind) {
     case 'NotReceived': {
-      // It has not booted the new kernel, so that one still counts.
+      // The kernel fields are cleared, so that the new kernel still makes the node due.
       const { rebootTime: _, kernelBefore: __, kernelInstalled: ___, ...entry } = node;
       const event = `${name} did not receive the request to reboot.`;
       return await report(cycle, { ...reached, entry: inState(entry, 'Drained', now), event });
@@ -63,7 +67,7 @@ async function carryOut(
       return await report(cycle, { node: name, pauseMs: REBOOT_POLL_MS });
     case 'Finish': {
       const kernelAfter = (await ifNodeAnswers(proxmox.readKernels(name, signal)))?.running;
-      // The entry may have that of an earlier reboot.
+      // The entry may still have `kernelAfter` from an earlier reboot.
       const { kernelAfter: _, ...entry } = node;
       const done = { ...entry, doneTime: formatTime(now), ...(kernelAfter && { kernelAfter }) };
       const notes = keepsKernel(done) ? [describeKept(done)] : [];
@@ -86,7 +90,7 @@ async function carryOut(
   }
 }
 
-/** Leaves the node to a person, or until it is well again. */
+/** Marks the node as failed until it recovers or a user requests a retry. */
 export async function failNode(
   cycle: MaintenanceCycle,
   node: MaintainedNode,
@@ -95,7 +99,7 @@ export async function failNode(
   let event = message;
   if (isRebooting(node)) {
     const { guests = [] } = cycle.record.status.reboot ?? {};
-    // They stay down until the maintenance goes on.
+    // These guests stay down until the maintenance continues.
     if (guests.length > 0) event += ` Guests that its reboot shuts down: ${someOf(guests.map(String))}.`;
   }
   const entry = inState(node, 'Failed', cycle.clock.now(), { why: { reason, message: event } });

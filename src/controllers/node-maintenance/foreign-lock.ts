@@ -7,21 +7,21 @@ import type { RebootHolder } from '../../proxmox/nodes/node-power.ts';
 import { parseLock, REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
 import type { Why } from './obstacles.ts';
 
-/** Decides what the lock of another maintenance means, and words the commands that clean up after it. Pure. */
+/** Evaluates the lock of another maintenance, and formats the commands to clean up after it. Pure. */
 
 const LEASE_TIMEOUT_MS = 30 * 60_000;
-/** The holder's own timeout is unknown, so a node that is not back gets several times ours. */
+/** How many reboot timeouts pass before a lock counts as abandoned. The holder's own timeout is unknown. */
 const MAX_REBOOT_TIMEOUTS = 3;
 const MAX_COMMENT_LENGTH = 200;
-/** Keeps a command within the length of a message. */
+/** The limit that keeps a command within the maximum message length. */
 const MAX_GUESTS_IN_COMMAND = 16;
 
-/** Whether the holder has stopped renewing a lock under which nothing is down. Any operator may remove it. */
+/** Whether the lock is a drain lease that is no longer renewed. Any operator may remove such a lock. */
 export function isExpired({ isLease, time }: RebootHolder, proxmoxTime: number): boolean {
   return isLease === true && proxmoxTime - Date.parse(time) > LEASE_TIMEOUT_MS;
 }
 
-/** The wait for the lock with this comment. It is stalled if no operator is going to remove the lock. */
+/** Returns the reason to wait for a lock. The wait is stalled if no operator is going to remove the lock. */
 export function assessLock(
   comment: string,
   inventory: Pick<Inventory, 'cluster' | 'proxmoxTime'>,

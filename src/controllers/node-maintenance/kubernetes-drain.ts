@@ -23,7 +23,7 @@ import { type KubernetesShutdown, whyOf } from './kubernetes-shutdown.ts';
 import { type MaintenanceCycle, type MaintenanceReconcilerOptions, timeoutOf } from './maintenance-cycle.ts';
 import type { Why } from './obstacles.ts';
 
-/** Drains the Kubernetes nodes that a reboot shuts down, and gives them back afterwards. */
+/** Drains the Kubernetes nodes that a reboot shuts down, and releases them afterwards. */
 
 interface CordonedTarget extends TargetWithPods {
   readonly mark: DrainMark;
@@ -41,7 +41,7 @@ export async function vacateKubernetesNodes(
   const hasFailed = result instanceof RequestFailure;
   const why = whyOf(hasFailed ? [{ message: asSentence(result), stalled: result.isDenied }] : result);
   if (!why) return undefined;
-  // A cordon that keeps failing leaves no mark to count from.
+  // If the cordon keeps failing, no mark records the start time, so the host's time is used.
   const isUnmarked = hasFailed && targets.every(({ node }) => node.drainMark === undefined);
   const isLate = isUnmarked ? isHostLate(cycle) : isKubernetesDrainLate(cycle);
   const prefix = isLate ? 'Kubernetes nodes are not empty in time. ' : '';
@@ -77,7 +77,7 @@ async function drainAll(cycle: MaintenanceCycle, targets: readonly DrainTarget[]
   }
   const own = findOwnPod(cordoned, nodeAccess.ownPod);
   if (!own) return await Promise.all(cordoned.map((target) => drain(target, signal)));
-  // The operator leaves first, while other pods have not taken the capacity that it needs.
+  // The operator's pod is evicted first, before other pods can take the capacity that it needs.
   const { target, pod } = own;
   const { name } = target.node;
   if (hasReturned(pod, target.mark)) {
@@ -119,10 +119,10 @@ async function drain(target: CordonedTarget, signal: AbortSignal): Promise<Drain
 }
 
 /**
- * Undoes every cordon and annotation of the maintenance, also without its PveCluster. Returns what is left or
- * unknown. It sends no request if the maintenance cannot hold anything.
+ * Undoes every cordon and annotation of the maintenance, even if its PveCluster is deleted. Returns why the
+ * release is incomplete, if it is. Sends no request if the maintenance cannot have changed anything.
  *
- * @param isHostOff Whether the nodes' host is off, and `nodesThatMayBeOff` names it.
+ * @param isHostOff Whether the nodes' host is offline and `nodesThatMayBeOff` names it.
  */
 export async function releaseKubernetesNodes(
   { nodeAccess }: Pick<MaintenanceReconcilerOptions, 'nodeAccess'>,
@@ -130,7 +130,7 @@ export async function releaseKubernetesNodes(
   signal: AbortSignal,
   isHostOff = false,
 ): Promise<Why | undefined> {
-  // A node that never becomes Ready must keep neither a deleted object nor the other hosts waiting.
+  // A node that never becomes Ready must not block a deletion or the other hosts.
   const options = { awaitsReady: !isHostOff && maintenance.metadata.deletionTimestamp === undefined };
   const waits: DrainWait[] = [];
   for (const source of sourcesFor(nodeAccess, maintenance))
@@ -156,7 +156,7 @@ async function releaseIn(
   }
   const held = heldBy(source, by, nodes);
   const results = await Promise.all(held.map((node) => releaseNode(source, node, options, signal)));
-  // From here on, the list itself shows what the maintenance holds.
+  // The list now includes all of the maintenance's writes.
   source.store.writers.delete(by);
   return results.flatMap((wait) => wait ?? []);
 }

@@ -20,17 +20,17 @@ import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import type { MaintenanceCycle } from './maintenance-cycle.ts';
 import type { Why } from './obstacles.ts';
 
-/** What shutting guests down with their host means for Kubernetes. It is read anew for every decision. */
+/** The impact of a host's shutdown on Kubernetes. It is read again for every decision. */
 export interface KubernetesShutdown {
   /** The guests that the reboot may shut down, by VMID. */
   readonly vmids: readonly number[];
-  /** The guests that are left to a person, each with the reason as part of a sentence. */
+  /** The guests that the operator must not shut down, each with the reason as a clause. */
   readonly kept: ReadonlyMap<number, string>;
   /** The Nodes to drain first. */
   readonly targets: readonly DrainTarget[];
   /** The facts for the outage assessment. */
   readonly clusters: Reading<readonly KubernetesCluster[]>;
-  /** Why the drain could not end, so that it must not start. */
+  /** Why the drain would get stuck, and therefore must not start. */
   readonly obstacle: Why | undefined;
   readonly notes: readonly string[];
 }
@@ -50,8 +50,8 @@ interface HostGuests {
   /** The guests that cannot migrate. */
   readonly bound: readonly Guest[];
   /**
-   * The other guests that are Kubernetes nodes. One that this maintenance has drained stays too: a local CSI
-   * volume leaves the VM with its pod, and the VM must not migrate away from it.
+   * The other guests that are Kubernetes nodes. Once drained, such a guest must stay too: its local CSI
+   * volumes are detached, and a migration would leave them behind.
    */
   readonly unbound: readonly Guest[];
 }
@@ -61,7 +61,7 @@ export async function readKubernetesShutdown(
   guests: HostGuests,
 ): Promise<KubernetesShutdown> {
   const { host, bound } = guests;
-  // Nodes are first cordoned once their host is Drained, and it may fall back to Draining.
+  // Nodes are cordoned only after their host is Drained, but the host may return to Draining.
   const unbound = host.state === 'Waiting' ? [] : guests.unbound;
   if (bound.length + unbound.length === 0) return NO_SHUTDOWN;
   const result = await orFailure(examine(cycle, { ...guests, unbound }));
@@ -113,7 +113,10 @@ async function examine(cycle: MaintenanceCycle, guests: HostGuests): Promise<Kub
   return { vmids, kept, targets, clusters: { kind: 'Read', value }, obstacle: whyOf(waits), notes };
 }
 
-/** Throws `RequestFailure` unless every source can be read: any guest may be a node of an unreadable one. */
+/**
+ * Lists the nodes of all sources. Throws `RequestFailure` if one is unreadable, because any guest could be a
+ * node of that source.
+ */
 async function readView(
   { nodeAccess, kubernetesNodes, record, signal }: MaintenanceCycle,
   cluster: Cluster,
@@ -144,7 +147,7 @@ async function checkStart({ node, authority, pods }: TargetWithPods, signal: Abo
   return checkControllers(node, leavingPods(pods, undefined));
 }
 
-/** After a failure, the node is not cordoned again until a dry run says that the drain can end. */
+/** Checks with a dry run that a failed drain can now finish, before the node is cordoned again. */
 async function checkRetry(target: TargetWithPods, signal: AbortSignal) {
   const { node, pods } = target;
   const leaving = leavingPods(pods, undefined);
@@ -157,7 +160,7 @@ async function checkRetry(target: TargetWithPods, signal: AbortSignal) {
   );
 }
 
-/** Joins what several nodes wait for. What needs a person comes first, because long messages are cut. */
+/** Combines the waits of several nodes. Stalled waits come first, because long messages are truncated. */
 export function whyOf(waits: readonly (DrainWait | undefined)[]): Why | undefined {
   const sorted = waits.flatMap((wait) => wait ?? []).sort((one, other) => +other.stalled - +one.stalled);
   const [first] = sorted;

@@ -29,15 +29,16 @@ const PERMANENT_BLOCKS: readonly BlockKind[] = [
 interface Leaving {
   readonly node: string;
   readonly action: MaintenanceAction;
-  /** The plan that empties the node. */
+  /** The plan that drains the node. */
   readonly plan: Plan;
   readonly cluster: Cluster;
   readonly stake: Pick<NodeStake, 'haMovesGuests' | 'tasks'>;
 }
 
 /**
- * The guests that have to leave the node, by VMID, also those on their way to it. Templates stay. Before a reboot,
- * stopped guests stay too, and so do HA guests that HA moves away by itself and would bring back at once.
+ * Returns the guests that have to leave the node, sorted by VMID, including those migrating to it. Templates
+ * stay. For a reboot, stopped guests stay too. So do guests that HA would migrate straight back, if HA
+ * evacuates them on shutdown.
  */
 export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
   const { node, cluster, action, plan, stake } = leaving;
@@ -86,25 +87,30 @@ export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
   return [...known, ...unread, ...coming].sort((one, other) => one.vmid - other.vmid);
 }
 
-/** Locks that the end of their task removes, unless that task was killed. */
+/** Matches the locks that a task removes when it ends, unless it is killed. */
 const OF_TASKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
 
 /**
- * The commands that free a guest which no time will free.
+ * Returns the commands that unblock a guest, if its block will not clear by itself.
  *
- * @param tasks Those that run on its node, such as `vzdump 101`.
+ * @param tasks The tasks running on the guest's node, such as `vzdump 101`.
  */
 function adviceOn(guest: Guest, tasks: readonly string[]): string | undefined {
   if (guest.ha?.state === 'error') return `HA has given it up: ${haErrorCommands(guest)}`;
   const { lock = '', activeTask, type, vmid, status } = guest;
   if (status === 'paused') return `resume it with \`qm resume ${vmid}\`, or shut it down`;
-  // One task backs up many guests, and names none of them.
+  // A backup task for several guests has no VMID, so any backup task counts.
   const isBackedUp = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
   if (isBackedUp || activeTask !== undefined || !OF_TASKS.test(lock)) return undefined;
   return `no task of it runs, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
 }
 
-/** @param onlyHa Whether HA manages all guests of the node. No other guest can leave a node in maintenance mode. */
+/**
+ * Explains how to drain a guest that HA would migrate back.
+ *
+ * @param onlyHa Whether HA manages all guests of the node. Only HA guests can leave a node in maintenance
+ *   mode.
+ */
 function haTakesBack(node: string, reason: string, onlyHa: boolean): Why {
   // Proxmox has no API for this mode.
   const command = `, or run on any node: ha-manager crm-command node-maintenance enable ${node}`;
@@ -112,7 +118,7 @@ function haTakesBack(node: string, reason: string, onlyHa: boolean): Why {
   return { reason: 'HaTakesBack', message, stalled: true };
 }
 
-/** The guests that HA would bring back, if HA finds another node for all of them when the node reboots. */
+/** Returns the guests that HA would migrate back after a drain, but can evacuate itself on shutdown. */
 function guestsLeftToHa(
   there: readonly Guest[],
   skipped: ReadonlyMap<number, { readonly block: BlockKind }>,
@@ -139,7 +145,7 @@ function guestsLeftToHa(
     .map(({ vmid }) => vmid);
 }
 
-/** Whether no strict rule of HA forbids it. */
+/** Whether HA's strict rules allow the guest on the node. */
 function mayRunOn(vmid: number, node: string, { ha, guests }: Cluster): boolean {
   return ha.rules
     .filter((rule) => rule.vmids.includes(vmid))

@@ -9,8 +9,8 @@ const SLOW_REASONS: readonly Reason[] = ['NodeBusy', 'ClusterHeld', 'Migrating']
 const SLOW_TIMEOUT_MS = 24 * 3_600_000;
 
 /**
- * Marks a wait that does not end as stalled. The time adds up for each reason, so that a failed read in between
- * does not restart the timeout.
+ * Marks a wait as stalled once it has lasted too long. Time accumulates per reason, so that a failed read in
+ * between does not restart the timeout.
  */
 export function escalate(
   { memory, clock, record }: MaintenanceContext,
@@ -26,7 +26,7 @@ export function escalate(
   const waitedMs = new Map(last.waitedMs);
   waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + now - last.reportedAt);
   memory.wait = { reason: why?.reason, reportedAt: now, waitedMs };
-  // A reboot that is postponed over and over has the reason `Maintaining`.
+  // `Maintaining` is timed too, because a reboot that keeps being postponed has this reason.
   if (!why || (why.reason !== 'Maintaining' && EXPECTED.includes(why.reason))) {
     waitedMs.clear();
     return why;

@@ -7,11 +7,11 @@ import type { ErrorOutcome } from '../error-outcomes.ts';
 import type { StoredMaintenance } from '../resources.ts';
 import type { Why } from './obstacles.ts';
 
-/** Tells people: one Event on the maintenance and one log line for each thing they should know. */
+/** Reports a maintenance's progress as Events and log lines. */
 export interface MaintenanceAnnouncer extends MigrationAnnouncer, Pick<PolicyAnnouncer, 'unhonouredTags'> {
-  /** A node has reached this state. */
+  /** Reports that a node has reached a state. */
   reached(node: string, state: MaintainedNode['state'], message: string): void;
-  /** The maintenance has started to wait, or waits for something else now. */
+  /** Reports a new or changed reason to wait. */
   waiting(why: Why): void;
   failed(outcome: ErrorOutcome): void;
 }

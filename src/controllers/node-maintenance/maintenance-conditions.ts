@@ -8,15 +8,17 @@ import type { StoredMaintenance } from '../resources.ts';
 import { startCommand } from './foreign-lock.ts';
 import type { Why } from './obstacles.ts';
 
-/** What the conditions of a maintenance say in each of its situations. */
+/** Builds the conditions of a NodeMaintenance. */
 
-/** Waiting for these is part of its job, and needs no person. */
+/** The wait reasons that are part of normal operation and keep `Ready` True. */
 export const EXPECTED: readonly Reason[] = ['Suspended', 'OutsideWindow', 'Drained', 'Maintaining'];
 
 /**
- * @param why What keeps it from going on; undefined while it does, or when nothing is left to do.
- * @param notes What people should know all the same, as sentences.
- * @param warning Ends the message of `Ready` and `Stalled`, whatever their reason.
+ * Returns the conditions for a status.
+ *
+ * @param why What the maintenance waits for, if anything.
+ * @param notes Additional messages for a complete maintenance.
+ * @param warning A message to append to `Ready` and `Stalled`, whatever their reason.
  */
 export function conditionsOf(
   { spec: { action }, metadata }: StoredMaintenance,
@@ -49,7 +51,7 @@ export function conditionsOf(
   const isReady = !stalled && (!why || EXPECTED.includes(why.reason));
   const current = obstacle ?? ready;
   const shown = { reason: current.reason, message: present([current.message, warning]).join(' ') };
-  // After each node, the operator checks again which others are left.
+  // While `node` is set, the operator has yet to check whether other nodes have become due.
   const isComplete = isReady && node === undefined && nodes.length > 0 && done === nodes.length;
   return [
     { type: 'Ready', status: isReady ? 'True' : 'False', ...shown },
@@ -61,12 +63,12 @@ export function conditionsOf(
   ];
 }
 
-/** The words of Proxmox have no period. */
+/** Adds a final period if the text lacks one, as Proxmox's error messages do. */
 export function asSentence(text: string): string {
   return /[.!?\u2026]$/.test(text) ? text : `${text}.`;
 }
 
-/** How a person starts the guests that a reboot has shut down; undefined if there are none. */
+/** Explains how to start the guests that a reboot has shut down. Undefined if there are none. */
 export function howToStart(reboot: NodeMaintenanceStatus['reboot']): string | undefined {
   if (!reboot?.guests?.length) return undefined;
   return `To start the guests of ${reboot.node} by hand: ${startCommand(reboot.node, reboot.guests)}.`;
@@ -97,7 +99,7 @@ function countDone(action: MaintenanceAction, nodes: readonly MaintainedNode[]):
   return nodes.filter(({ state }) => state === ACTIONS[action].finalState).length;
 }
 
-/** `2/5` */
+/** Formats the number of finished nodes, such as `2/5`. */
 export function progressOf(action: MaintenanceAction, nodes: readonly MaintainedNode[]): string {
   return `${countDone(action, nodes)}/${nodes.length}`;
 }

@@ -13,36 +13,39 @@ import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memor
 
 export interface MaintenanceReconcilerOptions extends Surroundings {
   readonly maintenanceMemories: MaintenanceMemories;
-  /** Whether the operator's rights are in some namespaces only. They go with the namespace, and then it could not remove a finalizer. */
+  /**
+   * Whether the operator's RBAC permissions are namespace-scoped. They are deleted with the namespace, after
+   * which the operator could not remove a finalizer.
+   */
   readonly isNamespaced: boolean;
   readonly nodeAccess: NodeAccess;
 }
 
 export type MaintenanceRecord = KeepingRecord<StoredMaintenance, NodeMaintenanceStatus>;
 
-/** What a reconcile has even if its cluster is gone. */
+/** The part of the reconcile context that is available without a cluster. */
 export interface MaintenanceContext extends MaintenanceReconcilerOptions {
   readonly record: MaintenanceRecord;
   readonly memory: MaintenanceMemory;
   readonly announce: MaintenanceAnnouncer;
   readonly logger: Logger;
-  /** Aborted when the operator stops, or when the time for this reconcile is up. */
+  /** Aborted when the operator stops or the reconcile times out. */
   readonly signal: AbortSignal;
 }
 
-/** What the steps of one reconcile share. */
+/** The context that the steps of one reconcile share. */
 export interface MaintenanceCycle extends MaintenanceContext, FoundCluster {
-  /** By which others and the operator's memories know the maintenance: `NodeMaintenance 'lab/kernels'`. */
+  /** The maintenance's key among its peers and in the in-memory state: `NodeMaintenance 'lab/kernels'`. */
   readonly ownKey: string;
   /** Aborted when this reconcile has ended and no longer needs what it read. */
   readonly ended: AbortSignal;
   /** Policies and other maintenances on the same physical cluster. */
   readonly peers: Peers;
-  /** For the migrations that empty nodes, and those that bring guests back. */
+  /** The context for the migrations that drain nodes and return guests. */
   readonly migrations: MigrationContext;
 }
 
-/** In milliseconds. */
+/** Returns the timeout of a phase, in milliseconds. */
 export function timeoutOf({ timeouts }: NodeMaintenanceSpec, phase: 'drain' | 'reboot'): number {
   return specDuration(timeouts[phase], `spec.timeouts.${phase}`);
 }

@@ -4,9 +4,9 @@ import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import type { StoredMaintenance } from '../resources.ts';
 import { unfinishedReboot } from './node-entries.ts';
 
-/** What the operator remembers of a maintenance between reconciles. All of it may be lost at any moment. */
+/** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
 export interface MaintenanceMemory {
-  /** The object as last stored: a person may remove its status. */
+  /** The object as last stored, in case a user removes its status. */
   last: StoredMaintenance | undefined;
   /** Whether the credentials may take the cluster's lock; undefined until that was read. */
   mayLock?: boolean;
@@ -14,32 +14,37 @@ export interface MaintenanceMemory {
   unsentIntentTime?: string;
   /** When the lock was last confirmed. This and the following times are monotonic. */
   lockCheckedAt?: number;
-  /** Since when this process has followed the reboot with this intent. */
+  /** When this process started tracking the reboot with this intent. */
   following?: { readonly intentTime: string; readonly since: number };
-  /** Since when the lock or a cordon could not be released. */
+  /** When releasing the lock or a cordon first failed. */
   releasingSince?: number | undefined;
-  /** Since when every reconcile has failed. */
+  /** When the current series of failed reconciles started. */
   failingSince?: number | undefined;
   /** What the maintenance waits for, if anything. */
   wait?: {
     readonly reason: string | undefined;
     readonly reportedAt: number;
-    /** How long it has waited for each reason since it last made progress. */
+    /** The time spent waiting for each reason since the last progress. */
     readonly waitedMs: ReadonlyMap<string | undefined, number>;
   };
   /** The recent migrations off the node that is being drained. */
   departures: readonly { readonly vmid: number; readonly at: number }[];
-  /** By node, with the monotonic time of the reading: Proxmox reads all packages for it. */
+  /** The cached kernel versions by node. Reading them is slow, because Proxmox scans all packages. */
   readonly kernels: Map<string, { readonly kernels: NodeKernels; readonly readAt: number }>;
 }
 
 export interface MaintenanceMemories {
-  /** By `namespace/name`: a maintenance that is created anew must know the reboot that the last one requested. */
+  /**
+   * Returns the state for `namespace/name`. The key has no UID, so a recreated maintenance still knows about
+   * its predecessor's reboot.
+   */
   of(key: string): MaintenanceMemory;
   forget(key: string): void;
-  /** Whether a lock has to be released or guests have to start through this PveCluster's connection. */
+  /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
   needCluster(key: string, now: number): boolean;
-  /** The listed maintenances as this process last stored them, which the cache shows later. */
+  /**
+   * Returns the maintenances with the status that this process last stored, because the cache lags behind.
+   */
   known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[];
 }
 

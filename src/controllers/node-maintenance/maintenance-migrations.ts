@@ -24,14 +24,14 @@ import { drainSettings, inheritedSpec, returnSettings } from './inherited-settin
 import type { MaintenanceCycle } from './maintenance-cycle.ts';
 import { nodeAtWork } from './node-entries.ts';
 
-/** The migrations of a maintenance: they empty a node, and bring its guests back after its reboot. */
+/** Plans and starts the migrations that drain a node and return its guests after the reboot. */
 
-/** More would not fit into the status. */
+/** The number of history entries that fit into the status. */
 const HISTORY = 50;
 
 type WithoutMigrations = Omit<MaintenanceCycle, 'migrations'>;
 
-/** The cycle of a maintenance on the cluster that it names. */
+/** Creates the reconcile context for a maintenance and its cluster. */
 export function createMaintenanceCycle(
   shared: Omit<WithoutMigrations, 'peers' | 'ownKey' | keyof FoundCluster>,
   cluster: FoundCluster,
@@ -68,14 +68,14 @@ function migrationContext(cycle: WithoutMigrations): MigrationContext {
     others: () => migrationsOf(peers, memories.lastEnd),
     whyStopped(run) {
       const node = nodeAtWork(record.status);
-      // A run that was made with other settings ends.
+      // The digest stops a run that was planned with different settings.
       const specDigest = digestOf(node ? settingsFor(cycle, node) : {});
       return whyStopped(record.object, run, { identity, specDigest }, clock.now());
     },
   };
 }
 
-/** The status of a maintenance has no room for these. */
+/** Adapts a record change by dropping the fields that a maintenance's status does not have. */
 function fitted(change: RecordChange): (status: NodeMaintenanceStatus) => NodeMaintenanceStatus {
   return (status) => {
     const { totals: _, departures: __, ...kept } = change<NodeMaintenanceStatus & MigrationRecord>(status);
@@ -91,10 +91,10 @@ function settingsFor({ peers, record }: WithoutMigrations, { name, state }: Main
 }
 
 /**
- * A plan that empties the node, with what keeps guests there, or that brings them back. Begins and stores nothing.
+ * Plans the node's drain or the return of its guests, without starting or storing anything.
  *
- * A guest may leave a node that reboots although it has just migrated, and may return to a node that it has lately left. It rests only
- * after migrations that failed.
+ * A guest may migrate again immediately, even to a node that it has just left. Cooldowns apply only after
+ * failed migrations.
  */
 export async function planFor(
   cycle: MaintenanceCycle,
@@ -125,7 +125,7 @@ export async function planFor(
   });
 }
 
-/** Begins to carry out a plan for the node at work. Says whether the inventory was recent enough to plan with. */
+/** Starts executing a plan for the active node. Returns false if the plan's inventory was out of date. */
 export async function beginMigrations(
   { migrations, record, clock, announce }: MaintenanceCycle,
   inventory: Inventory,
@@ -152,7 +152,7 @@ export async function beginMigrations(
   return true;
 }
 
-/** Whether something has to pass before anything more may migrate. */
+/** Whether new migrations must wait for a backoff, for cooldowns to expire, or for untracked migrations. */
 function isKeptBack(
   { record, memory, clock, proxmox, others }: MigrationContext,
   { proxmoxTime, runningMigrations }: Inventory,

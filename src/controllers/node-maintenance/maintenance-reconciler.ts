@@ -42,7 +42,7 @@ export async function reconcileMaintenance(
     object = await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, signal);
   } catch (error) {
     if (!isOperatorError(error, 'ApiServerRefused')) throw error;
-    // The operator's rights may have gone with the namespace.
+    // The operator's permissions may have been deleted with the namespace.
     const result = await followOrphan(memory, context, options);
     if (result) return result;
     throw error;
@@ -91,7 +91,7 @@ export async function reconcileMaintenance(
       return { kind: 'RequeueAfter', milliseconds };
     },
     async fail(error) {
-      // A user who deletes everything at once must not wait forever.
+      // Deleting the maintenance together with its PveCluster must not hang.
       if (isDeleted && isOperatorError(error, 'ClusterNotFound', 'ClusterChanged'))
         return await finishDeletion(shared);
       return await storeFailedReconcile(shared, error);
@@ -99,7 +99,7 @@ export async function reconcileMaintenance(
   });
 }
 
-/** The status with the reboot under way, even if a user has removed the status or created the object anew. */
+/** Restores a reboot in progress to the status, if a user has removed the status or recreated the object. */
 function withReboot(
   status: NodeMaintenanceStatus,
   last: StoredMaintenance | undefined,
@@ -109,9 +109,9 @@ function withReboot(
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (status.nodes !== undefined || !node || !reboot) return status;
   if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
-  // Guests of a failed node may still be down. A new object with the same name starts afresh.
+  // A failed node is restored too, because its guests may still be down, but not into a recreated object.
   if (node.state !== 'Failed' || last?.metadata.uid !== uid) return status;
-  // Removing the status does not ask for another try.
+  // Removing the status must not count as a retry request.
   const handled = lastHandledRetry === undefined ? {} : { lastHandledRetry };
   return withNode({ ...status, ...handled, reboot }, node);
 }
@@ -131,7 +131,7 @@ function refuseOtherCluster({ spec, status = {} }: StoredMaintenance, identity: 
   );
 }
 
-/** A person says that the failed node works again. */
+/** Retries the failed node if a user has set the retry annotation. */
 async function retryIfAskedFor({ record, clock }: MaintenanceCycle): Promise<void> {
   const lastHandledRetry = requestIn(record.object.metadata, RETRY_NODES);
   if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
@@ -146,14 +146,14 @@ async function retryIfAskedFor({ record, clock }: MaintenanceCycle): Promise<voi
     };
     if (!failed) return handled;
     if (status.reboot?.node !== failed.name) return withNode(handled, inState(failed, 'Waiting', now));
-    // The node may have returned long ago. The operator sends another request only if the first one never arrived.
+    // The node may have returned long ago. Another request is sent only if the first one never arrived.
     const followed = inState({ ...failed, rebootTime: formatTime(now) }, 'Rebooting', now);
     const { startTime: _, ...reboot } = status.reboot;
     return withNode({ ...handled, reboot: { ...reboot, requests: 1 } }, followed);
   });
 }
 
-/** A kernel that a node did not boot may be tried again. */
+/** Forgets that the node did not boot its new kernel, so that the reboot is tried again. */
 function withoutKernels(node: MaintainedNode): MaintainedNode {
   if (!keepsKernel(node)) return node;
   const { kernelBefore: _, kernelAfter: __, kernelInstalled: ___, message: ____, ...rest } = node;

@@ -5,18 +5,18 @@ import { someOf } from '../../lib/listing.ts';
 import type { Why } from './obstacles.ts';
 
 /**
- * The way of one node: Waiting → Draining → Drained → Rebooting → Settling → Done, or Failed. Pure: what was found out about the
- * node and the time decide the next step.
+ * The state machine of one node: Waiting → Draining → Drained → Rebooting → Settling → Done, or Failed. Pure:
+ * the next step depends only on the observed facts and the time.
  */
 
-/** Of a node that is still up. */
+/** The next step for a node whose reboot has not been requested. */
 export type Step =
-  /** Nothing happens to the node. Policies may work in the meantime. */
+  /** Nothing happens to the node. Policies may migrate guests in the meantime. */
   | { readonly kind: 'Wait'; readonly why: Why }
-  /** Its guests leave. */
+  /** The node's guests are migrated away. */
   | { readonly kind: 'Drain' }
   | { readonly kind: 'Drained' }
-  /** The operator requests its reboot. */
+  /** The operator requests the node's reboot. */
   | { readonly kind: 'Reboot' }
   | { readonly kind: 'Fail'; readonly why: Why }
   /** The maintenance is suspended, or its window closes too soon. Policies may use the node again. */
@@ -24,14 +24,14 @@ export type Step =
   /** The maintenance no longer needs the node. */
   | { readonly kind: 'Release' };
 
-/** Of a node whose reboot was asked for. */
+/** The next step for a node whose reboot has been requested. */
 export type RebootStep =
-  /** The reboot takes its time. */
+  /** The reboot is still in progress. */
   | { readonly kind: 'Follow' }
   /** The request certainly did not arrive. The operator checks everything again before it sends another. */
   | { readonly kind: 'NotReceived' }
   | { readonly kind: 'Booted' }
-  /** Guests that its reboot shut down are started again. */
+  /** The guests that the reboot shut down are started again. */
   | { readonly kind: 'StartGuests'; readonly vmids: readonly number[] }
   | { readonly kind: 'Finish' }
   | { readonly kind: 'Fail'; readonly why: Why };
@@ -40,67 +40,73 @@ export type RebootStep =
 export interface LeavingGuest {
   readonly vmid: number;
   readonly name: string;
-  /** Why it cannot leave at present; undefined when it can. */
+  /** Why the guest cannot leave now. Undefined if it can. */
   readonly why: Why | undefined;
 }
 
-/** Of a node that is still up. */
+/** The facts about a node whose reboot has not been requested. */
 export interface BeforeReboot {
   readonly action: MaintenanceAction;
-  /** Whether the spec names it, and it needs the action. */
+  /** Whether the spec selects the node and the node needs the action. */
   readonly isWanted: boolean;
-  /** Why nothing may happen to it at this time: the object is suspended, or no window is open for long enough. */
+  /** Set if the maintenance is suspended, or no window is open for long enough. */
   readonly pause: Why | undefined;
-  /** Why its guests and obstacles are not known; undefined when they are. */
+  /** Set if the node's guests and obstacles could not be read. */
   readonly unread: Why | undefined;
-  /** Why the cluster cannot do without it. */
+  /** Why the node must not go down now. */
   readonly obstacle: Why | undefined;
-  /** What people should know although nothing waits for it, as sentences. */
+  /** Messages that are worth reporting but block nothing. */
   readonly notes: readonly string[];
-  /** Whether a backup runs on the node. Its guests leave afterwards, and that time does not count. */
+  /** Whether a backup runs on the node. The wait for it does not count towards the drain timeout. */
   readonly isBackedUp: boolean;
   readonly guests: readonly LeavingGuest[];
-  /** The VMIDs of others, which stay and which the reboot may shut down. */
+  /** The VMIDs of the guests that stay on the node and may be shut down with it. */
   readonly shutDown: readonly number[];
   readonly drainTimeoutMs: number;
 }
 
-/** Of a node whose reboot was asked for. */
+/** The facts about a node whose reboot has been requested. */
 export interface Rebooting {
   readonly power: Power;
-  /** Since the last request, Proxmox time. */
+  /** The time since the last reboot request, by Proxmox's clock. */
   readonly sinceRequestMs: number;
-  /** How often it was asked for. */
+  /** The number of reboot requests sent. */
   readonly requests: number;
   readonly rebootTimeoutMs: number;
 }
 
 /**
- * - `Down`: it does not answer;
- * - `ShuttingDown`: it answers, and has begun to shut down;
- * - `Up`: it answers, and runs since before the request;
- * - `Booted`: it runs since after the request.
+ * A node's power state:
+ * - `Down`: it does not respond;
+ * - `ShuttingDown`: it responds, and has started to shut down;
+ * - `Up`: it responds, and last booted before the request;
+ * - `Booted`: it has booted since the request.
  */
 export type Power = 'Down' | 'ShuttingDown' | 'Up' | 'Booted';
 
-/** Of a node that has booted. */
+/** The facts about a node that has booted. */
 export interface Settling {
-  /** What the cluster still lacks of it, as sentences. */
+  /** Messages that explain why the node is not back in service. */
   readonly missing: readonly string[];
-  /** What comes once the cluster uses it again, as sentences: it has to stay up, and its guests have to start. */
+  /**
+   * Messages about what remains once the node is back: reaching its minimum uptime, and starting its guests.
+   */
   readonly unfinished: readonly string[];
-  /** Guests that its reboot shut down, that are still down, and that can start now. */
+  /** The guests that the reboot shut down, that are still down, and that can start now. */
   readonly toStart: readonly number[];
-  /** Since the last request, Proxmox time. */
+  /** The time since the last reboot request, by Proxmox's clock. */
   readonly sinceRequestMs: number;
   readonly rebootTimeoutMs: number;
 }
 
-/** Proxmox begins a shutdown 2 s after the request, and the task that shows it at once (docs/proxmox-api.md). */
+/**
+ * The time after which a request without effect counts as lost. Proxmox normally starts the shutdown and its
+ * task 2 s after the request (docs/proxmox-api.md).
+ */
 const LOST_AFTER_MS = 300_000;
 const MOST_REQUESTS = 3;
 
-/** @param now Operator's clock, as the times of the node are. */
+/** Decides the next step before the reboot. `now` uses the operator's clock, like the node's timestamps. */
 export function nextStep(node: MaintainedNode, facts: BeforeReboot, now: number): Step {
   const { action, pause, unread, obstacle, guests } = facts;
   if (!facts.isWanted) return { kind: 'Release' };
@@ -127,7 +133,7 @@ export function nextStep(node: MaintainedNode, facts: BeforeReboot, now: number)
   }
 }
 
-/** Continues with a node that guests leave. The reasons against beginning with it no longer count. */
+/** Decides the next step of a running drain. Obstacles only prevent a drain from starting. */
 function empty(node: MaintainedNode, facts: BeforeReboot, now: number): Step {
   const { unread, guests } = facts;
   if (unread === undefined && guests.length === 0) return { kind: 'Drained' };
@@ -140,7 +146,7 @@ function empty(node: MaintainedNode, facts: BeforeReboot, now: number): Step {
   return unread ? { kind: 'Wait', why: unread } : { kind: 'Drain' };
 }
 
-/** Why the emptying of the node has failed; undefined while it has time. */
+/** Returns the failure if the drain has timed out. */
 export function whyNotEmpty(
   { name, drainTime }: MaintainedNode,
   { drainTimeoutMs }: Pick<BeforeReboot, 'drainTimeoutMs'>,
@@ -152,7 +158,7 @@ export function whyNotEmpty(
   return { reason: 'GuestsLeft', message: `${name} is not empty in time${left}.` };
 }
 
-/** What keeps guests on the node; undefined when all can leave. */
+/** Returns what keeps guests on the node, or undefined if all can leave. */
 function stuckGuests(guests: readonly LeavingGuest[]): Why | undefined {
   const stuck = guests.flatMap(({ vmid, why }) => (why ? [{ vmid, why }] : []));
   // The message names only a few guests, so those that need a person come first.
@@ -185,7 +191,7 @@ export function whileRebooting(node: MaintainedNode, facts: Rebooting, now: numb
 
 export function whileSettling(node: MaintainedNode, facts: Settling, now: number): RebootStep {
   const { missing, unfinished, toStart, rebootTimeoutMs } = facts;
-  // What comes afterwards has as much time again.
+  // The steps after the node's return get a second reboot timeout.
   const laterTimeoutMs = 2 * rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
   const late =
     (missing.length > 0 ? whyLate(node, facts, now) : undefined) ??
@@ -198,7 +204,7 @@ export function whileSettling(node: MaintainedNode, facts: Settling, now: number
   return { kind: missing.length + unfinished.length > 0 ? 'Follow' : 'Finish' };
 }
 
-/** Late by both clocks, because either may be set forward. */
+/** Returns a message if the reboot has timed out. Both clocks must agree, because either may jump forward. */
 function whyLate(
   { name, rebootTime = '' }: MaintainedNode,
   { rebootTimeoutMs, sinceRequestMs }: Pick<Rebooting, 'rebootTimeoutMs' | 'sinceRequestMs'>,

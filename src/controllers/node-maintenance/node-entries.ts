@@ -5,7 +5,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { LeavingGuest } from './next-step.ts';
 import type { Why } from './obstacles.ts';
 
-/** The nodes in the status of a maintenance, as changes of it. */
+/** Reads and updates the entries of a maintenance's `status.nodes`. */
 
 // The CRD's bounds.
 const MOST_NODES = 64;
@@ -22,12 +22,12 @@ const AT_WORK: readonly MaintainedNode['state'][] = [
   'Returning',
 ];
 
-/** The one node that has begun and is not done; undefined when there is none. */
+/** Returns the node that is in progress, if any. */
 export function nodeAtWork({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
   return nodes.find(({ state }) => AT_WORK.includes(state));
 }
 
-/** The one whose reboot was asked for, and that is not back yet. */
+/** Returns the node whose reboot was requested and that is not back yet, if any. */
 export function rebootingNode({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
   return nodes.find(isRebooting);
 }
@@ -36,10 +36,10 @@ export function isRebooting({ state }: Pick<MaintainedNode, 'state'>): boolean {
   return state === 'Rebooting' || state === 'Settling';
 }
 
-/** An admin who mends the node later starts its guests as well. */
+/** How long the operator waits to start a failed node's guests. After that, they are left to the admin. */
 const LONGEST_FAILED_MS = 86_400_000;
 
-/** The node whose reboot, or whose guests after it, still need the operator. */
+/** Returns the node that is still rebooting, or whose guests still have to be started. */
 export function unfinishedReboot(
   { nodes = [], reboot }: NodeMaintenanceStatus,
   now: number,
@@ -52,12 +52,15 @@ export function unfinishedReboot(
     : undefined;
 }
 
-/** Whether a node that waits is off with permission. Others have a reason, or were not looked at. */
+/**
+ * Whether the entry is for a node that `nodesThatMayBeOff` skips. Only such a waiting entry has a message but
+ * no reason.
+ */
 export function waitsForNothing({ state, reason, message }: MaintainedNode): boolean {
   return state === 'Waiting' && reason === undefined && message !== undefined;
 }
 
-/** The status with this entry instead of the node's earlier one. */
+/** Returns the status with the node's entry added or replaced. */
 export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): NodeMaintenanceStatus {
   const others = (status.nodes ?? []).filter(({ name }) => name !== node.name);
   // A node that is being worked on must not drop out of a full list.
@@ -65,17 +68,17 @@ export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): N
   return { ...status, nodes: nodes.sort((one, other) => compareNames(one.name, other.name)) };
 }
 
-/** What was found out about a node. */
+/** The observations to store in a node's entry. */
 interface Findings {
-  /** What it waits for, or why it has failed. */
+  /** What the node waits for, or why it has failed. */
   readonly why?: Why | undefined;
-  /** Those that have to leave it. */
+  /** The guests that have to leave the node. */
   readonly guests?: readonly LeavingGuest[];
-  /** Sentences for a node that waits for nothing. */
+  /** The messages to store if there is no `why`. */
   readonly notes?: readonly string[];
 }
 
-/** The node in this state, with these findings in place of the earlier ones. */
+/** Returns the entry in the given state, with its previous findings replaced. */
 export function inState(
   node: MaintainedNode,
   state: MaintainedNode['state'],
@@ -101,12 +104,12 @@ export function inState(
   };
 }
 
-/** The fields that say which guests have to leave a node. */
+/** Returns the entry's fields that list the remaining guests. */
 export function guestsOf({ guests, guestsLeft }: MaintainedNode): Partial<MaintainedNode> {
   return { ...(guests && { guests }), ...(guestsLeft && { guestsLeft }) };
 }
 
-/** The node with the time since which its guests could leave it; without it while they cannot. */
+/** Starts or keeps the drain timer while guests can leave, and clears it while they cannot. */
 export function withDrainTime(
   { drainTime = '', ...node }: MaintainedNode,
   canLeave: boolean,

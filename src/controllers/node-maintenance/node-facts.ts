@@ -21,7 +21,7 @@ import type { BeforeReboot } from './next-step.ts';
 import { notesOf, obstacleOf, type Surroundings, type Why } from './obstacles.ts';
 import { whyLocked } from './reboot-lock.ts';
 
-/** Why nothing that takes this long may begin now; undefined when it may. */
+/** Returns why work of this duration must not start now: a suspension, or a closed or closing window. */
 export function whyPaused(
   { suspend, windows }: Pick<NodeMaintenanceSpec, 'suspend' | 'windows'>,
   now: number,
@@ -41,12 +41,13 @@ export function whyPaused(
   return { reason: 'OutsideWindow', message };
 }
 
-/** Nodes differ, and something may have held up one of them. */
+/** The number of recent nodes used to estimate a duration, since a single node may be untypical. */
 const NODES_COMPARED = 3;
 
 /**
- * How much time the window must still have for the node. Until a reboot is done, that is probably as long for one that has not begun as
- * for the slowest of the last nodes. Every window has room for both time limits, so one that took very long keeps no other from its turn.
+ * Returns how much of the window must be left to work on the node. A waiting node is expected to take as long
+ * as the slowest recent node. The estimate is capped at the sum of both timeouts, which fits into every
+ * window, so one slow node cannot block the others.
  */
 function timeNeeded({ spec, status }: StoredMaintenance, { state }: MaintainedNode): number {
   if (!rebootsNodes(spec.action)) return 0;
@@ -65,7 +66,7 @@ function timeNeeded({ spec, status }: StoredMaintenance, { state }: MaintainedNo
   return Math.min(mostMs, Math.max(rebootMs, ...times));
 }
 
-/** With the plan that empties the node; undefined where none was made. */
+/** The facts about a node, with its drain plan if one was made. */
 export type NodeReading = BeforeReboot & {
   readonly drain?: LivePlan;
   readonly kubernetes: KubernetesShutdown;
@@ -83,7 +84,7 @@ export async function readBeforeReboot(
     action: spec.action,
     isWanted: true,
     unread: undefined,
-    // One that is kept empty needs checks at any time.
+    // A node that is kept empty is also checked outside the windows.
     pause:
       node.state === ACTIONS[spec.action].finalState
         ? undefined
@@ -98,7 +99,7 @@ export async function readBeforeReboot(
   } as const;
   if (!matchesAnyGlob(spec.nodes, node.name)) return { ...facts, isWanted: false };
   try {
-    // An admin may have rebooted it meanwhile.
+    // An admin may have rebooted the node in the meantime.
     const isWanted = node.state === 'Draining' || (await isLeftToDo(cycle, node, inventory));
     if (!isWanted || facts.pause) return { ...facts, isWanted };
     return { ...facts, ...(await judgeNode(cycle, node, inventory)) };
@@ -120,7 +121,10 @@ function hasGuests(name: string, { cluster }: Inventory): boolean {
   return [...guests, ...cluster.unreadable, ...cluster.incoming].some(({ node }) => node === name);
 }
 
-/** They may be stopped on purpose, such as a server whose successor has its address. HA starts none. */
+/**
+ * Returns the stopped guests that `onboot` would start. They may be stopped on purpose, such as a server
+ * whose successor uses its address. HA guests ignore `onboot`.
+ */
 async function stoppedWithOnboot(
   { proxmox, signal }: MaintenanceCycle,
   node: string,
@@ -174,7 +178,7 @@ async function judgeNode(
     ...parted,
     obstacle: obstacleOf(surroundings) ?? kubernetes.obstacle,
     notes: [...kubernetes.notes, ...notesOf(surroundings)],
-    // A backup whose storage has gone hangs for ever.
+    // Old tasks do not count, because a backup that has lost its storage hangs forever.
     isBackedUp: stake.tasks.some(
       (task) => task.startsWith('vzdump') && !stake.oldTasks.some(({ name }) => name === task),
     ),

@@ -15,13 +15,13 @@ import { outageObstacle } from './outage-obstacle.ts';
 /** What a node waits for, or why it has failed. */
 export interface Why {
   readonly reason: Reason;
-  /** Sentences with names and amounts. */
+  /** The explanation for users, in full sentences. */
   readonly message: string;
   /** Whether only a person can end the wait. Sets `Stalled`, so the message has to say what to do. */
   readonly stalled?: boolean;
 }
 
-/** The facts that decide whether the cluster can do without a node, apart from its guests. */
+/** The facts that decide whether a node may go down, apart from its own guests. */
 export interface Surroundings {
   readonly node: string;
   readonly cluster: Cluster;
@@ -31,19 +31,19 @@ export interface Surroundings {
   readonly othersNodes: readonly HeldNode[];
   /** Set if another maintenance holds the cluster's lock, possibly from another Kubernetes cluster. */
   readonly lock: Why | undefined;
-  /** Running migrations that are neither ours nor a policy's, as people know them. */
+  /** Running migrations that no maintenance or policy started, formatted for messages. */
   readonly foreignMigrations: readonly string[];
-  /** Such as `Sys.PowerMgmt on /nodes`. */
+  /** The privileges that the credentials lack, such as `Sys.PowerMgmt on /nodes`. */
   readonly missingPrivileges: readonly string[];
-  /** Whether `cluster` has every guest, also those of other people. */
+  /** Whether the credentials can see every guest of the cluster. */
   readonly seesAllGuests: boolean;
   /** Stopped guests that the reboot would start. */
   readonly wouldStart: readonly Guest[];
-  /** What people allow beforehand. */
+  /** The maintenance's spec, which lists the accepted risks. */
   readonly spec: NodeMaintenanceSpec;
 }
 
-/** The gravest reason against taking the node down now. */
+/** Returns the most severe reason against taking the node down now. */
 export function obstacleOf(surroundings: Surroundings): Why | undefined {
   const { objections } = assessShutdown(surroundings);
   const check = (reason: Reason, describe: (given: Surroundings) => Finding): Why | undefined => {
@@ -93,14 +93,14 @@ function absentNodes(surroundings: Surroundings) {
   );
 }
 
-/** The node itself may be in maintenance: then HA has moved its guests away. */
+/** Returns the unavailable nodes. The node to reboot may itself be in HA maintenance mode. */
 function othersAbsent({ node, cluster, spec: { nodesThatMayBeOff = [] } }: Surroundings) {
   return cluster.nodes
     .flatMap((each) => (each.availability === 'Online' ? [] : [each]))
     .filter(({ name, availability }) => name !== node || availability !== 'Maintenance')
     .sort((one, other) => compareNames(one.name, other.name))
     .map((absent) => {
-      // One that goes down at this moment still has its vote.
+      // A node that is still shutting down does not count as off, because its vote is still counted.
       const isOff = absent.availability === 'Offline' || absent.byRequest === true;
       const isAllowed = absent.name !== node && matchesAnyGlob(nodesThatMayBeOff, absent.name);
       return { name: absent.name, detail: absent.detail, mayBeOff: isOff && isAllowed };
@@ -108,8 +108,8 @@ function othersAbsent({ node, cluster, spec: { nodesThatMayBeOff = [] } }: Surro
 }
 
 /**
- * A node has just booted, and may not carry its load yet. Later, a short uptime shows that the node itself has rebooted, so
- * it must have been up for longer before.
+ * Reports nodes that have just booted and may not be ready for load. The node to reboot needs a minimum
+ * uptime too, because its reboot is later detected by a short uptime.
  */
 function youngNodes({ node, cluster }: Surroundings) {
   const young = cluster.nodes
@@ -151,7 +151,7 @@ function nameAll(guests: readonly Guest[]): string {
   return someOf(guests.map(({ vmid, name }) => `${vmid} (${name})`));
 }
 
-/** What is not perfect and no reason to wait, as sentences. */
+/** Returns the messages that are worth reporting but do not block the node. */
 export function notesOf(surroundings: Surroundings): readonly string[] {
   const { node, wouldStart, cluster } = surroundings;
   const off = othersAbsent(surroundings).filter(({ mayBeOff }) => mayBeOff);
@@ -167,7 +167,7 @@ export function notesOf(surroundings: Surroundings): readonly string[] {
   ]);
 }
 
-/** HA leaves a guest in `error` alone until its wanted state was `disabled`. */
+/** Returns the commands that clear HA's `error` state, which requires disabling the service first. */
 export function haErrorCommands({ type, vmid }: Pick<Guest, 'type' | 'vmid'>): string {
   const command = `ha-manager set ${type === 'qemu' ? 'vm' : 'ct'}:${vmid} --state`;
   return `mend it, then run \`${command} disabled\` and \`${command} started\``;

@@ -27,11 +27,15 @@ import { isReleaseOverdue, releaseLock } from './release-hold.ts';
 import { withLock } from './restored-reboot.ts';
 
 /**
- * A reboot whose maintenance is gone, or cannot be read because the operator's rights went with the namespace. It is followed from memory:
- * the guests that it shut down start again, and others get the lock (docs/development/decisions/maintenance-finalizer.md).
+ * Finishes a reboot whose maintenance is deleted, or unreadable because its namespace's RBAC is deleted. The
+ * in-memory state is used to restart the guests and to release the lock
+ * (docs/development/decisions/finalizer.md).
  */
 
-/** The cluster in which the maintenance holds a node. The connection outlasts its PveCluster for that long. */
+/**
+ * Returns the cluster in which the maintenance holds a node. The connection stays open until the node is
+ * released, even if the PveCluster is deleted.
+ */
 export function clusterOfReboot(
   maintenance: StoredMaintenance,
   { directory }: Pick<ClusterSource, 'directory'>,
@@ -44,7 +48,7 @@ export function clusterOfReboot(
   return { identity, identityProven, proxmox, notReady: undefined };
 }
 
-/** Takes the next step; undefined when nothing is left to do. */
+/** Takes the next step of an orphaned reboot. Returns undefined if nothing is left to do. */
 export async function followOrphan(
   memory: MaintenanceMemory,
   { signal, logger }: ReconcileContext,
@@ -73,7 +77,7 @@ export async function followOrphan(
   const shared = { ...options, memory, record, announce, logger, signal, ended: ended.signal };
   const cycle = createMaintenanceCycle(shared, cluster);
   try {
-    // Without an object, only the lock can tell people of guests that are down. So it is released last.
+    // The lock is released last, because it is the only remaining record of the stopped guests.
     if (!node) return await releaseOrphanedLock(cycle);
     if (node.state !== 'Failed')
       return { kind: 'RequeueAfter', milliseconds: await followReboot(cycle, node) };
@@ -88,7 +92,9 @@ export async function followOrphan(
   }
 }
 
-/** Retries until the lock is gone. The credentials of a deleted PveCluster are used for a limited time only. */
+/**
+ * Retries until the lock is released. A deleted PveCluster's credentials are used for a limited time only.
+ */
 async function releaseOrphanedLock(cycle: MaintenanceCycle): Promise<ReconcileResult | undefined> {
   const left = await releaseLock(cycle, cycle.proxmox);
   if (!left) return undefined;
@@ -99,10 +105,10 @@ async function releaseOrphanedLock(cycle: MaintenanceCycle): Promise<ReconcileRe
 }
 
 /**
- * Finds the drain or reboot of a maintenance that was deleted, and that an earlier process has not followed to its end. The lock says what has
- * to be known of it. Gives the key of the maintenance, which `followOrphan` then finds in memory.
+ * Recovers an unfinished drain or reboot of a deleted maintenance from the lock's comment, after an operator
+ * restart. Returns the maintenance's key, under which `followOrphan` finds the recovered state.
  *
- * @param cluster A PveCluster that has just been probed for the first time. Its maintenances do not know the result yet.
+ * @param cluster A PveCluster after its first probe, before its maintenances see the result.
  */
 export async function adoptOrphan(
   cluster: ProbedCluster,
@@ -111,7 +117,7 @@ export async function adoptOrphan(
 ): Promise<string | undefined> {
   const { namespace, uid, identity, proxmox } = cluster;
   const lock = parseLock((await proxmox.readRebootLock(signal)) ?? '');
-  // That of another Kubernetes cluster is none of our business.
+  // A lock that was taken through another PveCluster is ignored.
   if (lock?.cluster !== uid) return undefined;
   const { name } = parseKey(lock.name);
   const key = `${namespace}/${name}`;
@@ -141,10 +147,10 @@ export interface ProbedCluster extends AnsweringCluster {
 
 type Adoption = Pick<MaintenanceReconcilerOptions, 'clusters' | 'maintenanceMemories' | 'clock'>;
 
-/** Events about an object that is gone would not be read. */
+/** Discards Events, which are useless for a deleted object. */
 const SILENT: EventRecorder = { record: () => undefined, stop: async () => undefined };
 
-/** The record of an object that is not stored any more. */
+/** Returns an in-memory status record for a deleted object. */
 function recordInMemory(
   last: StoredMaintenance,
   memory: MaintenanceMemory,

@@ -11,12 +11,12 @@ const REASONS: Readonly<Record<OutageSubject, Reason>> = {
 
 const MAX_FINDINGS = 3;
 
-/** Turns the objections about the gravest subject into a reason to wait. `Unknown` waits like `Unsafe`. */
+/** Converts the objections about the most severe subject into a reason to wait. `Unknown` blocks too. */
 export function outageObstacle(all: OutageAssessment['objections']) {
   const subject = all[0]?.subject;
   if (subject === undefined) return undefined;
   const objections = all.filter((finding) => finding.subject === subject);
-  // All checks are named: a user who accepts only the first would find out about the second next month.
+  // All checks are listed, so that a user can accept them in one edit.
   const checks = [...new Set(objections.map(({ check }) => check))];
   const isAcceptable = !checks.includes(undefined);
   const message = present([

@@ -21,7 +21,7 @@ export const WITHOUT_LOCK =
   'The credentials lack Pool.Allocate on /pool, so drains are not locked and each reboot waits for its time slot: see docs/maintenance.md.';
 
 export type LockResult =
-  /** `time`: when the lock was last written, in Proxmox time. */
+  /** `time` is when the lock was last written, in Proxmox time. */
   | { readonly kind: 'Taken'; readonly time: number }
   | { readonly kind: 'Forbidden' }
   | { readonly kind: 'Held' | 'Failed'; readonly why: Why };
@@ -29,9 +29,9 @@ export type LockResult =
 type Owner = Pick<MaintenanceCycle, 'record' | 'clusters'>;
 
 /**
- * The ID in the lock's comment if the lock belongs to this maintenance. An object that was restored or
- * recreated has a new UID. Its name alone proves nothing, because another Kubernetes cluster may have the
- * same manifests.
+ * Returns the lock's ID if the lock belongs to this maintenance. A restored or recreated object has a new
+ * UID, so other evidence counts too. The name alone is not enough, because another Kubernetes cluster may
+ * have the same manifests.
  */
 export function ownLockId({ record, clusters }: Owner, comment: string): string | undefined {
   const {
@@ -50,10 +50,10 @@ export function ownLockId({ record, clusters }: Owner, comment: string): string 
 }
 
 /**
- * Takes the lock for a node, or confirms and renews it. Stores `status.hold` first, so that any later process
- * releases what this one takes.
+ * Takes the lock for a node, or confirms and renews it. Stores `status.hold` first, so that the lock is still
+ * released after an operator restart.
  *
- * @param reboot Turns the lease into the record of this reboot, which never expires.
+ * @param reboot The reboot to record in the lock. Such a lock never expires, unlike a drain lease.
  */
 export async function holdLock(
   cycle: MaintenanceCycle,
@@ -118,15 +118,15 @@ async function foreignLock(cycle: MaintenanceCycle, { pools, proxmoxTime }: Inve
   return holder && isExpired(holder, proxmoxTime) ? undefined : comment;
 }
 
-/** The wait for a foreign lock; undefined if there is none. */
+/** Returns the reason to wait if another maintenance or a user holds the lock. */
 export async function whyLocked(cycle: MaintenanceCycle, inventory: Inventory): Promise<Why | undefined> {
   const comment = await foreignLock(cycle, inventory);
   return comment === undefined ? undefined : assess(cycle, comment, inventory);
 }
 
 /**
- * The wait for a foreign reboot that matters even if no node is due: it is abandoned, or it has this object's
- * name, so it may be from before a restore without status.
+ * Reports a foreign reboot lock that matters even if no node is due. The lock is either abandoned, or has
+ * this object's name and may date from before a restore without status.
  */
 export async function whyUnfinished(cycle: MaintenanceCycle, inventory: Inventory): Promise<Why | undefined> {
   const comment = (await foreignLock(cycle, inventory)) ?? '';

@@ -1,7 +1,7 @@
 /**
- * Keeps reboots apart if the credentials may not lock. The nodes take turns by Proxmox's clock, which all
- * operators share. A request goes out only in the first half of its node's slot, so the shutdown shows in the
- * cluster before the preflight check for any other node starts. Pure.
+ * Serialises reboots if the credentials cannot take the lock. Each node gets a time slot by Proxmox's clock,
+ * which all operators share. A request is sent only in the first half of the slot, so the shutdown is visible
+ * before the next node's preflight check starts. Pure.
  */
 
 const SLOT_MS = 60_000;
@@ -9,7 +9,7 @@ const OPEN_MS = 30_000;
 /** A preflight check that would start later than this waits for the next slot. */
 const MAX_START_DELAY_MS = 15_000;
 
-/** In Proxmox time. */
+/** A node's time slot, in Proxmox time. */
 export interface RebootSlot {
   /** The earliest start of the preflight check. */
   readonly opens: number;

@@ -7,7 +7,7 @@ import { NODES_APART_MS } from '../../proxmox/proxmox-cluster.ts';
 import { type MaintenanceCycle, timeoutOf } from './maintenance-cycle.ts';
 import type { Power, Rebooting, Settling } from './next-step.ts';
 
-/** Reads how far a node has come since the request for its reboot. */
+/** Reads a node's progress since its reboot request. */
 
 export async function readRebooting(
   cycle: MaintenanceCycle,
@@ -30,7 +30,10 @@ export async function readRebooting(
   };
 }
 
-/** At least as long as this process has followed the reboot, so that stale responses stop no timeout. */
+/**
+ * Returns the time since the reboot request. The local monotonic clock sets a lower bound, so that stale
+ * responses cannot prevent a timeout.
+ */
 function timeSinceRequestMs(
   { memory, clock }: MaintenanceCycle,
   { intentTime }: RebootIntent,
@@ -41,7 +44,7 @@ function timeSinceRequestMs(
   return Math.max(proxmoxTime - Date.parse(intentTime), clock.monotonic() - memory.following.since);
 }
 
-/** What the cluster still lacks of the node. */
+/** Checks whether a booted node is back in service. */
 export function readSettling(
   cycle: MaintenanceCycle,
   { name }: MaintainedNode,
@@ -49,17 +52,17 @@ export function readSettling(
   { cluster, quorate, proxmoxTime }: Inventory,
 ): Settling {
   const node = cluster.nodes.find((each) => each.name === name);
-  // An admin who has put it into maintenance mode wants it to stay there.
+  // A node that an admin has put into maintenance mode counts as back.
   const isBack = node?.availability === 'Online' || (node?.availability === 'Maintenance' && node.byRequest);
   const inactive = (reboot?.storages ?? []).filter((storage) => {
     const known = cluster.storages.find((each) => each.name === storage);
     if (!known || known.nodes.includes(name)) return false;
-    // A server for backups that is switched off at night is no fault of the node.
+    // A shared storage that is down everywhere, such as a backup server at night, is not the node's problem.
     return !known.shared || known.nodes.length > 0;
   });
   const detail = node && 'detail' in node ? node.detail : 'the cluster does not have it any more';
   const sinceRequestMs = reboot ? timeSinceRequestMs(cycle, reboot, proxmoxTime) : Number.POSITIVE_INFINITY;
-  // Statistics from before the reboot would show guests as running that it has shut down.
+  // Statistics from before the reboot would show stopped guests as running.
   const isStale = (node?.uptimeSeconds ?? 0) * 1_000 > sinceRequestMs + NODES_APART_MS;
   const isYoung = (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
   return {
@@ -77,8 +80,8 @@ export function readSettling(
 }
 
 /**
- * Which network interfaces the node lacks since its reboot, as sentences. A new kernel may give them other names, on all nodes: the guests
- * would be cut off from their network on one node after the other.
+ * Reports the network interfaces that are missing since the reboot. If a new kernel renames them, continuing
+ * would disconnect the guests on one node after another.
  */
 export async function readLostInterfaces(
   { proxmox, signal }: MaintenanceCycle,

@@ -14,7 +14,7 @@ import { nodeAtWork } from './node-entries.ts';
 import type { Why } from './obstacles.ts';
 import { ownLockId } from './reboot-lock.ts';
 
-/** Gives back what a maintenance takes for a node: the cluster's lock, and the cordons of Kubernetes nodes. */
+/** Releases what a maintenance holds for a node: the cluster's lock and the cordons of Kubernetes nodes. */
 
 /** How long a release may keep failing before it sets `Stalled`. */
 const RELEASE_TIMEOUT_MS = 10 * 60_000;
@@ -27,11 +27,11 @@ export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
 }
 
 /**
- * Releases everything, then removes `status.hold` and the finalizer. Returns what is left, with the commands
- * that release it by hand.
+ * Releases everything, then removes `status.hold` and the finalizer. If something remains, returns the reason
+ * and the commands for a manual release.
  *
  * @param proxmox Undefined if there is no connection to the cluster.
- * @param inventory Shows a lock that the status does not know of.
+ * @param inventory Used to find a lock that the status does not record.
  */
 export async function releaseHold(
   context: MaintenanceContext,
@@ -62,7 +62,7 @@ export function isReleaseOverdue({ memory, clock }: Pick<MaintenanceContext, 'me
   return clock.monotonic() - memory.releasingSince >= RELEASE_TIMEOUT_MS;
 }
 
-/** Removes the lock if this maintenance holds it. Returns why it may still be there. */
+/** Removes the lock if this maintenance holds it. Returns the reason if that fails. */
 export async function releaseLock(
   context: MaintenanceContext,
   proxmox: ProxmoxCluster | undefined,

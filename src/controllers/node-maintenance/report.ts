@@ -10,23 +10,23 @@ import { waitsForNothing, withNode } from './node-entries.ts';
 import type { Why } from './obstacles.ts';
 import { WITHOUT_LOCK } from './reboot-lock.ts';
 
-/** What a step comes to. */
+/** The result of a step. */
 export interface Outcome {
-  /** The node for which policies have to wait. Without one, they may work. */
+  /** The active node. Policies wait while it is set. */
   readonly node?: string | undefined;
-  /** What keeps the maintenance from going on. */
+  /** What the maintenance waits for. */
   readonly why?: Why | undefined;
-  /** What the entry of a node becomes. */
+  /** The node's new entry. */
   readonly entry?: MaintainedNode;
-  /** What else changes in the status. */
+  /** Any other change to the status. */
   readonly change?: StatusChangeOf<NodeMaintenanceStatus>;
-  /** What an Event tells of the state that the node has reached. */
+  /** The message of the Event for the node's new state. */
   readonly event?: string | undefined;
-  /** How long until the next step. */
+  /** The requeue delay. */
   readonly pauseMs: number;
 }
 
-/** Stores what a step comes to, with the conditions that follow from it, and tells it. Gives the pause until the next step. */
+/** Stores a step's result with its conditions, and records its Events. Returns the requeue delay. */
 export async function report(
   cycle: MaintenanceCycle,
   { node, why: wait, entry, change = (status) => status, event, pauseMs }: Outcome,
@@ -46,7 +46,7 @@ export async function report(
     const { node: _, ...rest } = change(entry ? withNode(stored, entry) : stored);
     const status = { ...rest, ...(node === undefined ? {} : { node }) };
     const { nodes = [] } = status;
-    // Others are off, or are done and listed only because the spec may name them again.
+    // Progress leaves out nodes that may be off, and finished nodes that the spec no longer selects.
     const counted = nodes.filter(
       (each) => !waitsForNothing(each) && (each.state !== 'Done' || matchesAnyGlob(spec.nodes, each.name)),
     );

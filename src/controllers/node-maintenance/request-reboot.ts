@@ -16,14 +16,19 @@ import { REBOOT_POLL_MS, WAITING_POLL_MS } from './poll-intervals.ts';
 import { holdLock, WITHOUT_LOCK } from './reboot-lock.ts';
 import { nextSlot } from './reboot-slot.ts';
 
-/** The node's daemon handles requests in turn, so a response may be late. */
+/** The request timeout. It is long because the node's daemon queues requests. */
 export const REQUEST_TIMEOUT_MS = 60_000;
-/** How long a reboot takes to show in the cluster. One may have been requested just before the lock existed. */
+/**
+ * How long a reboot takes to become visible. A new lock has to be this old before use, because another reboot
+ * may have been requested just before it.
+ */
 const SHUTDOWN_VISIBLE_MS = 10_000;
-/** A reconcile waits this long for the time slot, so that its own reads cannot make it miss every slot. */
+/** How long a reconcile waits for the time slot. If it requeued instead, slow reads could miss every slot. */
 const MAX_SLOT_WAIT_MS = 60_000;
 const SLOT_POLL_MS = 2_000;
-/** The `Date` header has whole seconds, and a failover may lead to a node with another clock. */
+/**
+ * The tolerated clock difference. The `Date` header has whole seconds, and the endpoints' clocks may differ.
+ */
 const CLOCK_TOLERANCE_MS = 10_000;
 // The CRD's bounds.
 const MAX_STORAGES = 128;
@@ -123,7 +128,7 @@ async function readBaseline(
 ) {
   const { onlyIf = 'KernelOutdated' } = record.object.spec;
   const reading = proxmox.readKernels(node.name, signal);
-  // Only a reboot for a new kernel depends on them.
+  // The kernel versions are required only if the reboot is for a new kernel.
   const kernels = onlyIf === 'KernelOutdated' ? await reading : await ifNodeAnswers(reading);
   const interfaces = (await proxmox.readInterfaces(node.name, signal)).present
     .filter((each) => each.length <= MAX_INTERFACE_LENGTH)
@@ -139,7 +144,7 @@ async function readBaseline(
   };
 }
 
-/** Returns why the request was not sent. */
+/** Sends the reboot request at most once. Returns the reason if it was not sent. */
 async function send(
   cycle: MaintenanceCycle,
   request: RebootRequest,
@@ -165,7 +170,7 @@ async function send(
       let isOurs = true;
       await record.storeSurely((status) => {
         const { reboot: stored, ...rest } = status;
-        // After a long sleep of this process, another one may have asked for a reboot.
+        // If this process was paused for long, another leader may have requested a reboot in the meantime.
         isOurs = stored?.intentTime === reboot.intentTime;
         return isOurs ? { ...withNode(rest, node), ...(before && { reboot: before }) } : status;
       });
@@ -206,12 +211,12 @@ async function send(
 }
 
 /**
- * Reads everything again, and returns what speaks against the reboot now. It may be requested if:
- * - the lock is still ours and records it;
+ * Reads everything again, and returns the reason against rebooting now, if any. The reboot requires that:
+ * - this maintenance still holds the lock, and the lock records the reboot;
  * - the inventory is newer than the intent, and the cluster has quorum;
- * - the node is still due and drained, and no obstacle has appeared, which includes the outage assessment;
- * - it shuts down only guests that the intent names;
- * - the Kubernetes nodes among them are still cordoned and empty.
+ * - the node is still due and drained, and has no obstacle, which includes the outage assessment;
+ * - only guests that the intent names are shut down;
+ * - the Kubernetes nodes among those guests are still cordoned and empty.
  */
 async function preflight(
   cycle: MaintenanceCycle,
@@ -240,7 +245,7 @@ async function preflight(
   return (await vacateKubernetesNodes(cycle, facts))?.why;
 }
 
-/** HA may still have guests there, and moves them away before the node goes down. */
+/** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */
 export function describeReboot(node: string, shutDown: readonly number[], { guests }: Cluster): string {
   const movedByHa = guests.filter(
     (guest) =>

@@ -11,14 +11,16 @@ import type { Settling } from './next-step.ts';
 import { inState, withNode } from './node-entries.ts';
 import { REQUEST_TIMEOUT_MS } from './request-reboot.ts';
 
-/** Starts the guests again that the reboot of their node shut down and that Proxmox does not start with it. */
+/** Restarts the guests that a reboot shut down, unless Proxmox starts them on boot. */
 
-/** The task of a start shows at once. */
+/**
+ * The time after which a start request without a task counts as lost. The task normally appears immediately.
+ */
 const LOST_AFTER_MS = 120_000;
 
 type Restarts = Pick<Settling, 'unfinished' | 'toStart'>;
 
-/** What is still to be done about them. Asks only once the cluster uses the node again. */
+/** Returns which guests still have to start. Call it only after the node is back in service. */
 export async function readStopped(
   { proxmox, signal }: MaintenanceCycle,
   { node, guests = [], intentTime, startTime }: RebootIntent,
@@ -42,7 +44,10 @@ export async function readStopped(
   return judgeRestarts(restarts, startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime));
 }
 
-/** Whether the node confirms that a guest is gone. The inventory also omits guests that the token cannot see. */
+/**
+ * Whether the node confirms that a guest is deleted. The inventory alone cannot prove that, because it also
+ * omits guests that the token cannot see.
+ */
 async function isDeleted(
   proxmox: ProxmoxCluster,
   guest: { readonly vmid: number; readonly node: string },
@@ -55,9 +60,10 @@ async function isDeleted(
 }
 
 /**
- * A guest that failed to start with its node gets a second chance, since its storage may have come late.
+ * Decides which guests to start. A guest that failed to start on boot is retried once, because its storage
+ * may have become available late.
  *
- * @param sinceRequestMs Undefined before the operator has asked to start them.
+ * @param sinceRequestMs The time since the operator's start request; undefined if it has sent none.
  */
 export function judgeRestarts(
   restarts: ReadonlyMap<number, Restart>,
@@ -85,7 +91,7 @@ export function judgeRestarts(
   };
 }
 
-/** Stores that it is asked, and sends one request for all. */
+/** Stores the intent, and sends one request to start all of the guests. */
 export async function requestStart(
   cycle: MaintenanceCycle,
   node: MaintainedNode,

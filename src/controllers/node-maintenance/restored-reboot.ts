@@ -54,7 +54,9 @@ export function withLock(
   return withNode({ ...idle, node, hold, reboot }, entry);
 }
 
-/** Stores `status.hold` for a reboot that lacks it, because an older version requested it or it had failed. */
+/**
+ * Adds a missing `status.hold` to a reboot that an older version requested, or that resumes after a failure.
+ */
 export async function recordHold(cycle: MaintenanceCycle, node: string): Promise<void> {
   const { record, proxmox, signal } = cycle;
   if (record.status.hold?.node === node) return;

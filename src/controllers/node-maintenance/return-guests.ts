@@ -13,10 +13,10 @@ const RETURN_POLL_MS = 5_000;
 const BUSY_POLL_MS = 60_000;
 // The CRD's bound.
 const MOST_AWAY = 256;
-/** Later, policies or people have found another place for them. */
+/** How long guests from an earlier attempt are remembered. After that, their current node counts as home. */
 const LONGEST_AWAY_MS = 2 * 86_400_000;
 
-/** Those that leave the node now, and those that left it in an attempt that never came to the reboot, such as last night. */
+/** Returns the guests that leave the node now, plus those that left in a recent, interrupted drain. */
 export function guestsToReturn(
   { status = {} }: StoredMaintenance,
   { name, state, since }: MaintainedNode,
@@ -28,7 +28,7 @@ export function guestsToReturn(
   return [...new Set([...earlier, ...leaving.map(({ vmid }) => vmid)])].slice(0, MOST_AWAY);
 }
 
-/** Brings guests back to a node that has rebooted. The next node has its turn once all are back that can be. */
+/** Migrates guests back to a rebooted node. The node is done once no more guests can return. */
 export async function returnGuests(
   cycle: MaintenanceCycle,
   node: MaintainedNode,
@@ -46,7 +46,7 @@ export async function returnGuests(
   });
 }
 
-/** Has guests migrate. Undefined when nothing more is to return. */
+/** Starts the return migrations. Returns the requeue delay, or undefined if the return is finished. */
 async function untilReturned(
   cycle: MaintenanceCycle,
   node: MaintainedNode,
@@ -59,7 +59,8 @@ async function untilReturned(
   const wanted = await planFor(cycle, node, inventory);
   const isCurrent = await beginMigrations(cycle, inventory, wanted);
   if (!isCurrent || wanted.plan.migrations.length > 0) return RETURN_POLL_MS;
-  // Such as a nightly backup. Other guests would have kept the node from its reboot.
+  // A busy guest, such as one in a nightly backup, is worth waiting for. A permanent block would already have
+  // prevented the drain.
   const isBusy = inventory.cluster.guests.some(
     (guest) =>
       status?.away?.includes(guest.vmid) &&

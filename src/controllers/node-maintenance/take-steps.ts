@@ -30,20 +30,20 @@ import { resumeReboot, unknownReboot } from './restored-reboot.ts';
 import { guestsToReturn, returnGuests } from './return-guests.ts';
 import { countDepartures, whyUndone } from './undone-drain.ts';
 
-/** How often the operator checks migrations under way (docs/proxmox-api.md §7.7). */
+/** How often the operator checks in-flight migrations (docs/proxmox-api.md §7.7). */
 const MIGRATING_POLL_MS = 2_000;
 /** How often the operator checks whether policies have ended their migrations. */
 const CLAIM_POLL_MS = 5_000;
 const CREATION_GRACE_MS = 10_000;
-/** The operator notices new kernels after this time. */
+/** How often an idle maintenance checks for new kernels. */
 const WATCHING_POLL_MS = 600_000;
 
-/** The steps of one reconcile. Gives the pause until the next one. Throws whatever keeps the maintenance from its job. */
+/** Runs the steps of one reconcile and returns the requeue delay. Errors are left to the caller. */
 export async function takeMaintenanceSteps(cycle: MaintenanceCycle): Promise<number> {
   const wasHolding = needsHold(cycle.record.object);
   const pauseMs = await takeStep(cycle);
   if (!wasHolding || needsHold(cycle.record.object)) return pauseMs;
-  // The next reconcile retries, and reports what is still left then.
+  // If the release fails, the next reconcile retries it and reports the failure.
   return (await releaseHold(cycle, cycle.proxmox)) ? AT_ONCE_MS : pauseMs;
 }
 
@@ -64,13 +64,13 @@ async function takeStep(cycle: MaintenanceCycle): Promise<number> {
   const inventory = await migrations.readInventory(cycle.signal, cycle.ended);
   if (await resumeReboot(cycle, inventory)) return AT_ONCE_MS;
   const left = await releaseIfIdle(cycle, inventory);
-  // A node that failed in its reboot has to recover first: its guests may be what the release waits for.
+  // A node that failed during its reboot has to recover first, because the release may wait for its guests.
   if (left && !(failed && record.status.reboot?.node === failed.name)) return await awaitRelease(cycle, left);
   if (!inventory.quorate && failed) return await stayFailed(cycle, failed, left);
   if (!inventory.quorate) throw notQuorate();
   const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
   const begun = node ?? failed;
-  // A user who says that a node may be off looks after its guests, which may run elsewhere by now.
+  // If `nodesThatMayBeOff` names the node, its guests are left to the user. They may run elsewhere by now.
   if (begun && isOffWithPermission(record.object.spec, begun.name, inventory))
     return await letGo(cycle, (status) => withNode(status, inState(begun, 'Waiting', cycle.clock.now())));
   if (failed && isMember(failed)) {
@@ -83,12 +83,12 @@ async function takeStep(cycle: MaintenanceCycle): Promise<number> {
   if (begun && !isMember(begun)) return await release(cycle, begun);
   if (!node) return await beginNext(cycle, inventory);
   if (node.state !== 'Returning') return await carryOut(cycle, node, await decide(cycle, node, inventory));
-  // The return ends by itself, so it goes on even if the lock is lost.
+  // Returning guests takes a limited time, so it continues even if the lock is lost.
   await holdLock(cycle, node.name, inventory);
   return await returnGuests(cycle, node, inventory);
 }
 
-/** Keeps the lock during long migrations, and starts no more of them if another maintenance has taken it. */
+/** Renews the lock during long migrations, and stops the run if another maintenance has taken the lock. */
 async function renewLock(cycle: MaintenanceCycle, { name }: MaintainedNode): Promise<void> {
   if (!isRenewalDue(cycle) || !needsHold(cycle.record.object)) return;
   const inventory = await cycle.proxmox.readInventory(cycle.signal, cycle.ended);
@@ -98,7 +98,7 @@ async function renewLock(cycle: MaintenanceCycle, { name }: MaintainedNode): Pro
   if (lock.kind === 'Held') dropRun(cycle.migrations, lock.why.message);
 }
 
-/** Releases what no node needs any more. Returns what is left. */
+/** Releases the lock and the cordons if no node is in progress. Returns the reason if that fails. */
 async function releaseIfIdle(cycle: MaintenanceCycle, inventory: Inventory): Promise<Why | undefined> {
   const { record, proxmox } = cycle;
   if (needsHold(record.object)) return undefined;
@@ -107,13 +107,13 @@ async function releaseIfIdle(cycle: MaintenanceCycle, inventory: Inventory): Pro
   return await releaseHold(cycle, proxmox, inventory);
 }
 
-/** Starts no other node until everything is released. Policies wait as well, unless that needs a person. */
+/** Waits for the release before starting another node. Policies wait too, unless the release is stalled. */
 async function awaitRelease(cycle: MaintenanceCycle, why: Why): Promise<number> {
   if (why.stalled) return await report(cycle, { why, pauseMs: WAITING_POLL_MS });
   return await report(cycle, { why, node: cycle.record.status.node, pauseMs: REBOOT_POLL_MS });
 }
 
-/** The maintenance no longer needs the node. */
+/** Removes a node that the maintenance no longer needs from the status. */
 async function release(cycle: MaintenanceCycle, { name }: MaintainedNode): Promise<number> {
   return await letGo(cycle, ({ nodes = [], ...status }) => ({
     ...status,
@@ -121,7 +121,7 @@ async function release(cycle: MaintenanceCycle, { name }: MaintainedNode): Promi
   }));
 }
 
-/** Ends what was begun with a node, and goes on with the others. */
+/** Abandons the work on the current node, so that the maintenance continues with the others. */
 async function letGo(
   cycle: MaintenanceCycle,
   change: StatusChangeOf<NodeMaintenanceStatus>,
@@ -131,16 +131,16 @@ async function letGo(
   return AT_ONCE_MS;
 }
 
-/** Begins nothing until the node is well again. */
+/** Waits for a failed node to recover. */
 async function stayFailed(cycle: MaintenanceCycle, failed: MaintainedNode, why?: Why): Promise<number> {
   const { spec, status } = cycle.record.object;
-  // After a reboot, its guests may still be down.
+  // A node that failed during its reboot stays listed, because its guests may still be down.
   const mayBeLeft = status?.reboot?.node !== failed.name;
   if (mayBeLeft && !matchesAnyGlob(spec.nodes, failed.name)) return await release(cycle, failed);
   return await report(cycle, { why, pauseMs: FAILED_POLL_MS });
 }
 
-/** Waits for migrations under way, unless the node has had its time to become empty. */
+/** Waits for in-flight migrations, and fails the node if its drain has timed out. */
 async function stayBusy(cycle: MaintenanceCycle, node: MaintainedNode | undefined): Promise<number> {
   const pauseMs = MIGRATING_POLL_MS;
   if (node?.state === 'Returning') return await report(cycle, { node: node.name, pauseMs });
@@ -162,7 +162,7 @@ async function stayBusy(cycle: MaintenanceCycle, node: MaintainedNode | undefine
     const message = `${late.message} Migrations under way: ${someOf(vmids)}.`;
     return await failNode(cycle, node, { ...late, message });
   }
-  // The next plan may find more.
+  // These are only the guests of the current plan. The next plan may find more.
   const guests = [...migrations, ...(memory.run?.remaining ?? [])]
     .flatMap(movedGuests)
     .map(({ vmid, name }) => ({ vmid, name, why: undefined }));
@@ -171,7 +171,7 @@ async function stayBusy(cycle: MaintenanceCycle, node: MaintainedNode | undefine
   return await report(cycle, { node: node.name, entry, pauseMs });
 }
 
-/** Begins with the first node that has no obstacle. */
+/** Starts the first node that has no obstacle. */
 async function beginNext(cycle: MaintenanceCycle, inventory: Inventory): Promise<number> {
   const { record, clock } = cycle;
   cycle.memory.departures = [];
@@ -195,7 +195,7 @@ async function beginNext(cycle: MaintenanceCycle, inventory: Inventory): Promise
   return await report(cycle, { why: first, pauseMs });
 }
 
-/** Another node may do better. */
+/** The wait reasons that are specific to one node, so that another node may be able to start. */
 const OF_ONE_NODE: readonly Why['reason'][] = [
   'GuestsLeft',
   'NoRoom',
@@ -204,7 +204,7 @@ const OF_ONE_NODE: readonly Why['reason'][] = [
   'CephUnhealthy',
 ];
 
-/** Until the operator looks again: soon, but not before the next window opens. */
+/** Returns the requeue delay for a wait. It is longer while suspended or outside the windows. */
 function pauseFor({ record, clock }: MaintenanceCycle, why: Why | undefined): number {
   if (why?.reason === 'Suspended') return WATCHING_POLL_MS;
   const window = windowState(record.object.spec.windows, clock.now());
@@ -212,7 +212,7 @@ function pauseFor({ record, clock }: MaintenanceCycle, why: Why | undefined): nu
 }
 
 interface Decision {
-  /** `Claim`: only policies are still in the way, so they must begin nothing more. */
+  /** The next step. `Claim` stops policies from starting migrations, and waits for those in flight. */
   readonly step: Step | { readonly kind: 'Claim'; readonly why: Why };
   readonly facts: NodeReading;
   readonly inventory: Inventory;
@@ -243,7 +243,7 @@ async function decide(
   return { step: { kind: yields ? 'GiveBack' : 'Wait', why: lock.why }, facts, inventory };
 }
 
-/** A new maintenance waits for policies that are applied together with it, because they may exclude guests. */
+/** Delays a new maintenance briefly, because policies that are applied with it may exclude guests. */
 function awaitPolicies(
   { record, clock }: MaintenanceCycle,
   { guests, shutDown }: NodeReading,
@@ -258,7 +258,7 @@ function awaitPolicies(
   };
 }
 
-/** Takes the cluster from this operator's policies. Returns the wait for one that still migrates. */
+/** Claims the cluster from this operator's policies. Returns a reason to wait if one is still migrating. */
 function claimCluster({ peers, identity, holds, record, clock }: MaintenanceCycle): Why | undefined {
   // Only migrations in flight count: policies start no more once they see that a maintenance is next.
   const others = peers.all.map((peer) => ({ ...peer, couldBegin: () => false }));
@@ -278,7 +278,7 @@ async function carryOut(cycle: MaintenanceCycle, node: MaintainedNode, decision:
     case 'Wait': {
       const { why } = step;
       if (state === 'Drained' && isKubernetesDrainLate(cycle)) return await failNode(cycle, node, why);
-      // A node that does not answer gets no more time to become empty.
+      // The drain timeout keeps running while the node does not respond.
       const timed = withDrainTime(node, facts.unread !== undefined && state === 'Draining', now);
       const wasSeen = facts.unread === undefined && facts.pause === undefined;
       const entry = {

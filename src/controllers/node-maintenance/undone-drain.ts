@@ -6,7 +6,7 @@ import type { Why } from './obstacles.ts';
 
 /** Stops a drain that another balancer, another maintenance or a person keeps undoing. */
 
-/** How often a guest is migrated off the node within `timeouts.drain`. */
+/** The maximum number of times that a guest is migrated off the node within `timeouts.drain`. */
 const MAX_DEPARTURES = 2;
 
 /**

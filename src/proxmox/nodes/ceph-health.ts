@@ -26,14 +26,14 @@ export const cephStatus = object(
 );
 
 /**
- * What the health of Ceph means for a node that is about to go down (docs/proxmox-api.md §14.5). Copies of the data decide. Most
- * warnings last for months and have nothing to do with it.
+ * Classifies Ceph's health for a node shutdown (docs/proxmox-api.md §14.5). What matters is whether all
+ * replicas exist. Most warnings are unrelated to that and last for months.
  */
 export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealthIssue[] {
   const checks = Object.entries(health.checks ?? {}).map(([name, check]) => findingOf(name, check));
   const found = checks.filter((finding) => finding !== undefined);
   if (found.some(({ weight }) => weight === 'Unsafe')) return found;
-  // A muted check is gone from the status, but the copies are still missing.
+  // Placement groups are checked too, because muting a health check hides missing replicas.
   const unsafe = (pgmap?.pgs_by_state ?? []).filter(({ state_name: state }) => !isWhole(state));
   const [first] = unsafe;
   if (first) {
@@ -45,18 +45,18 @@ export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealth
   return [{ weight: 'Unsafe', message: `Ceph reports ${health.status} without a reason` }];
 }
 
-/** Copies are missing or wrong. No policy can allow a reboot then. */
+/** The checks for missing or damaged replicas. A user cannot ignore these. */
 const DATA = /^(?:PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|PG_RECOVERY_FULL|OBJECT_UNFOUND|OSD_FULL)$/;
-/** Disks are down, hang, or lack the room to recover. */
+/** The checks for OSDs that are down, hanging or too full to recover. */
 const DOUBTFUL = /^(?:OSD_(?:\w+_)?DOWN|OSD_(?:NEAR|BACKFILL)FULL|PG_BACKFILL_FULL|SLOW_OPS|MGR_DOWN)$/;
-/** Flags for all OSDs, or for some of them. */
+/** The checks that report cluster-wide or per-OSD flags. */
 const FLAGS = /^(?:OSDMAP_FLAGS|OSD_FLAGS)$/;
-/** `noout,noscrub flag(s) set`, `host pve3 has flags noout` */
+/** Matches `noout,noscrub flag(s) set` and `host pve3 has flags noout`. */
 const FLAG_LIST = /^([\w,-]+) flag\(s\) set$|has flags ([\w,-]+)$/;
-/** People set these for a reboot. They keep no OSD from returning, and no object from recovering. */
+/** The flags that admins set for a reboot. They block neither an OSD's return nor recovery. */
 const HARMLESS_FLAG = /^(?:noout|norebalance|noscrub|nodeep-scrub|nosnaptrim|notieragent|noautoscale)$/;
 
-/** @returns Undefined for a check that does not matter for a reboot. */
+/** Classifies one health check. Returns undefined if it is muted and not about missing data. */
 function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined {
   const message = `Ceph reports ${name} (${check.summary.message.slice(0, 200)})`;
   if (DATA.test(name)) return { weight: 'Unsafe', message };
@@ -77,7 +77,7 @@ function hasOnlyHarmlessFlags({ summary, detail = [] }: CephCheck): boolean {
   );
 }
 
-/** Such as `active+clean+scrubbing` and `active+remapped+backfilling`. */
+/** Whether a placement group has all replicas, as in `active+clean` or `active+remapped+backfilling`. */
 function isWhole(state: string): boolean {
   const parts = state.split('+');
   return parts.includes('active') && !parts.some((part) => BROKEN.test(part));

@@ -64,10 +64,10 @@ const osdTree = schema<{ readonly root: OsdTree }>({
   ...object({ root: BUCKET }),
 });
 
-/** PVE's errors on a node that has no part in Ceph. The last one: it knows neither monitors nor a key. */
+/** Matches the errors of a node without Ceph. The `rados_connect` error means no monitors and no key. */
 const WITHOUT_CEPH =
   /^binary not installed|not initialized|^rados_connect failed - No such file or directory/;
-/** No monitor answers, or none accepts the key. */
+/** Matches the errors that occur if no monitor responds or accepts the key. */
 const UNREACHABLE = /^rados_|timeout|timed out/;
 
 /**
@@ -96,7 +96,7 @@ export async function readCeph(
   const hostOf = (hostname: string | null | undefined) =>
     hostname ? (nodeNamed(hostname) ?? hostname) : undefined;
   const osds = listOsds(tree.data.root, []).map((osd) => {
-    // The name of a bucket is free, so it only stands in for a host name that Ceph does not report.
+    // Bucket names are arbitrary, so they are used only if Ceph reports no host name.
     const host = hostOf(hostnames.get(osd.name)) ?? nodeNamed(osd.buckets.at(-1)?.name);
     return { ...osd, host, isOnNode: nodeNamed(host) !== undefined };
   });
@@ -128,7 +128,7 @@ export async function readCeph(
   };
 }
 
-/** Like `readCeph`, with what matters only before a planned shutdown of the node. */
+/** Like `readCeph`, but adds the ok-to-stop results and restart tasks for a planned shutdown. */
 export async function readCephForShutdown(
   reader: BoundReader,
   node: string,
@@ -172,7 +172,8 @@ function listOsds(entry: OsdTree, buckets: Osd['buckets']): readonly Omit<Osd, '
 }
 
 /**
- * The host name of each OSD. The endpoint does not forward this request, so it is empty if that has no Ceph.
+ * Returns the host name of each OSD. The API node handles this request itself, so the result is empty if that
+ * node has no Ceph.
  */
 async function readOsdHostnames(reader: BoundReader): Promise<ReadonlyMap<string, string | undefined>> {
   try {
@@ -190,22 +191,22 @@ async function readStatus(reader: BoundReader, node: string): Promise<CephStatus
   } catch (error) {
     if (!(error instanceof ProxmoxError) || error.code !== 'ServerError') throw error;
     if (WITHOUT_CEPH.test(error.text)) return undefined;
-    // An admin may have given up Ceph and left its configuration.
+    // An admin may have removed Ceph and left its configuration behind.
     if (UNREACHABLE.test(error.text) && !(await isInUse(reader, node))) return undefined;
     throw error;
   }
 }
 
-/** A Ceph that serves only ceph-csi or S3 has no storage in Proxmox, but its monitors' units are enabled. */
+/**
+ * Whether Ceph has a Proxmox storage or an enabled monitor. A Ceph for ceph-csi or S3 has only the latter.
+ */
 async function isInUse(reader: BoundReader, node: string): Promise<boolean> {
   if (await hasStorage(reader)) return true;
   const { data } = await reader.read(cephServices, apiPath('nodes', node, 'ceph', 'mon'));
   return data.some(({ service }) => service);
 }
 
-/**
- * Whether a storage of Proxmox VE is in the Ceph of these nodes. Storages in another Ceph name its monitors.
- */
+/** Whether a Proxmox storage uses the local Ceph. Storages in an external Ceph set `monhost`. */
 async function hasStorage(reader: BoundReader): Promise<boolean> {
   const { data } = await reader.get('/storage');
   if (!Array.isArray(data)) return true;

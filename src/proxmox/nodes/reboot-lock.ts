@@ -7,12 +7,15 @@ import type { PostOutcome, ProxmoxClient } from '../client/client.ts';
 import type { LockAnswer, RebootHolder } from './node-power.ts';
 
 /**
- * One lock for all who reboot nodes of a cluster, from whichever Kubernetes cluster. Creating a pool is the one step of Proxmox VE that a
- * token can take and that only one can succeed in (docs/proxmox-api.md §14.7).
+ * The pool that serves as the cluster-wide reboot lock, shared by all operators. Creating a pool is the only
+ * atomic create-if-absent operation available to an API token (docs/proxmox-api.md §14.7).
  */
 export const REBOOT_POOL = 'pve-cslb-reboot';
 
-/** A user who may create the pool, but not see it, could never tell who holds it. Proxmox has the last word. */
+/**
+ * Whether the permissions allow creating the lock and reading its holder. Proxmox may still reject the
+ * request.
+ */
 export function mayLockReboots(permissions: Permissions): boolean {
   const own = permissions[`/pool/${REBOOT_POOL}`];
   return ['Pool.Allocate', 'Pool.Audit'].every((privilege) =>
@@ -43,17 +46,20 @@ export async function takeRebootLock(
   }
   if (outcome.kind === 'Done') return { kind: 'Taken' };
   if (outcome.kind === 'Refused' && isOperatorError(outcome.error, 'Forbidden')) return { kind: 'Forbidden' };
-  // The request may have arrived.
+  // The request may have created the pool despite the error.
   await releaseRebootLock(client, holder.id, signal);
   return { kind: 'Failed', message: messageOf(outcome.error) };
 }
 
-/** Proxmox answers so when the pool exists, when it has members, without a quorum, and while another client changes users or pools. */
+/**
+ * Whether Proxmox responded with a server error. It does if the pool exists or has members, if there is no
+ * quorum, or while another client changes users or pools.
+ */
 function isServerError(outcome: PostOutcome): boolean {
   return outcome.kind === 'Refused' && isOperatorError(outcome.error, 'ServerError');
 }
 
-/** The comment of the pool. */
+/** Formats the pool's comment. */
 export function describeLock({ id, name, cluster, node, time, guests, isLease }: RebootHolder): string {
   const start = guests.length === 0 ? '' : ` Guests that start again afterwards: ${guests.join(', ')}.`;
   return `${node} ${isLease ? 'is in maintenance' : 'reboots'}.${start} NodeMaintenance '${name}', ${time}, ${cluster}, ${id}`;
@@ -62,7 +68,7 @@ export function describeLock({ id, name, cluster, node, time, guests, isLease }:
 const LOCK =
   /^([\w.-]+) (reboots|is in maintenance)\.(?: Guests that start again afterwards: ([\d, ]+)\.)? NodeMaintenance '([^']+)', (\S+), (\S+), (\S+)$/;
 
-/** Undefined when a person wrote the comment. */
+/** Parses the pool's comment. Returns undefined if no operator wrote it. */
 export function parseLock(by: string): RebootHolder | undefined {
   const [, node, phase, vmids, name, time, cluster, id] = LOCK.exec(by) ?? [];
   if (!node || !name || !time || !cluster || !id || Number.isNaN(Date.parse(time))) return undefined;
@@ -70,12 +76,12 @@ export function parseLock(by: string): RebootHolder | undefined {
   return { id, name, cluster, node, time, guests, ...(phase !== 'reboots' && { isLease: true }) };
 }
 
-/** @param by What `readRebootLock` gave. */
+/** Whether the lock with the comment `by` has this ID. */
 export function isLockOf(id: string, by: string): boolean {
   return by.endsWith(id);
 }
 
-/** Who has the lock, as the comment of the pool says. Undefined when it is free. */
+/** Returns the pool's comment, which names the holder, or undefined if the lock is free. */
 export async function readRebootLock(reader: ProxmoxReader, signal: AbortSignal) {
   const { data } = await reader.get('/pools', {}, signal);
   if (!Array.isArray(data)) throw unexpected('/pools', 'it is not a list');
@@ -95,7 +101,7 @@ function removeLock(client: ProxmoxClient, signal: AbortSignal): Promise<PostOut
   return changePool((path, pool) => client.delete(path, pool, signal));
 }
 
-/** Proxmox VE 8.1 has deprecated the pool's name in the path. Older releases have only that form. */
+/** Updates or deletes the pool. Falls back to `/pools/NAME`, which is the only form before Proxmox VE 8.1. */
 async function changePool(send: (path: string, pool: Query) => Promise<PostOutcome>): Promise<PostOutcome> {
   const outcome = await send('/pools', { poolid: REBOOT_POOL });
   const isOlder = outcome.kind === 'Refused' && isOperatorError(outcome.error, 'NotImplemented');

@@ -20,7 +20,7 @@ export async function readUptime(reader: BoundReader, node: string) {
 /** GET /nodes/{node}/network (docs/proxmox-api.md §4.14). */
 const interfaces = list(object({ iface: text() }, { exists: anyOf(FLAG, text()) }));
 
-/** Any login may read them. */
+/** Reads the node's physical network interfaces, which needs no privilege. */
 export async function readInterfaces(reader: BoundReader, node: string): Promise<NodeInterfaces> {
   const { data: all } = await reader.read(interfaces, apiPath('nodes', node, 'network'), { type: 'eth' });
   const namesOf = (exist: boolean) =>
@@ -28,7 +28,10 @@ export async function readInterfaces(reader: BoundReader, node: string): Promise
   return { present: namesOf(true), missing: namesOf(false) };
 }
 
-/** A node that shuts down has this task, with or without guests (docs/proxmox-api.md §14.2). */
+/**
+ * Whether the node has started a `stopall` task since the given time. Every shutdown runs one, even without
+ * guests (docs/proxmox-api.md §14.2).
+ */
 export async function isShuttingDown(reader: BoundReader, node: string, since: number): Promise<boolean> {
   const tasks = await readNodeTasks(reader, node, { source: 'all', typefilter: 'stopall' });
   return tasks.some(({ type, starttime }) => type === 'stopall' && starttime * 1_000 >= since);
@@ -37,7 +40,10 @@ export async function isShuttingDown(reader: BoundReader, node: string, since: n
 /** GET /nodes/{node}/apt/versions (docs/proxmox-api.md §14.4). */
 const packages = list(object({ Package: text({ maxLength: 256 }) }, { CurrentState: text() }));
 
-/** `proxmox-kernel-6.17.2-1-pve-signed`, `pve-kernel-5.15.158-2-pve`. Names without a whole release are no kernels. */
+/**
+ * Matches kernel packages such as `proxmox-kernel-6.17.2-1-pve-signed` and `pve-kernel-5.15.158-2-pve`, but
+ * not meta packages.
+ */
 const KERNEL_PACKAGE = /^(?:proxmox|pve)-kernel-(\d+\.\d+\.\d+-[\w.-]*pve)(?:-signed)?$/;
 
 export async function readKernels(reader: BoundReader, node: string): Promise<NodeKernels> {
@@ -46,7 +52,7 @@ export async function readKernels(reader: BoundReader, node: string): Promise<No
     reader.read(packages, apiPath('nodes', node, 'apt', 'versions')),
   ]);
   const { kversion = '', 'current-kernel': current } = status.data;
-  // Before 8.0, only the text has it: `Linux 5.15.158-2-pve #1 SMP ...`.
+  // Before 8.0, the release is only in `kversion`: `Linux 5.15.158-2-pve #1 SMP ...`.
   const running = current?.release ?? kversion.split(' ')[1] ?? '';
   const installed = versions.data
     .filter(({ CurrentState }) => CurrentState === 'Installed')

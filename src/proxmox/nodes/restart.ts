@@ -8,17 +8,17 @@ import { answerTo, NOT_AS_PROXMOX, type Post, type RequestAnswer } from '../clie
 import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
 import type { Restart, StoppedGuests } from './node-power.ts';
 
-/** Guests that a reboot of their node shuts down, and that are started again afterwards (docs/proxmox-api.md §14.2, §14.3). */
+/** Requests for the guests that are restarted after a reboot (docs/proxmox-api.md §14.2, §14.3). */
 
 const STARTS: readonly string[] = ['qmstart', 'vzstart'];
 const STOPS: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];
 
-/** Starts them in their startup order, with one task for all. Sends the request at most once, and never throws. */
+/** Starts guests in their startup order, in one task. Sends the request at most once, and never throws. */
 export async function startGuests(
   post: Post,
   { node, vmids }: { readonly node: string; readonly vmids: readonly number[] },
 ): Promise<RequestAnswer> {
-  // Without `force`, it starts only those with `onboot`.
+  // Without `force`, Proxmox starts only guests with `onboot`.
   const outcome = await post(apiPath('nodes', node, 'startall'), { vms: vmids.join(','), force: 1 });
   return answerTo(outcome, `the start of guests on ${node}`, (upid) =>
     typeof upid === 'string' && parseUpid(upid) ? {} : NOT_AS_PROXMOX,
@@ -34,7 +34,7 @@ export async function readRestarts(
     return newestFirst(tasks, [type], since / 1_000);
   };
   const [stopAll, [start]] = await Promise.all([read('stopall'), read('startall')]);
-  // People may run this task too, also after the boot.
+  // Users can run `stopall` too, so the shutdown's task is taken to be root's earliest one.
   const shutdown = stopAll.findLast(({ upid }) => parseUpid(upid)?.user === 'root@pam');
   const restarts = await Promise.all(
     guests.map(async (guest) => {
@@ -47,7 +47,11 @@ export async function readRestarts(
   return new Map(restarts);
 }
 
-/** @param shutdownSeconds When the node began to shut its guests down; undefined when it lost power before. */
+/**
+ * Derives a guest's restart state from its tasks.
+ *
+ * @param shutdownSeconds When the node started to stop its guests; undefined if it lost power before that.
+ */
 function restartOf(
   tasks: readonly TaskEntry[],
   shutdownSeconds: number | undefined,
@@ -70,13 +74,13 @@ function newestFirst(tasks: readonly TaskEntry[], types: readonly string[], sinc
     .sort((one, other) => other.starttime - one.starttime);
 }
 
-/** The UUID that a VM shows its guest system. Undefined when its configuration has none. */
+/** Reads a VM's SMBIOS UUID. Returns undefined if its configuration has none. */
 export async function readSystemUuid(reader: BoundReader, guest: GuestOnNode): Promise<string | undefined> {
   const { data } = await reader.read(vmConfig, guestPath(guest, 'config'), { current: 1 });
   return /(?:^|,)uuid=([0-9a-f-]{36})(?:,|$)/i.exec(String(data.smbios1))?.[1]?.toLowerCase();
 }
 
-/** The guests that their node starts when it boots, also those that a user has stopped on purpose. */
+/** Returns the VMIDs of the guests with `onboot`, which start on boot even if a user has stopped them. */
 export async function startingWithNode(reader: BoundReader, guests: readonly GuestOnNode[]) {
   const answers = await Promise.all(
     guests.map(async (guest) => {

@@ -8,7 +8,7 @@ import type { NodeStake } from './node-power.ts';
 import { readQuorum } from './quorum.ts';
 import { toReading } from './reading.ts';
 
-/** Consoles, which people leave open, and the other end of a migration. */
+/** Matches the tasks that do not block a reboot: open consoles and incoming migration tunnels. */
 const HARMLESS_TASK = /^(?:vnc|spice)|mtunnel$/;
 
 const DAY_SECONDS = 86_400;
