@@ -1,40 +1,45 @@
-// Runs test suites: all of them, or those named.
+// Runs all test suites, or the named ones.
 //
-//   node scripts/test.ts [lint] [unit] [property] [integration] [chart] [e2e] [image] [MOCHA OPTION ...]
+//   node scripts/test.ts [core|extended] [lint] [unit] [property] [integration] [chart] [e2e] [image] [MOCHA OPTION ...]
 //
-// A suite is cut into parts. Several parts run at the same time, each in processes of its own, and each shows what it printed when it has
-// ended. With a mocha option, such as --grep, the suites run whole and one after the other, and you see their output at once.
+// `core` and `extended` select a tier (test/tiers.ts). By default both run.
 //
-// At the end it lists the test files that took longest, repeats every failure, and prints "N passed, N failed, N skipped" for all suites
-// together. It exits with 1 when anything failed.
+// Each suite is split into parts that run concurrently, each in its own process. A part's output is printed when the
+// part ends. With a mocha option such as --grep, the suites run one after the other and print immediately.
 //
-// A suite in which no test ran counts as failed. So when you pass --grep, also name the suite.
+// The summary lists the slowest files, repeats every failure and ends with "N passed, N failed, N skipped". The
+// time of every file is written to .cache/test-times-TIER.tsv. The exit code is 1 if a test failed or a suite
+// ran no test, so name the suite when you pass --grep.
+import { mkdirSync, writeFileSync } from 'node:fs';
 import {
   addCounts,
   type Counts,
   closingLine,
   failureLines,
+  fileTimes,
   NOTHING,
+  requireTests,
   slowestFiles,
   timeLine,
 } from './test/counts.ts';
 import { runLintSuite } from './test/lint-suite.ts';
 import { type MochaSuite, runMochaSuite, testFiles } from './test/mocha-suite.ts';
 import { inParts, type Part, runInTurn, runSideBySide } from './test/test-parts.ts';
+import { filesOfTier, TIERS } from './test/tiers.ts';
 
 interface Suite extends MochaSuite {
-  /** Each takes some minutes. More would cost more: parts of `chart` and `e2e` have a control plane each. */
+  /** The number of processes. Each part of `chart` and `e2e` pays for starting its own control plane. */
   readonly parts: number;
 }
 
 const SEED_HOOKS = ['test/support/properties/seed-hooks.ts'];
 const CONTROL_PLANE_HOOKS = ['test/support/control-plane/e2e-hooks.ts'];
 
-// The time limits only catch tests that hang. They are generous because a busy machine can be many times slower.
+// The timeouts only catch tests that hang. They are generous because a busy machine can be many times slower.
 // Suites that wait a lot come before those that compute, so that the last parts end at about the same time.
 const MOCHA_SUITES: readonly Suite[] = [
-  { name: 'unit', parts: 2, timeoutSeconds: 120, require: SEED_HOOKS },
-  { name: 'e2e', parts: 6, timeoutSeconds: 300, require: CONTROL_PLANE_HOOKS },
+  { name: 'unit', parts: 3, timeoutSeconds: 120, require: SEED_HOOKS },
+  { name: 'e2e', parts: 5, timeoutSeconds: 300, require: CONTROL_PLANE_HOOKS },
   { name: 'image', parts: 1, timeoutSeconds: 600, require: ['test/support/image/image-hooks.ts'] },
   { name: 'chart', parts: 2, timeoutSeconds: 300, require: CONTROL_PLANE_HOOKS },
   { name: 'integration', parts: 4, timeoutSeconds: 300, require: [] },
@@ -44,29 +49,32 @@ const MOCHA_SUITES: readonly Suite[] = [
 const SUITES: readonly string[] = ['lint', ...MOCHA_SUITES.map(({ name }) => name)];
 
 function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[] {
-  if (name === 'lint') return [{ suite: name, title: name, run: runLintSuite }];
+  if (name === 'lint') return tier === 'extended' ? [] : [{ suite: name, title: name, run: runLintSuite }];
   return MOCHA_SUITES.filter((suite) => suite.name === name).flatMap((suite) => {
-    const all = inParts(testFiles(suite), mochaOptions.length === 0 ? suite.parts : 1);
+    const all = inParts(filesOfTier(testFiles(suite), tier), mochaOptions.length === 0 ? suite.parts : 1);
     return all.map((files, index) => ({
       suite: name,
       title: all.length === 1 ? name : `${name}, part ${index + 1} of ${all.length}`,
-      run: (output) => runMochaSuite(suite, files, mochaOptions, output),
+      run: (output) => runMochaSuite(suite, { files, tier, mochaOptions }, output),
     }));
   });
 }
 
 function summary(total: Counts): string {
-  const time = args.length === 0 ? [timeLine(performance.now())] : [];
+  const time = tier === 'core' && args.length === 0 ? [timeLine(performance.now())] : [];
   return ['', ...slowestFiles(total), ...time, '', ...failureLines(total), closingLine(total)].join('\n');
 }
 
-const args = process.argv.slice(2);
+const tier = TIERS.find((name) => name === process.argv[2]);
+const args = process.argv.slice(tier === undefined ? 2 : 3);
 const firstOption = args.findIndex((arg) => arg.startsWith('-'));
 const named = firstOption === -1 ? args : args.slice(0, firstOption);
 const mochaOptions = args.slice(named.length);
 const unknown = named.find((name) => !SUITES.includes(name));
 if (unknown === undefined) {
-  const names = named.length === 0 ? SUITES : SUITES.filter((name) => named.includes(name));
+  const names = SUITES.filter((name) =>
+    named.length === 0 ? partsOf(name, []).length > 0 : named.includes(name),
+  );
   const parts = names.flatMap((name) => partsOf(name, mochaOptions));
   const results = await (mochaOptions.length > 0 || parts.length === 1
     ? runInTurn(parts)
@@ -74,18 +82,22 @@ if (unknown === undefined) {
   let total = NOTHING;
   console.log('');
   for (const name of names) {
-    const counts = results
-      .filter(({ suite }) => suite === name)
-      .reduce((sum, part) => addCounts(sum, part.counts), NOTHING);
+    const counts = requireTests(
+      results
+        .filter(({ suite }) => suite === name)
+        .reduce((sum, part) => addCounts(sum, part.counts), NOTHING),
+    );
     console.log(`${name}: ${closingLine(counts)}`);
     total = addCounts(total, {
       ...counts,
       failures: counts.failures.map((failure) => `${name}: ${failure}`),
     });
   }
+  mkdirSync('.cache', { recursive: true });
+  writeFileSync(`.cache/test-times-${tier ?? 'all'}.tsv`, fileTimes(total));
   console.log(summary(total));
   process.exitCode = total.failures.length === 0 ? 0 : 1;
 } else {
-  console.error(`There is no test suite ${unknown}, but ${SUITES.join(', ')}.`);
+  console.error(`Unknown test suite ${unknown}: choose from ${SUITES.join(', ')}.`);
   process.exitCode = 1;
 }

@@ -30,6 +30,7 @@ jobs:
           path: ~/.cache/pve-cslb-operator
           key: tools-${{ runner.os }}-${{ runner.arch }}-${{ hashFiles('scripts/tools/*/go.mod') }}
       - run: npm test
+      - run: npm run test:extended
       # As root, which buildah needs to build and run an image without a container engine, and sshd to let somebody in.
       - name: Test the image, and cslb over SSH
         run: |

@@ -27,7 +27,7 @@ export function addCounts(one: Counts, other: Counts): Counts {
 const SLOW_FILES = 20;
 const SLOW_SECONDS = 2;
 
-/** The files that a faster run has to begin with. */
+/** Lists the slowest files for the summary of a run. */
 export function slowestFiles({ files }: Counts): string[] {
   const slow = files
     .filter(({ seconds }) => seconds >= SLOW_SECONDS)
@@ -39,12 +39,26 @@ export function slowestFiles({ files }: Counts): string[] {
   return ['The slowest test files:', ...lines];
 }
 
-/** New tests have to fit in as well (docs/development/releasing.md). */
-const MOST_MINUTES = 10;
+/** Formats the seconds of every file as tab-separated lines, slowest first. */
+export function fileTimes({ files }: Counts): string {
+  return files
+    .toSorted((a, b) => b.seconds - a.seconds)
+    .map(({ name, seconds }) => `${seconds.toFixed(1)}\t${name}\n`)
+    .join('');
+}
+
+/** Fails a suite in which no test ran. A single part may be empty, if all its tests are in the other tier. */
+export function requireTests(suite: Counts): Counts {
+  const isEmpty = suite.passed + suite.skipped + suite.failures.length === 0;
+  return isEmpty ? { ...NOTHING, failures: ['no test ran'] } : suite;
+}
+
+/** The time budget of `npm test` (docs/development/releasing.md). */
+const BUDGET_MINUTES = 10;
 
 export function timeLine(milliseconds: number): string {
   const minutes = (milliseconds / 60_000).toFixed(1);
-  return `All tests took ${minutes} minutes. On two cores, they may take ${MOST_MINUTES}.`;
+  return `The core tests took ${minutes} minutes. On two cores, their budget is ${BUDGET_MINUTES}.`;
 }
 
 /** The last line of a test run. Tools read it, so nothing may follow it. */
@@ -60,8 +74,8 @@ export function failureLines({ failures }: Counts): string[] {
 }
 
 /**
- * Judges a mocha run. It counts as a failure when mocha broke off, ran no test, or exited with an error although no test
- * failed. The last happens when a test file does not load, or after an error that follows the last test.
+ * Evaluates a mocha run. It counts as a failure when mocha crashed, or exited with an error although no test
+ * failed. The latter happens when a test file does not load, or after an error that follows the last test.
  *
  * @param reported what the counts reporter wrote; undefined when it wrote nothing
  * @param exitCode null when a signal ended mocha
@@ -69,7 +83,6 @@ export function failureLines({ failures }: Counts): string[] {
 export function judgeMochaRun(reported: Counts | undefined, exitCode: number | null): Counts {
   if (reported === undefined) return { ...NOTHING, failures: ['mocha broke off'] };
   if (reported.failures.length > 0) return reported;
-  if (reported.passed + reported.skipped === 0) return { ...NOTHING, failures: ['no test ran'] };
   if (exitCode === 0) return reported;
   return { ...reported, failures: [`mocha ended badly after its last test: exit code ${exitCode}`] };
 }

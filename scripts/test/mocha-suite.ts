@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type Counts, judgeMochaRun } from './counts.ts';
 import type { Output } from './test-parts.ts';
+import type { Tier } from './tiers.ts';
 
 /** The mocha tests in the files `*.test.ts` under `test/<name>`. */
 export interface MochaSuite {
@@ -13,6 +14,13 @@ export interface MochaSuite {
   readonly timeoutSeconds: number;
   /** Modules with root hooks. */
   readonly require: readonly string[];
+}
+
+/** The tests to run. Without a tier, both tiers run. */
+interface Selection {
+  readonly files: readonly string[];
+  readonly tier: Tier | undefined;
+  readonly mochaOptions: readonly string[];
 }
 
 const CHECK_MS = 500;
@@ -25,18 +33,22 @@ export function testFiles({ name }: MochaSuite): readonly string[] {
 /** Runs some files of a suite in one process. */
 export async function runMochaSuite(
   suite: MochaSuite,
-  files: readonly string[],
-  mochaOptions: readonly string[],
+  { files, tier, mochaOptions }: Selection,
   output: Output,
 ): Promise<Counts> {
   const scratch = mkdtempSync(join(tmpdir(), 'pve-cslb-test-'));
   const countsFile = join(scratch, 'counts.json');
+  const tierHooks = tier === undefined ? [] : ['--require=scripts/test/tier-hooks.ts'];
   try {
-    const child = spawn('mocha', [...mochaArguments(suite, countsFile), ...mochaOptions, ...files], {
-      // Halves the start of every Node process: mocha, and each `cslb` that a test starts from its sources.
-      env: { NODE_COMPILE_CACHE: resolve('.cache/compiled'), ...process.env },
-      stdio: ['inherit', output, output],
-    });
+    const child = spawn(
+      'mocha',
+      [...mochaArguments(suite, countsFile), ...tierHooks, ...mochaOptions, ...files],
+      {
+        // Halves the start of every Node process: mocha, and each `cslb` that a test starts from its sources.
+        env: { NODE_COMPILE_CACHE: resolve('.cache/compiled'), ...process.env, TEST_TIER: tier },
+        stdio: ['inherit', output, output],
+      },
+    );
     const watch = killWhenItLingers(child, countsFile, suite.name);
     const [exitCode]: (number | null)[] = await once(child, 'exit');
     clearInterval(watch);

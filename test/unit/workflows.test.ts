@@ -84,7 +84,7 @@ describe('the workflows', () => {
   it('test every push and every pull request', () => {
     const ci = workflow('ci');
     expect(ci.on).to.have.keys('push', 'pull_request', 'workflow_call');
-    expect(steps(ci).map(({ run }) => run)).to.include('npm test');
+    expect(steps(ci).map(({ run }) => run)).to.include.members(['npm test', 'npm run test:extended']);
     expect(ci.jobs.test?.permissions).to.equal(undefined);
   });
 

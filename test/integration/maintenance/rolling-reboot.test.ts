@@ -11,7 +11,7 @@ describe('the maintenance of a simulated cluster', () => {
 
   afterEach(() => world.close());
 
-  it('reboots five nodes with 60 guests one after the other, stops nobody, and moves each guest 1.3 times at most, though its operator is killed at each request', async () => {
+  it('reboots five nodes with 60 guests one after the other, stops nobody, and moves each guest 1.3 times at most, though its operator is killed at each request @extended', async () => {
     world = await openRebootWorld(rebootCluster());
     const { cluster } = world.simulator;
     for (let node = 1; node <= 5; node += 1) {

@@ -1,3 +1,4 @@
+import { EXTENDED_TAG } from '../../../scripts/test/tiers.ts';
 import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
 import { createTestNamespace, sharedControlPlane } from '../control-plane/shared-control-plane.ts';
 import { installCrds } from '../crds/install-crds.ts';
@@ -5,6 +6,14 @@ import { type Connection, connectAsAdmin } from '../crds/widget-crd.ts';
 import { readScenarios } from './read-scenarios.ts';
 import { runScenario } from './run-scenario.ts';
 import { openScenarioWorld } from './scenario-world.ts';
+
+/** The scenarios that `npm test` runs, one or two of each subject. `npm run test:extended` runs the others. */
+const CORE_SCENARIOS = [
+  ...['balances', 'optimize', 'dry-run', 'approve', 'cooldown', 'outside-window'],
+  ...['drain', 'kept-apart', 'ha-moves', 'local-disk', 'container-restart', 'room-for-failures'],
+  ...['failed-migration', 'lost-answer', 'operator-killed', 'quorum-lost', 'unauthorized'],
+  ...['reboots', 'reboot-ceph-warning', 'reboot-guests-left', 'reboot-ha'],
+];
 
 /** Declares a test for each of the chosen files of `test/scenarios`. */
 export function testScenarios(title: string, isChosen: (name: string) => boolean): void {
@@ -22,7 +31,8 @@ export function testScenarios(title: string, isChosen: (name: string) => boolean
     after(() => connection.kubeConfig.close());
 
     for (const { name, scenario } of readScenarios().filter((file) => isChosen(file.name))) {
-      it(`${name}: ${scenario.title}`, async () => {
+      const tag = CORE_SCENARIOS.includes(name) ? '' : ` ${EXTENDED_TAG}`;
+      it(`${name}: ${scenario.title}${tag}`, async () => {
         const controlPlane = await sharedControlPlane();
         const namespace = await createTestNamespace(`scenario-${name}`);
         const world = await openScenarioWorld(scenario, { controlPlane, client, namespace });

@@ -158,7 +158,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(nodeOf(world).metadata.annotations).to.deep.equal({});
   });
 
-  it('comes to the same end when the operator is killed after any of its calls', async () => {
+  it('comes to the same end when the operator is killed after any of its calls @extended', async () => {
     const whole = worldWithWorker();
     await runUntil(whole, () => stateOf(whole, 'pve3') === 'Drained');
     const first = whole.ioCalls;

@@ -2,8 +2,10 @@ import { expect } from 'chai';
 import {
   closingLine,
   failureLines,
+  fileTimes,
   judgeMochaRun,
   NOTHING,
+  requireTests,
   slowestFiles,
   timeLine,
 } from '../../../../scripts/test/counts.ts';
@@ -36,11 +38,14 @@ describe('counts of a test run', () => {
       '    70 s  slower.test.ts',
       '    10 s  slow.test.ts',
     ]);
+    expect(fileTimes({ ...NOTHING, files })).to.equal(
+      '70.0\tslower.test.ts\n9.6\tslow.test.ts\n0.1\tquick.test.ts\n',
+    );
     expect(slowestFiles(NOTHING)).to.deep.equal([]);
   });
 
   it('say how much of their time the tests took', () => {
-    expect(timeLine(504_000)).to.equal('All tests took 8.4 minutes. On two cores, they may take 10.');
+    expect(timeLine(504_000)).to.equal('The core tests took 8.4 minutes. On two cores, their budget is 10.');
   });
 
   it('are what mocha reported', () => {
@@ -50,7 +55,8 @@ describe('counts of a test run', () => {
   });
 
   it('hold a failure where no test ran', () => {
-    expect(judgeMochaRun(NOTHING, 0)).to.deep.equal({ ...NOTHING, failures: ['no test ran'] });
+    expect(requireTests(PASSED)).to.deep.equal(PASSED);
+    expect(requireTests(NOTHING)).to.deep.equal({ ...NOTHING, failures: ['no test ran'] });
   });
 
   it('hold a failure where mocha broke off before it reported', () => {

@@ -1,0 +1,72 @@
+import {
+  closeSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { runMochaSuite } from '../../../../scripts/test/mocha-suite.ts';
+import { EXTENDED_FILES, EXTENDED_TAG, filesOfTier, type Tier } from '../../../../scripts/test/tiers.ts';
+
+const SAMPLE = `
+describe('mixed', () => {
+  it('quick', () => console.log('ran quick'));
+  it('slow ${EXTENDED_TAG}', () => console.log('ran slow'));
+});
+describe('build ${EXTENDED_TAG}', () => {
+  before(() => console.log('ran hook'));
+  it('built', () => console.log('ran built'));
+});`;
+
+async function runSample(tier: Tier | undefined, ...mochaOptions: readonly string[]) {
+  const folder = mkdtempSync(join(tmpdir(), 'cslb-tiers-'));
+  const [file, log] = [join(folder, 'sample.cjs'), join(folder, 'log')];
+  const output = openSync(log, 'w');
+  try {
+    writeFileSync(file, SAMPLE);
+    const suite = { name: 'sample', timeoutSeconds: 60, require: [] };
+    await runMochaSuite(suite, { files: [file], tier, mochaOptions }, output);
+    return readFileSync(log, 'utf8').match(/(?<=^ran )\w+/gm);
+  } finally {
+    closeSync(output);
+    rmSync(folder, { recursive: true });
+  }
+}
+
+describe('the test tiers', () => {
+  const all = globSync('test/**/*.test.ts');
+  const core = filesOfTier(all, 'core');
+  const importing = (module: string) =>
+    all.filter((file) => new RegExp(`from '.*/support/${module}`).test(readFileSync(file, 'utf8')));
+
+  it('run each test and its hooks in exactly one tier', async () => {
+    expect(await runSample('core')).to.deep.equal(['quick']);
+    expect(await runSample('extended')).to.deep.equal(['slow', 'hook', 'built']);
+    expect(filesOfTier(all, 'extended')).to.have.members(all);
+  });
+
+  it('leave --grep usable, with or without a tier', async () => {
+    expect(await runSample('extended', '--grep', 'mixed')).to.deep.equal(['slow']);
+    expect(await runSample(undefined, '--grep', 'mixed')).to.deep.equal(['quick', 'slow']);
+  });
+
+  it('list only files that exist', () => {
+    expect(EXTENDED_FILES.filter((file) => !existsSync(file))).to.deep.equal([]);
+  });
+
+  it('keep the compatibility guard in `npm test`', () => {
+    expect(importing('released/')).to.not.have.length(0);
+    expect(core).to.include.members(importing('released/'));
+  });
+
+  it("keep the build of Argo CD's diff engine out of `npm test`", () => {
+    expect(importing('third-party/argo-cd-diff')).to.not.have.length(0);
+    expect(EXTENDED_FILES).to.include.members(importing('third-party/argo-cd-diff'));
+  });
+});
