@@ -1,7 +1,7 @@
 /**
- * The condition types of our kinds. Ready, Reconciling and Stalled have the meaning that kstatus defines, which GitOps tools use.
- * Reconciling and Stalled exist only while they are True, Drained only while a policy has `drainNodes`, and SurvivesNodeLoss only while it has
- * `failures`.
+ * The condition types of our kinds. Ready, Reconciling and Stalled follow kstatus, which GitOps tools use.
+ * Reconciling and Stalled are present only while True. Drained is present only if a policy sets `drainNodes`,
+ * and SurvivesNodeLoss only if it sets `failures`.
  */
 export const CONDITION = {
   Ready: 'Ready',

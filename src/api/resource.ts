@@ -1,4 +1,4 @@
-/** The API group, version and names of our kinds, and the annotations they heed. */
+/** The API group, version, kind names and annotations of our resources. */
 export const GROUP = 'pve-cslb.io';
 const VERSION = 'v1alpha1';
 export const API_VERSION = `${GROUP}/${VERSION}` as const;
@@ -6,21 +6,21 @@ export const API_VERSION = `${GROUP}/${VERSION}` as const;
 export const PVE_CLUSTER = kindCalled('PveCluster', 'pveclusters');
 export const BALANCE_POLICY = kindCalled('BalancePolicy', 'balancepolicies');
 export const NODE_MAINTENANCE = kindCalled('NodeMaintenance', 'nodemaintenances');
-/** Only the operator writes it. */
+/** GuestReports are written only by the operator. */
 export const GUEST_REPORT = kindCalled('GuestReport', 'guestreports');
 
-/** Any new value asks for an evaluation at once. */
+/** Setting this annotation to a new value requests an immediate evaluation. */
 export const REQUESTED_AT = `${GROUP}/requested-at`;
-/** On a BalancePolicy: `<plan id>` lets exactly that plan run, once. */
+/** Setting this annotation on a BalancePolicy to a plan ID approves exactly that plan for one run. */
 export const APPROVE = `${GROUP}/approve`;
 /**
- * Any new value says that nodes are mended: a BalancePolicy migrates to those again to which migrations failed, and a
- * NodeMaintenance goes on after one that has failed.
+ * Setting this annotation to a new value declares failed nodes fixed. A BalancePolicy uses them as migration
+ * targets again, and a NodeMaintenance continues after its failed node.
  */
 export const RETRY_NODES = `${GROUP}/retry-nodes`;
 /** The finalizer of a NodeMaintenance while a node reboots. */
 export const REBOOT = `${GROUP}/reboot`;
-/** On a GuestReport: the name of its policy, or a shorter text that stands for it (`policyLabel`). */
+/** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */
 export const POLICY_LABEL = `${GROUP}/policy`;
 
 function kindCalled<const K extends string, const P extends string>(kind: K, plural: P) {

@@ -1,13 +1,18 @@
 import type { Clock } from './clock.ts';
 
-/** Calls `listener` once when the signal is aborted, at once if it already is. The returned function removes the listener. */
+/**
+ * Calls `listener` once when the signal is aborted, or immediately if it already is. The returned function
+ * removes the listener.
+ */
 export function whenAborted(signal: AbortSignal, listener: () => void): () => void {
   if (signal.aborted) listener();
   else signal.addEventListener('abort', listener, { once: true });
   return () => signal.removeEventListener('abort', listener);
 }
 
-/** Settles as `promise` does, but rejects with the signal's reason when that is aborted first. The work itself goes on. */
+/**
+ * Settles like `promise`, or rejects with the signal's reason on an earlier abort. The work is not cancelled.
+ */
 export async function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   const aborted = Promise.withResolvers<never>();
   const removeListener = whenAborted(signal, () => aborted.reject(signal.reason));
@@ -24,13 +29,13 @@ const WORK_ENDED = new Error('The work has ended.');
 export interface TimeLimit {
   readonly clock: Pick<Clock, 'sleep'>;
   readonly milliseconds: number;
-  /** What the signal is aborted with when the time is up. */
+  /** The abort reason on a timeout. */
   readonly reason?: Error;
 }
 
 /**
- * Runs `work` with a signal that is aborted when `signal` is, or when the time is up. The work has to end by itself then, and its signal
- * means nothing any more afterwards.
+ * Runs `work` with a signal that is aborted on a timeout or when `signal` is aborted. `work` must honour that
+ * signal, which no longer fires once `work` has settled.
  */
 export async function withTimeLimit<T>(
   { clock, milliseconds, reason }: TimeLimit,
@@ -39,7 +44,8 @@ export async function withTimeLimit<T>(
 ): Promise<T> {
   const limited = new AbortController();
   const ended = new AbortController();
-  // Not AbortSignal.any: `signal` may live as long as the process, and Node 22 keeps a little of each signal that depends on it.
+  // Avoid AbortSignal.any: `signal` may live as long as the process, and Node 22 leaks a little memory for
+  // each signal derived from it.
   const removeListener = whenAborted(signal, () => limited.abort(signal.reason));
   clock.sleep(milliseconds, ended.signal).then(
     () => limited.abort(reason ?? new Error(`nothing came for ${milliseconds / 1_000} s`)),

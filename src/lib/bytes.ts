@@ -1,6 +1,6 @@
 const UNITS = ['Ki', 'Mi', 'Gi', 'Ti', 'Pi'] as const;
 
-/** Rounds bytes for people to a Kubernetes quantity with at most one decimal: `512Mi`, `1.5Gi`. */
+/** Formats bytes as a Kubernetes quantity, rounded to at most one decimal: `512Mi`, `1.5Gi`. */
 export function formatBytes(bytes: number): string {
   if (!Number.isFinite(bytes) || bytes < 1024) return `${Math.max(0, Math.round(bytes) || 0)}`;
   const power = Math.min(UNITS.length, Math.floor(Math.log2(bytes) / 10));
@@ -8,7 +8,9 @@ export function formatBytes(bytes: number): string {
   return `${value}${UNITS[power - 1]}`;
 }
 
-/** Parses a binary quantity such as `64Gi`, `1.5Mi` or `4096` into whole bytes. Undefined for any other text. */
+/**
+ * Parses a binary quantity such as `64Gi`, `1.5Mi` or `4096` into whole bytes. Undefined for any other text.
+ */
 export function parseBytes(quantity: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)(Ki|Mi|Gi|Ti|Pi)?$/.exec(quantity);
   if (!match) return undefined;

@@ -10,7 +10,7 @@ export interface Clock {
   sleep(milliseconds: number, signal?: AbortSignal): Promise<void>;
 }
 
-// Node fires a timer at once if it is set for longer than this, so longer sleeps are split.
+// Node fires a timer immediately if it is set for longer than this, so longer sleeps are split.
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
@@ -31,7 +31,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** A clock that runs `speed` times faster than `base`, starting at the base's present. */
+/** Returns a clock that runs `speed` times faster than `base`, starting at the current time of `base`. */
 export function scaledClock(base: Clock, speed: number): Clock {
   const wallStart = base.now();
   const monotonicStart = base.monotonic();

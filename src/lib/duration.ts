@@ -1,9 +1,12 @@
 const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
 const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
-// Sticky: without that, the search begins anew at each digit, which takes long for a long number.
+// The sticky flag keeps the search from restarting at each digit, which is slow for a long number.
 const COMPONENT = /([\d.]+)(ms|s|m|h)/gy;
 
-/** Parses a Go-style duration such as `90s`, `1h30m` or `1.5h` into milliseconds. Undefined for any other text. */
+/**
+ * Parses a Go-style duration such as `90s`, `1h30m` or `1.5h` into milliseconds. Undefined for any other
+ * text.
+ */
 export function parseDuration(text: string): number | undefined {
   if (text === '0') return 0;
   if (!DURATION.test(text)) return undefined;

@@ -1,12 +1,12 @@
 /**
- * The catalogue of everything that can go wrong, by who must act:
- * - `Retry`: no person. The operator tries again soon, with growing pauses.
- * - `Wait`: no person. Something else must happen first, and the operator looks again at a fixed interval.
- * - `Stall`: the person who owns the cluster, Secret or policy. The operator looks again slowly, and at once when one of them
- *   changes.
- * - `User`: the person at the terminal. The command ends with exit code 2.
+ * All error codes, each with the action that it requires:
+ * - `Retry`: the operator retries with exponential backoff.
+ * - `Wait`: something else must happen first, so the operator checks again at a fixed interval.
+ * - `Stall`: a user must fix the cluster, Secret or policy. The operator checks again at a long interval, and
+ *   immediately when one of them changes.
+ * - `User`: the command's user must correct the input. The command exits with code 2.
  *
- * `controllers/error-outcomes.ts` has what a controller does with each code: requeue, condition, event and log level.
+ * `error-outcomes.ts` maps each code to a controller's requeue, condition, event and log level.
  */
 const CATALOGUE = {
   // The Proxmox API
@@ -49,7 +49,9 @@ export type ErrorCode = keyof typeof CATALOGUE;
 export const ERROR_CODES = Object.keys(CATALOGUE) as readonly ErrorCode[];
 export type ErrorAction = (typeof CATALOGUE)[ErrorCode];
 
-/** An error with a code of the catalogue. Its message says what is wrong with what, and what to do. It never contains a secret. */
+/**
+ * An error with a code from the catalogue. Its message states the problem and the fix, and has no secrets.
+ */
 export class OperatorError extends Error {
   override readonly name = 'OperatorError';
   readonly code: ErrorCode;
@@ -64,17 +66,17 @@ export class OperatorError extends Error {
   }
 }
 
-/** A command was used wrongly. */
+/** Returns the error for an invalid command line. */
 export function usageError(message: string, cause?: unknown): OperatorError {
   return new OperatorError('Usage', message, cause === undefined ? undefined : { cause });
 }
 
-/** A command was given something that it cannot work with. */
+/** Returns the error for input that a command cannot use. */
 export function invalidInput(message: string, cause?: unknown): OperatorError {
   return new OperatorError('InvalidInput', message, cause === undefined ? undefined : { cause });
 }
 
-/** The result, or `InvalidInput` with a message that says why there is none. */
+/** Awaits `result`, and converts a rejection to `InvalidInput` with the message from `describe`. */
 export async function orInvalidInput<T>(result: Promise<T>, describe: (why: string) => string): Promise<T> {
   try {
     return await result;

@@ -1,15 +1,15 @@
 import { isRecord } from './is-record.ts';
 
-/** Reads of JSON and YAML from other programs. */
+/** Lenient accessors for JSON and YAML from other programs. */
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** No fields for anything but an object. */
+/** Returns the value if it is an object, and an empty object otherwise. */
 export function fieldsOf(value: unknown): Fields {
   return isRecord(value) ? value : {};
 }
 
-/** Those of a JSON text; none when it is no JSON. */
+/** Parses a JSON object. Returns an empty object for any other text. */
 export function fieldsIn(json: string): Fields {
   try {
     return fieldsOf(JSON.parse(json));
@@ -22,7 +22,10 @@ export function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** Undefined for an empty text, which counts as absent. A name or a password may look like a number. */
+/**
+ * Returns a non-empty string, or undefined. Numbers and booleans are converted, because YAML may parse a name
+ * or password as one.
+ */
 export function textOf(value: unknown): string | undefined {
   if (typeof value === 'number' || typeof value === 'boolean') return String(value);
   return typeof value === 'string' && value !== '' ? value : undefined;

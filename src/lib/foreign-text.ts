@@ -1,9 +1,10 @@
 /**
- * Text of others (a guest's name, an error message) that ends up in conditions, Events, logs and terminals. There a line break
- * would forge a line, an escape sequence would command the terminal, and a change of direction would show another text.
+ * The characters to remove from untrusted text, such as guest names, before it reaches conditions, Events,
+ * logs or terminals. A line break could forge a log line, an escape sequence could control the terminal, and
+ * a bidirectional override could disguise the text.
  */
 const UNPRINTABLE = /[\p{Cc}\u2028\u2029\u202A-\u202E\u2066-\u2069]+/gu;
-/** As a JSON text may have them. Most have none. */
+/** A quick test for whether JSON text may contain unprintable characters. Most responses contain none. */
 const UNPRINTABLE_IN_JSON = /\\[bfnrtu]|[\u007F-\u009F\u2028\u2029\u202A-\u202E\u2066-\u2069]/;
 const WHITESPACE_ESCAPES = 'bfnrt';
 const BACKSLASH = 0x5c;
@@ -14,8 +15,8 @@ export function oneLine(text: string): string {
 }
 
 /**
- * The same JSON text, with a blank for each unprintable character in its strings. It goes from character to character, because a
- * regular expression takes memory for each match, and a hostile text has millions of them.
+ * Replaces each unprintable character in the strings of a JSON text with a space. It uses a loop, because a
+ * regular expression allocates memory for each match and hostile text can have millions of matches.
  */
 export function printableJson(json: string): string {
   if (!UNPRINTABLE_IN_JSON.test(json)) return json;
@@ -24,7 +25,7 @@ export function printableJson(json: string): string {
   for (let index = 0; index < json.length; length += 1) {
     const width = unprintableWidth(json, index);
     if (width === 0 && json.charCodeAt(index) === BACKSLASH) {
-      // The next character belongs to it, and begins no escape.
+      // Copy the backslash together with the escaped character, which must not start another escape.
       codes[length] = BACKSLASH;
       length += 1;
       index += 1;
@@ -35,10 +36,10 @@ export function printableJson(json: string): string {
   return Buffer.from(codes.buffer, 0, 2 * length).toString('utf16le');
 }
 
-/** How much of a JSON text the unprintable character at this place takes. 0 when there is none. */
+/** Returns the length of the unprintable character or its escape at `index`, or 0 if there is none. */
 function unprintableWidth(json: string, index: number): number {
   const code = json.charCodeAt(index);
-  // JSON has the control characters below only as escapes.
+  // In JSON strings, control characters below 0x20 occur only as escapes.
   if (code !== BACKSLASH) return code >= 0x7f && isUnprintable(code) ? 1 : 0;
   const letter = json.charAt(index + 1);
   if (letter !== 'u') return letter !== '' && WHITESPACE_ESCAPES.includes(letter) ? 2 : 0;

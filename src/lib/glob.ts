@@ -1,6 +1,6 @@
 /** Whether the whole `text` matches a glob with `*` (any characters, even `/`) and `?` (one character). */
 function matchesGlob(glob: string, text: string): boolean {
-  // It only ever goes back to the last star, so no pattern is slow. A regular expression could take exponential time.
+  // Backtrack only to the last star, so no pattern is slow. A regular expression could take exponential time.
   let at = 0;
   let pattern = 0;
   let star = -1;

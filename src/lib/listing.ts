@@ -4,12 +4,12 @@ export function someOf(items: readonly string[], named = 5, separator = ', '): s
   return items.slice(0, named).join(separator) + (more > 0 ? ` and ${more} more` : '');
 }
 
-/** `1 guest` or `3 guests`. */
+/** Formats a count with its noun: `1 guest` or `3 guests`. */
 export function countOf(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? '' : 's'}`;
 }
 
-/** The texts without those that a condition left out: `present([isLate && 'It is late.'])`. */
+/** Drops false and undefined from a list of conditional strings: `present([isLate && 'It is late.'])`. */
 export function present(texts: readonly (string | false | undefined)[]): readonly string[] {
   return texts.filter((text) => text !== false && text !== undefined);
 }

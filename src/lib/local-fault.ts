@@ -12,7 +12,7 @@ export function isLocalFault(error: unknown): error is OperatorError {
   );
 }
 
-/** The answer of a node; undefined after a local fault. */
+/** Returns a node's response, or undefined after an error that affects only one node or guest. */
 export async function ifNodeAnswers<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;
@@ -22,7 +22,9 @@ export async function ifNodeAnswers<T>(answer: Promise<T>): Promise<T | undefine
   }
 }
 
-/** Whether an error only rules out one guest as a candidate for migration. A guest that we may not read is such a case too. */
+/**
+ * Whether an error rules out only one guest as a migration candidate: a local error, or missing privileges.
+ */
 export function makesNoCandidate(error: unknown): error is OperatorError {
   return isLocalFault(error) || isOperatorError(error, 'Forbidden');
 }

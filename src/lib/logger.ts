@@ -1,4 +1,7 @@
-/** The part of pino's loggers that we use. Keep messages constant, and put everything that varies into `fields`. */
+/**
+ * The part of pino's loggers that we use. Keep messages constant, and put everything that varies into
+ * `fields`.
+ */
 export interface Logger {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;

@@ -1,4 +1,4 @@
-/** Random numbers from 0 to below 1. The same seed always gives the same numbers (Mulberry32, public domain). */
+/** Returns a seeded generator of numbers in [0, 1) (Mulberry32, public domain). */
 export function createRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -9,7 +9,10 @@ export function createRandom(seed: number): () => number {
   };
 }
 
-/** The same elements in random order, like PVE's lists, which come from Perl's hashes (docs/proxmox-api.md §1.6). */
+/**
+ * Returns a shuffled copy. PVE's lists come from Perl hashes, so they are unordered too (docs/proxmox-api.md
+ * §1.6).
+ */
 export function shuffled<T>(list: readonly T[], random: () => number): T[] {
   const result = [...list];
   for (let index = result.length - 1; index > 0; index -= 1) {

@@ -1,6 +1,6 @@
 /**
- * The name that was probably meant by one that does not exist: the same but for upper and lower case, separators, leading zeros, a
- * domain, or one wrong letter. Other digits mean another name: `pve4` is no misspelled `pve3`, but a node that is gone.
+ * Suggests the name that a misspelled one probably meant. Ignores case, separators, leading zeros, a domain
+ * and one wrong letter. The digits must match: `pve4` is a different node, not a typo for `pve3`.
  */
 export function similarName(wanted: string, names: readonly string[]): string | undefined {
   const { letters, digits } = partsOf(wanted);
@@ -10,7 +10,7 @@ export function similarName(wanted: string, names: readonly string[]): string | 
   });
 }
 
-/** `SW-HCA-01.example` has the letters `swhca#` and the digits `1`. */
+/** Splits a name for comparison: `SW-HCA-01.example` has the letters `swhca#` and the digits `1`. */
 function partsOf(name: string): { readonly letters: string; readonly digits: string } {
   const [host = ''] = name.toLowerCase().split('.');
   const plain = host.replaceAll(/[-_ ]/g, '');
@@ -21,7 +21,10 @@ function partsOf(name: string): { readonly letters: string; readonly digits: str
   };
 }
 
-/** Whether one letter is wrong, missing or too many, or two are swapped. Short names are too much alike for that. */
+/**
+ * Whether two names differ by at most one wrong, missing, extra or swapped letter. Short names must be equal,
+ * because too many of them are one edit apart.
+ */
 function isNearly(left: string, right: string): boolean {
   if (left === right) return true;
   if (Math.min(left.length, right.length) < 4) return false;

@@ -1,4 +1,7 @@
-/** Removes these characters from the end of a text. An expression such as `/x+$/` would take quadratic time where many are in the middle. */
+/**
+ * Removes the given characters from the end of a string. A regular expression such as `/x+$/` would take
+ * quadratic time on a long run of them in the middle.
+ */
 export function trimEndOf(text: string, characters: string): string {
   let end = text.length;
   while (end > 0 && characters.includes(text.charAt(end - 1))) end -= 1;

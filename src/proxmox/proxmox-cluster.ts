@@ -41,22 +41,24 @@ import {
 export const NODES_APART_MS = 120_000;
 
 /**
- * One Proxmox cluster, as the rest of the operator sees it. `proxmoxTime` in an answer is its `Date` header in milliseconds since
- * the epoch. Always compare tasks and statistics with that clock. Every call but `startMigration` may throw an `OperatorError`.
+ * The operator's interface to one Proxmox cluster. `proxmoxTime` in a result is the response's `Date` header,
+ * in milliseconds since the epoch. Always compare tasks and statistics with that clock. Every call except
+ * `startMigration` may throw an `OperatorError`.
  */
 export interface ProxmoxCluster extends NodePower {
   /**
-   * Reads the identity and health of the cluster. Cheap, because it runs at every `probeInterval`. Every ten minutes it also reads the
-   * history of the nodes, with one call each, for the inventories that follow.
+   * Reads the cluster's identity and health. It runs at every `probeInterval`, so it must be cheap. Every ten
+   * minutes it also reads each node's history for later inventories, with one call per node.
    */
   probe(signal: AbortSignal): Promise<ClusterProbe>;
   /**
    * Reads everything that a plan needs, in at most 9 + N calls for N nodes (9 + 2N before Proxmox VE 9).
    *
-   * @param until Aborted when the inventory is no longer needed. Until then it counts as used memory. Without it, only the reading does.
+   * @param until The inventory counts against the memory budget until this signal is aborted. By default, it
+   *   counts only while it is being read.
    */
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
-  /** Whether the inventory has every guest: those that the credentials may not see are in no list. */
+  /** Whether the credentials can see every guest. Proxmox silently omits the other guests from its lists. */
   seesAllGuests(signal: AbortSignal): Promise<boolean>;
   /** Reads votes, Ceph and permissions. Unless `isFresh` is set, they may be up to 15 minutes old. */
   readFailoverFacts(inventory: Inventory, isFresh: boolean, signal: AbortSignal): Promise<FailoverFacts>;
@@ -64,20 +66,23 @@ export interface ProxmoxCluster extends NodePower {
   readVirtualMachines(signal: AbortSignal): Promise<readonly VirtualMachine[]>;
   /** Reads the present state of a guest from its node. `Absent` when it is not on that node. */
   readGuest(guest: GuestOnNode, signal: AbortSignal): Promise<GuestReading>;
-  /** Why a guest is stopped or paused on its node, by the tasks there since `since` (Proxmox time). */
+  /** Finds why a guest is stopped or paused, from its node's tasks after `since` (Proxmox time). */
   readDownCause(guest: GuestOnNode, since: number, signal: AbortSignal): Promise<DownCause>;
-  /** Reads a guest's configuration and preconditions. Errors that concern only this guest are part of the result. */
+  /**
+   * Reads a guest's configuration and preconditions. Errors that concern only this guest are part of the
+   * result.
+   */
   examineGuest(guest: GuestToExamine, signal: AbortSignal): Promise<GuestExamination>;
   /** The cached examinations that still hold for the latest inventory, by VMID. Makes no request. */
   cachedExaminations(): ReadonlyMap<number, CachedExamination>;
   /**
-   * Starts to read, in the background, the guests of the latest inventory that are not cached or are due.
-   * Returns the running batch, which never rejects, if there is one. Probes continue with further batches.
+   * Starts a background read of the latest inventory's guests that are uncached or due. Returns the running
+   * batch, if any, as a promise that never rejects. Probes start further batches.
    */
   refreshExaminations(): Promise<void> | undefined;
   /**
-   * Sends the migrate POST at most once, and only if `maySend` still agrees right before. Never throws. `Unknown` means that the
-   * migration may have started.
+   * Sends the migrate POST at most once, and only if `maySend` returns true right before sending. Never
+   * throws. `Unknown` means that the migration may have started.
    */
   startMigration(
     migration: MigrationRequest,
@@ -85,13 +90,23 @@ export interface ProxmoxCluster extends NodePower {
     maySend: () => boolean,
   ): Promise<StartAnswer>;
   readTask(upid: string, signal: AbortSignal): Promise<TaskReading>;
-  /** The guest's running and finished migrate tasks (qmigrate, vzmigrate, hamigrate) on its node, newest first. */
+  /**
+   * The guest's running and finished migrate tasks (qmigrate, vzmigrate, hamigrate) on its node, newest
+   * first.
+   */
   listMigrateTasks(guest: GuestOnNode, signal: AbortSignal): Promise<MigrateTasks>;
-  /** Whether the task migrates to this node, according to its log. Undefined when the log is gone or does not say. */
+  /**
+   * Whether the task's log names this node as the target. Undefined if the log is gone or names no target.
+   */
   taskTargets(upid: string, target: string, signal: AbortSignal): Promise<boolean | undefined>;
-  /** The loads that probes have seen in the last hour, the oldest first. Begins with what the nodes remember. */
+  /**
+   * Returns the last hour's load samples, oldest first. Those before the first probe are estimated from node
+   * history.
+   */
   loadHistory(): readonly LoadSample[];
-  /** Returns the CPU use of the last day. The first calls after a start read the guests' history from Proxmox. */
+  /**
+   * Returns the CPU use of the last day. The first calls after a start read the guests' history from Proxmox.
+   */
   readCpuHistory(inventory: Inventory, signal: AbortSignal): Promise<CpuHistory>;
   /** The present Proxmox time. */
   readTime(signal: AbortSignal): Promise<number>;
@@ -102,9 +117,11 @@ export interface ProxmoxCluster extends NodePower {
 }
 
 /**
- * @param openAccount Counts the memory that responses take. Without it, each is only limited by itself.
- * @param options A process that evaluates only once turns `readsInBackground` off. `openCacheAccount` counts
- *   what is kept between evaluations.
+ * Creates a `ProxmoxCluster` on top of a client.
+ *
+ * @param openAccount Charges responses to a shared memory budget. Without it, only per-response limits apply.
+ * @param options A process that evaluates only once turns `readsInBackground` off. `openCacheAccount` is
+ *   charged for data that is kept between evaluations.
  */
 export function createProxmoxCluster(
   client: ProxmoxClient,
@@ -125,7 +142,7 @@ export function createProxmoxCluster(
     remembered?.open,
   );
 
-  /** Runs reads of which all answers are needed until the last one is there, and maybe longer. */
+  /** Runs reads on one memory account, which stays open until they finish and `until` is aborted. */
   async function together<T>(
     run: (reader: ProxmoxReader) => Promise<T>,
     until: AbortSignal = AbortSignal.abort(),

@@ -1,7 +1,9 @@
 import { isRecord } from '../../lib/is-record.ts';
 import { isAboutChange, type StructuralSchema } from './structural-schema.ts';
 
-/** What a schema allows, in words that follow the field's name: `must be an integer from 1 to 1000`. */
+/**
+ * Describes what a schema allows, as a phrase to follow the field name: `must be an integer from 1 to 1000`.
+ */
 export function allowedBy(schema: StructuralSchema): string {
   const { minimum, maximum, minItems, maxItems } = schema;
   switch (schema.type) {

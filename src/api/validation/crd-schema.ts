@@ -3,7 +3,7 @@ import { METADATA_SCHEMA } from './metadata-schema.ts';
 import { packagedCrd } from './packaged-crd.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
-/** The kinds that people write. */
+/** The kinds that users write manifests for. */
 export type Kind = (typeof KINDS)[number]['kind'];
 
 export const KINDS = [PVE_CLUSTER, BALANCE_POLICY, NODE_MAINTENANCE] as const;
@@ -12,8 +12,8 @@ const roots = new Map<string, StructuralSchema>();
 const schemas = new Map<Kind, StructuralSchema>();
 
 /**
- * The schema of a manifest of this kind, read from its CRD. It has no `status`, because the API server ignores the status in
- * a manifest.
+ * The schema of a manifest of this kind, read from its CRD. It has no `status`, because the API server
+ * ignores the status in a manifest.
  */
 export function manifestSchema(kind: Kind): StructuralSchema {
   const known = schemas.get(kind);

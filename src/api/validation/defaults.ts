@@ -2,8 +2,8 @@ import { isRecord } from '../../lib/is-record.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
 /**
- * Copies the value and fills in the defaults of the schema, as the API server does: where a field is absent, or null although
- * the schema does not allow that. Defaults inside a default object are filled in too.
+ * Copies the value and applies the schema's defaults to absent and null fields, as the API server does.
+ * Defaults inside a default object are applied too.
  */
 export function withDefaults(schema: StructuralSchema, value: unknown): unknown {
   if (Array.isArray(value)) {

@@ -2,8 +2,8 @@ import { isRecord } from '../../lib/is-record.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
 /**
- * As much of a value as the schema takes. Cuts long texts and lists, and leaves out unknown fields and whatever lacks a required
- * one. Undefined when nothing is left. Does not evaluate rules.
+ * Prunes a value to fit a schema. Truncates long strings and lists, and drops unknown fields and objects that
+ * lack a required field. Returns undefined if nothing is left. Does not evaluate CEL rules.
  */
 export function fitted(schema: StructuralSchema, value: unknown): unknown {
   switch (schema.type) {
@@ -43,7 +43,7 @@ function fittedText(schema: StructuralSchema, value: string): string | undefined
   if (schema.enum && !schema.enum.includes(value)) return undefined;
   if (value.length < (schema.minLength ?? 0)) return undefined;
   if (value.length <= (schema.maxLength ?? value.length)) return value;
-  // A time that is cut is none, and half a character would be stored as another one.
+  // A truncated timestamp would be invalid, so drop it. Half a surrogate pair would be altered when stored.
   return schema.format === undefined
     ? value.slice(0, schema.maxLength).replace(/[\uD800-\uDBFF]$/, '')
     : undefined;
@@ -54,7 +54,7 @@ function fittedNumber(schema: StructuralSchema, value: number): number {
   return Math.min(maximum, Math.max(minimum, value));
 }
 
-/** The paths of fields that `present` has and `older` lacks, without those below them. */
+/** Returns the paths of the fields that `current` has and `older` lacks, without their nested fields. */
 export function missingFields(
   present: StructuralSchema,
   older: StructuralSchema,

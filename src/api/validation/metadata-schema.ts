@@ -7,8 +7,8 @@ const STRINGS: StructuralSchema = {
 const TEXT: StructuralSchema = { type: 'string' };
 
 /**
- * What the API server accepts as `metadata`. The CRDs do not say, because the server checks it without them. Fields that the
- * server fills in are allowed, so that an exported object is valid, but their content is not checked.
+ * The schema of `metadata`, which CRDs omit because the API server validates it itself. Server-populated
+ * fields are allowed, so that an exported object is valid, but their content is not checked.
  */
 export const METADATA_SCHEMA: StructuralSchema = {
   type: 'object',

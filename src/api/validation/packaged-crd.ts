@@ -10,8 +10,8 @@ export interface Crd {
 }
 
 /**
- * The CRD in a file of `crds/`. The built program has no such folder: scripts/build/bundle.ts replaces this module with one that
- * contains the files.
+ * Reads a CRD from `crds/`. The bundle has no such directory, so the build replaces this module with one that
+ * embeds the files.
  */
 export function packagedCrd(file: string): Crd {
   return parse(readFileSync(new URL(`../../../crds/${file}`, import.meta.url), 'utf8'));

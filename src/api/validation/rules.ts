@@ -3,13 +3,13 @@ import { isRecord } from '../../lib/is-record.ts';
 import { shown } from './allowed.ts';
 import { formatPath, isAboutChange, type Problem, type StructuralSchema } from './structural-schema.ts';
 
-/** The environment is made when a rule needs it, which in the operator is hardly ever. */
+/** The CEL environment. It is created lazily, because the operator rarely needs it. */
 let environment: Environment | undefined;
 
 const createEnvironment = () =>
   new Environment()
     .registerVariable('self', 'dyn')
-    // One of Kubernetes' own functions.
+    // `sum` is a Kubernetes extension to CEL.
     .registerFunction('list<int>.sum(): int', (numbers: readonly bigint[]) =>
       numbers.reduce((sum, number) => sum + number, 0n),
     );
@@ -18,8 +18,8 @@ type Program = ReturnType<Environment['parse']>;
 const programs = new Map<string, Program>();
 
 /**
- * Evaluates the CEL rules of a schema on a value that has its defaults. Skips rules about a change (`oldSelf`), because a
- * manifest has no earlier version. Also skips rules on values of the wrong shape, because a rule relies on the shape.
+ * Evaluates a schema's CEL rules on a defaulted value. Skips transition rules (`oldSelf`), because a manifest
+ * has no earlier version. Also skips values that violate the schema, because the rules rely on it.
  */
 export function violatedRules(
   schema: StructuralSchema,
@@ -50,7 +50,7 @@ function holds(rule: string, self: unknown): boolean {
   try {
     return program({ self }) === true;
   } catch {
-    // The API server refuses a value that a rule cannot judge, such as a time zone that does not exist.
+    // The API server also rejects a value if its rule throws, for example on an unknown time zone.
     return false;
   }
 }
@@ -72,7 +72,7 @@ function children(schema: StructuralSchema, value: unknown): readonly Child[] {
     .map(([key, property]): Child => [key, property, value[key]]);
 }
 
-// CEL has separate types for integers and for numbers with a fraction. It takes a JavaScript number for the latter.
+// CEL distinguishes int from double and treats a JavaScript number as a double, so integers become BigInts.
 function toCel(schema: StructuralSchema, value: unknown): unknown {
   if (schema.type === 'integer') return Number.isInteger(value) ? BigInt(Number(value)) : value;
   if (Array.isArray(value)) return children(schema, value).map(([, item, part]) => toCel(item, part));

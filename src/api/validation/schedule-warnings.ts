@@ -1,6 +1,8 @@
 const SHORT_NAME = /^[A-Z]{3}$/i;
 
-/** The full name of a time zone, such as `Europe/Berlin` for `europe/berlin` and `CET`. Undefined where there is none. */
+/**
+ * Returns a time zone's canonical name, such as `Europe/Berlin` for `europe/berlin`. Undefined if unknown.
+ */
 function fullNameOf(timeZone: string): string | undefined {
   try {
     return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;
@@ -13,7 +15,7 @@ export function isTimeZone(timeZone: string): boolean {
   return fullNameOf(timeZone) !== undefined;
 }
 
-/** What the API server accepts as a time zone and is probably not meant, as a sentence. */
+/** Returns a warning for a time zone that the API server accepts but that is unknown or ambiguous. */
 export function timeZoneWarning(timeZone: string): string | undefined {
   const fullName = fullNameOf(timeZone);
   if (fullName === undefined) {
@@ -27,8 +29,8 @@ export function timeZoneWarning(timeZone: string): string | undefined {
 const WEEKS = ['1-7', '8-14', '15-21', '22-28'];
 
 /**
- * Warns about a cron schedule that names days of the month and days of the week. Cron takes each day that is one of both, although most
- * people mean the days that are both.
+ * Warns about a cron schedule that restricts both the day of the month and the day of the week. Cron runs
+ * when either field matches, whereas most users expect that both must match.
  */
 export function scheduleWarning(schedule: string): string | undefined {
   const [minute, hour, day = '*', month, weekday = '*'] = schedule.split(' ');

@@ -6,14 +6,17 @@ const DATE_TIME = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(\.\d+)?([Zz]|[+-]\d{2
 
 const ajv = new Ajv({
   allErrors: true,
-  // Errors then have the value and its schema.
+  // Include the value and its schema in each error.
   verbose: true,
   strict: false,
   formats: { 'date-time': (text: string) => DATE_TIME.test(text) && !Number.isNaN(Date.parse(text)) },
 });
 const validators = new WeakMap<StructuralSchema, ValidateFunction>();
 
-/** Finds everything in a value that does not fit the schema, including unknown fields. Does not evaluate rules. */
+/**
+ * Finds everything in a value that does not fit the schema, including unknown fields. Does not evaluate
+ * rules.
+ */
 export function wrongShapes(schema: StructuralSchema, value: unknown): readonly Problem[] {
   const validate = validators.get(schema) ?? ajv.compile(jsonSchema(schema));
   validators.set(schema, validate);
@@ -41,7 +44,7 @@ function jsonSchema(schema: StructuralSchema): object {
 
 function problemOf(error: ErrorObject, document: unknown): Problem {
   const steps = stepsOf(error.instancePath, document);
-  // It differs from the structural schema only in what it says of unknown fields.
+  // The cast is safe: the JSON Schema differs from the structural schema only in `additionalProperties`.
   const schema = error.parentSchema as StructuralSchema;
   if (error.keyword === 'additionalProperties') {
     const fields = Object.keys(schema.properties ?? {}).join(', ');

@@ -27,16 +27,16 @@ export interface Rule {
   readonly message: string;
 }
 
-/** Whether a rule compares with an earlier version, so that it says nothing about a single value. */
+/** Whether a rule is a transition rule, which compares a value with its previous version. */
 export function isAboutChange({ rule }: Rule): boolean {
   return /\boldSelf\b/.test(rule);
 }
 
-/** Something wrong with a manifest. */
+/** A validation error in a manifest. */
 export interface Problem {
-  /** Where it is, such as `spec.exclusions.vmids[3]`. Empty for the whole document. */
+  /** The field path, such as `spec.exclusions.vmids[3]`. Empty for the whole document. */
   readonly path: string;
-  /** What is wrong or what is allowed, in words that follow the path: `must be a percentage ...`. */
+  /** The error, as a phrase to follow the path: `must be a percentage ...`. */
   readonly message: string;
 }
 

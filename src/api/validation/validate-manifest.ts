@@ -11,15 +11,16 @@ import { wrongShapes } from './shape.ts';
 import type { Problem, StructuralSchema } from './structural-schema.ts';
 
 export type Validation<T> =
-  /** With the defaults filled in. */
+  /** `object` has its defaults applied. */
   | { readonly kind: 'Valid'; readonly object: T }
   | { readonly kind: 'Invalid'; readonly problems: readonly Problem[] };
 
 type Manifest = PveCluster | BalancePolicy | NodeMaintenance;
 
 /**
- * Checks the manifest of one of our kinds against its CRD, as the API server would. Only the API server can check
- * what depends on other objects or on an earlier version, such as a changed `clusterRef`. A `status` is kept but not checked.
+ * Checks the manifest of one of our kinds against its CRD, as the API server would. Only the API server can
+ * check what depends on other objects or on an earlier version, such as a changed `clusterRef`. A `status` is
+ * kept but not checked.
  */
 export function validateManifest(document: unknown): Validation<Manifest> {
   if (!isRecord(document)) return invalid('', 'must be an object with apiVersion, kind, metadata and spec');
@@ -38,7 +39,7 @@ export function validatePolicy(document: unknown): Validation<BalancePolicy> {
   return validateAs('BalancePolicy', document);
 }
 
-/** T must be the type of this kind. */
+/** Validates a manifest as `kind`. `T` must be the type of that kind. */
 function validateAs<T extends Manifest>(kind: Kind, document: Fields): Validation<T> {
   if (document.apiVersion !== API_VERSION) return invalid('apiVersion', `must be '${API_VERSION}'`);
   const { status, ...manifest } = document;
@@ -56,8 +57,8 @@ function invalid(path: string, message: string): Validation<never> {
 }
 
 /**
- * Reads a status that another version of cslb may have stored. Drops fields that this version does not know, as the API server
- * does. Undefined when the status does not fit the CRD.
+ * Reads a status that another version of cslb may have stored. Drops fields that this version does not know,
+ * as the API server does. Undefined if the status does not fit the CRD.
  */
 export function readPolicyStatus(value: unknown): BalancePolicyStatus | undefined {
   const schema = kindSchema('BalancePolicy').properties?.status;

@@ -2,33 +2,33 @@ import { getHeapStatistics } from 'node:v8';
 import { formatBytes } from '../../lib/bytes.ts';
 import { OperatorError } from '../../lib/errors.ts';
 
-/** Opens an account of one tenant. */
+/** Opens an account in the memory budget for one tenant. */
 export type OpenAccount = (maxBytes: number) => AnswerAccount;
 
-/** The answers that are needed at the same time, such as those that make an inventory. */
+/** Tracks the memory of responses that are needed together, such as those of one inventory. */
 export interface AnswerAccount {
   /**
-   * Counts bytes before they are used. Throws `UnexpectedAnswer` when no real Proxmox host would send so much, and
-   * `MemoryShort` when there may be room later.
+   * Charges bytes before they are used. Throws `UnexpectedAnswer` if no real Proxmox host would send so much,
+   * and `MemoryShort` if the shared budget is exhausted for now.
    */
   take(bytes: number): void;
-  /** Gives everything back. */
+  /** Releases all of the account's bytes. */
   close(): void;
 }
 
-/** For everything that is read of a cluster at once. 10,000 guests on 100 nodes need about 30 MiB (`JsonMeter`). */
+/** The limit for one read of a whole cluster. 10,000 guests on 100 nodes are metered at about 30 MiB. */
 export const WHOLE_CLUSTER_BYTES = 64 * 1024 ** 2;
-/** For an answer about one node or guest. */
+/** The limit for a response about one node or guest. */
 export const ONE_ANSWER_BYTES = 8 * 1024 ** 2;
-/** For the answer to a POST, which is a line. */
+/** The limit for the response to a write, which is normally one line. */
 const RECEIPT_BYTES = 256 * 1024;
 
-/** The rest is for everything else, and for what is not collected yet. */
+/** The fraction of the heap for responses. The remainder is for other data and uncollected garbage. */
 const SHARE_OF_HEAP = 0.4;
 
 /**
- * Limits the memory that the answers of all clusters take. Any user who may create a PveCluster chooses which server answers,
- * and a few kilobytes can unpack to more memory than there is.
+ * Limits the memory used by the responses of all clusters. Any user who may create a PveCluster chooses the
+ * server, and a few kilobytes from it can decompress to more than the whole heap.
  */
 export function createAnswerMemory(totalBytes = SHARE_OF_HEAP * getHeapStatistics().heap_size_limit) {
   const ofTenants = new Map<string, number>();
@@ -42,13 +42,15 @@ export function createAnswerMemory(totalBytes = SHARE_OF_HEAP * getHeapStatistic
   }
 
   return {
-    /** @param tenant The PveCluster whose answers they are. None gets more than is left for the others. */
+    /**
+     * Opens an account for a tenant, which is a PveCluster. No tenant may hold more memory than remains free.
+     */
     open(tenant: string, maxBytes: number): AnswerAccount {
       let own = 0;
       let isOpen = true;
       return {
         take(bytes) {
-          // Otherwise a reader that has not finished would not pay for its memory.
+          // Reject reads that outlive their account, because their memory would go untracked.
           if (!isOpen) throw short();
           const most = Math.min(maxBytes, totalBytes / 2);
           if (own + bytes > most) {
@@ -71,12 +73,12 @@ export function createAnswerMemory(totalBytes = SHARE_OF_HEAP * getHeapStatistic
 
 const CACHE_FRACTION_OF_HEAP = 0.25;
 
-/** Caches and load histories have a budget of their own, so that they never crowd out an inventory. */
+/** Creates a separate budget for caches and load histories, so that they never crowd out an inventory. */
 export function createCacheMemory() {
   return createAnswerMemory(CACHE_FRACTION_OF_HEAP * getHeapStatistics().heap_size_limit);
 }
 
-/** Opens accounts that `close` closes all at once. An account that is opened after that is closed from the start. */
+/** Groups accounts so that they can be closed together. An account opened after `close` is already closed. */
 export function groupAccounts(openAccount: OpenAccount): { readonly open: OpenAccount; close(): void } {
   const accounts = new Set<AnswerAccount>();
   let isClosed = false;
@@ -101,7 +103,9 @@ export function groupAccounts(openAccount: OpenAccount): { readonly open: OpenAc
   };
 }
 
-/** For an answer that must not be lost because others have filled the memory. */
+/**
+ * Opens an account outside the shared budget, so that a write's response is never lost for lack of memory.
+ */
 export function openReceipt(): AnswerAccount {
   return createAnswerMemory(2 * RECEIPT_BYTES).open('', RECEIPT_BYTES);
 }

@@ -22,7 +22,10 @@ export interface ResourceEntry {
   readonly [field: string]: unknown;
 }
 
-/** GET /cluster/resources (docs/proxmox-api.md §4.3). Entries are checked one by one, so that a bad one hides no others. */
+/**
+ * GET /cluster/resources (docs/proxmox-api.md §4.3). Entries are checked one by one, so that a bad one hides
+ * no others.
+ */
 export const clusterResources = list(schema<ResourceEntry>(object({ type: text() })), { maxItems: 100_000 });
 
 export function isGuest({ type }: ResourceEntry): boolean {
@@ -31,7 +34,7 @@ export function isGuest({ type }: ResourceEntry): boolean {
 
 const NODE_IDENTITY = { node: NODE_NAME, status: text() };
 
-/** A node whose name cannot be read makes the whole answer unusable. */
+/** A node whose name cannot be read makes the whole response unusable. */
 export const nodeIdentity = object(NODE_IDENTITY);
 
 export type NodeResource = AnswerOf<typeof nodeResource>;
@@ -59,7 +62,7 @@ const GUEST_IDENTITY = {
 
 export const guestIdentity = object(GUEST_IDENTITY);
 
-/** Longer ones are not from Proxmox VE, and some texts are kept for long. */
+/** A bounded string. Proxmox VE sends no longer values, and some of them are cached for a long time. */
 const SHORT_TEXT = textOrNull({ maxLength: 1_000 });
 
 export type GuestResource = AnswerOf<typeof guestResource>;
@@ -79,7 +82,10 @@ export const guestResource = object(GUEST_IDENTITY, {
   maxmem: BYTES,
 });
 
-/** A storage on one node. There is an entry for each node where the storage is enabled. `disk` is how much of `maxdisk` is used. */
+/**
+ * A storage on one node. There is an entry for each node where the storage is enabled. `disk` is how much of
+ * `maxdisk` is used.
+ */
 export const storageResource = object(
   { storage: text({ minLength: 1 }), node: NODE_NAME, shared: FLAG, status: text() },
   { disk: BYTES, maxdisk: BYTES },

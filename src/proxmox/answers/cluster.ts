@@ -17,7 +17,7 @@ import {
   VMID,
 } from './schema.ts';
 
-/** Proxmox VE is made for some dozens of nodes. The time to plan grows with them. */
+/** The largest supported cluster. Proxmox VE is designed for dozens of nodes, and each adds planning time. */
 export const MAX_NODES = 250;
 
 export type ClusterStatusEntry = AnswerOf<typeof clusterStatus>[number];
@@ -26,7 +26,7 @@ export type ClusterStatusEntry = AnswerOf<typeof clusterStatus>[number];
 export const clusterStatus = list(
   byType({
     cluster: object({ name: text({ maxLength: 1_000 }), quorate: FLAG }),
-    // `ip` is missing until it is known. `local` marks the node that answers.
+    // `ip` is missing until it is known. `local` marks the responding node.
     node: object({ name: NODE_NAME, online: FLAG }, { ip: text({ maxLength: 100 }), local: FLAG }),
   }),
   { minItems: 1, maxItems: MAX_NODES + 1 },
@@ -54,25 +54,27 @@ export function isQuorate(status: readonly ClusterStatusEntry[]): boolean {
 export type DatacenterOptions = AnswerOf<typeof datacenterOptions>;
 
 /**
- * GET /cluster/options (docs/proxmox-api.md §4.13): the cluster resource scheduler, how tags are shown and compared, and what HA
- * does with its guests when a node shuts down.
+ * GET /cluster/options (docs/proxmox-api.md §4.13): the cluster resource scheduler, how tags are shown and
+ * compared, and what HA does with its guests when a node shuts down.
  */
 export const datacenterOptions = partial({ crs: ANYTHING, 'tag-style': ANYTHING, ha: ANYTHING });
 
-/** GET /cluster/replication. A job without a guest makes the whole answer unusable. A target that is no text counts as none. */
+/**
+ * GET /cluster/replication. A job without a guest invalidates the response. A non-string target is ignored.
+ */
 export const replicationJobs = list(object({ guest: VMID }, { target: ANYTHING, remove_job: ANYTHING }));
 
 /**
- * Checks, after a call about a node failed with `error`, whether the node was removed from the cluster. Gives the Proxmox time of
- * that answer, or undefined when the node is still a member or that is unknown. The tasks of a removed node are gone with it, so
- * waiting for it would never end.
+ * Checks whether a call failed with `error` because its node was removed from the cluster. If so, returns the
+ * Proxmox time of the check. Returns undefined if the node is still a member or its membership is unknown. A
+ * removed node's tasks are gone, so callers must stop waiting for them.
  */
 export async function removedSince(
   reader: BoundReader,
   node: string,
   error: unknown,
 ): Promise<number | undefined> {
-  // PVE fails with these for an unknown node: the name does not resolve, or the address behind it does not answer.
+  // An unknown node causes one of these errors: its name does not resolve, or its address does not respond.
   if (!isOperatorError(error, 'ServerError', 'NodeUnreachable')) return undefined;
   const read = async () => {
     const { data: status, proxmoxTime } = await reader.read(clusterStatus, '/cluster/status');
@@ -92,7 +94,9 @@ export const taskList = list(
   ),
 );
 
-/** A finished task has an end time and an exit status. A running task has neither, or the status `RUNNING`. */
+/**
+ * A finished task has an end time and an exit status. A running task has neither, or the status `RUNNING`.
+ */
 export function isRunning(task: TaskEntry): boolean {
   return task.endtime === undefined && (task.status === undefined || task.status === 'RUNNING');
 }

@@ -28,7 +28,10 @@ export function guestPath(guest: GuestOnNode, ...rest: readonly string[]): strin
 
 export type GuestConfig = Readonly<Record<string, unknown>>;
 
-/** GET /nodes/{node}/qemu/{vmid}/config (docs/proxmox-api.md §4.8), a flat object. Only the fields that we use are checked. */
+/**
+ * GET /nodes/{node}/qemu/{vmid}/config (docs/proxmox-api.md §4.8), a flat object. Only the fields that we use
+ * are checked.
+ */
 export const vmConfig = schema<GuestConfig>({
   type: 'object',
   patternProperties: {
@@ -49,7 +52,7 @@ export const containerConfig = schema<GuestConfig>({
   },
 });
 
-/** The bridges and VNets that network devices are connected to, each once: `virtio=BC:24:11:00:00:01,bridge=vmbr0`. */
+/** Returns the distinct bridges and VNets in values such as `virtio=BC:24:11:00:00:01,bridge=vmbr0`. */
 export function networksOf(config: GuestConfig): readonly string[] {
   const devices = Object.entries(config).filter(([key]) => /^net\d+$/.test(key));
   return [

@@ -15,8 +15,8 @@ import {
 export type HaManagerStatus = AnswerOf<typeof haManagerStatus>;
 
 /**
- * GET /cluster/ha/status/manager_status (docs/proxmox-api.md §4.11); nearly empty while HA was never used. The entries of nodes and
- * services are checked one by one, so that a bad one does not hide the others.
+ * GET /cluster/ha/status/manager_status (docs/proxmox-api.md §4.11); nearly empty while HA was never used.
+ * The entries of nodes and services are checked one by one, so that a bad one does not hide the others.
  */
 export const haManagerStatus = partial({
   manager_status: partial({
@@ -25,16 +25,21 @@ export const haManagerStatus = partial({
     service_status: record(ANYTHING),
     disarm: ANYTHING,
     master_node: ANYTHING,
-    /** When it was written, in seconds since the epoch. */
+    /** When the status was written, in seconds since the epoch. */
     timestamp: ANYTHING,
   }),
   lrm_status: record(ANYTHING),
 });
 
-/** GET /cluster/ha/resources (docs/proxmox-api.md §4.11). An entry without `sid` makes the whole answer unusable. */
+/**
+ * GET /cluster/ha/resources (docs/proxmox-api.md §4.11). An entry without `sid` makes the whole response
+ * unusable.
+ */
 export const haResources = list(object({ sid: text() }));
 
-/** One HA resource, with only the configured values. Without `state` it is `started`. Only PVE 8 has groups. */
+/**
+ * One HA resource, with only the configured values. Without `state` it is `started`. Only PVE 8 has groups.
+ */
 export const haResource = object(
   { sid: text() },
   { state: text(), failback: FLAG, 'auto-rebalance': FLAG, group: text(), max_relocate: DECIMAL },
@@ -44,13 +49,13 @@ export const haResource = object(
 export const haEntries = list(record(ANYTHING));
 
 const NAME = text({ minLength: 1, maxLength: 128 });
-/** `pve1:2,pve3` */
+/** A list of nodes with optional priorities: `pve1:2,pve3`. */
 const NODES = text({ pattern: '^[A-Za-z0-9-]+(:\\d{1,4})?([,;\\s]+[A-Za-z0-9-]+(:\\d{1,4})?)*$' });
-/** `vm:100,ct:200` */
+/** A list of service IDs: `vm:100,ct:200`. */
 const RESOURCES = text({ pattern: '^[a-z]+:\\d+([,;\\s]+[a-z]+:\\d+)*$', maxLength: 100_000 });
 const AFFINITY = oneOf('positive', 'negative');
 
-/** A rule in force (docs/proxmox-api.md §4.11). */
+/** An active HA rule (docs/proxmox-api.md §4.11). */
 export const haRule = byType({
   'node-affinity': object(
     { rule: NAME, resources: RESOURCES, nodes: NODES },

@@ -1,21 +1,23 @@
-/** Reads parts of an answer that no schema checks. */
+/** Reads parts of a response that no schema checks. */
 
-/** The value of a key. Ignores inherited ones, because a node may be called `constructor`. */
+/** Returns an own property. Inherited ones are ignored, because a node may be called `constructor`. */
 export function own<T>(record: Readonly<Record<string, T>> | undefined, key: string): T | undefined {
   return record && Object.hasOwn(record, key) ? record[key] : undefined;
 }
 
 const OFF: readonly unknown[] = [undefined, null, 0, '0', '', false];
 
-/** Whether a flag is set. Any unknown value counts as set, which is the careful choice for what we read here. */
+/**
+ * Whether a flag is set. Unknown values count as set, which is the safe choice for the flags that we read.
+ */
 export function isSet(flag: unknown): boolean {
   return !OFF.includes(flag);
 }
 
-/** Shortens a text for a message. Undefined for anything but a text. */
+/** Truncates a string for use in a message. Returns undefined for an empty string or any other type. */
 export function textOf(value: unknown): string | undefined {
   return typeof value === 'string' && value !== '' ? value.slice(0, 63) : undefined;
 }
 
-/** Compares `10.1` with `9.2+pve1`, and the releases of kernels. */
+/** Compares machine versions such as `10.1` and `9.2+pve1`, or kernel releases. */
 export const compareVersions = new Intl.Collator('en', { numeric: true }).compare;

@@ -31,7 +31,7 @@ export const nodeStatus = object(
   },
   {
     ksm: partial({ shared: BYTES }),
-    /** The share of time in which CPUs wait for I/O, 0 to 1. */
+    /** The fraction of CPU time spent waiting for I/O, from 0 to 1. */
     wait: anyOf(DECIMAL, NULL),
     swap: partial({ total: BYTES, used: BYTES }),
     /** `pve-manager/9.1.2/c0ffee1234567890` */

@@ -4,15 +4,16 @@ import type { AnswerAccount } from './answer-memory.ts';
 import { expected, type Schema } from './schema.ts';
 
 /**
- * Reads from the Proxmox API. Both the HTTP client and a recorded snapshot implement it, so code that only reads a cluster works
- * with either.
+ * Reads from the Proxmox API. Both the HTTP client and a recorded snapshot implement it, so code that only
+ * reads a cluster works with either.
  */
 export interface ProxmoxReader {
   /**
-   * Throws an `OperatorError` when there is no usable answer.
+   * Sends a GET. Throws an `OperatorError` if there is no usable response.
    *
    * @param path The path below `/api2/json`, with a leading slash and URL-encoded parts (see `apiPath`).
-   * @param account Counts the answer's memory until it is closed. Without one, the answer is only counted while it is read.
+   * @param account Is charged for the response until the caller closes it. By default, the response counts
+   *   against the memory budget only while it is being read.
    */
   get(path: string, query?: Query, signal?: AbortSignal, account?: AnswerAccount): Promise<ProxmoxAnswer>;
 }
@@ -20,21 +21,21 @@ export interface ProxmoxReader {
 export type Query = Readonly<Record<string, string | number>>;
 
 export interface ProxmoxAnswer<T = unknown> {
-  /** The `data` part of the answer. Unchecked unless its type is known. */
+  /** The `data` part of the response. Unchecked unless its type is known. */
   readonly data: T;
-  /** The length of the whole list when the answer is one page of it. */
+  /** The length of the whole list when the response is one page of it. */
   readonly total?: number;
   /** The `Date` header in milliseconds since the epoch. For a snapshot, the time it was taken. */
   readonly proxmoxTime: number;
-  /** The certificate of the endpoint that answered. A snapshot has none. */
+  /** The certificate of the responding endpoint. A snapshot has none. */
   readonly certificate?: X509Certificate;
 }
 
-/** Reads for one caller. All of its reads end with the same signal. */
+/** A reader that is bound to one caller's abort signal. */
 export interface BoundReader {
   readonly signal: AbortSignal;
   get(path: string, query?: Query): Promise<ProxmoxAnswer>;
-  /** Also checks the form of the answer. Throws `UnexpectedAnswer` when it is another one. */
+  /** Like `get`, but throws `UnexpectedAnswer` if the response does not match the schema. */
   read<T>(schema: Schema<T>, path: string, query?: Query): Promise<ProxmoxAnswer<T>>;
 }
 
@@ -55,13 +56,16 @@ export function apiPath(...parts: readonly (string | number)[]): string {
   return parts.map((part) => `/${encodeURIComponent(part)}`).join('');
 }
 
-/** The node to which the endpoint forwards a call. Undefined when the endpoint answers itself. */
+/** Returns the node that the endpoint forwards a call to, or undefined if it serves the call itself. */
 export function nodeOfPath(path: string): string | undefined {
   const node = /^\/nodes\/([^/]+)/.exec(path)?.[1];
   return node === 'localhost' ? undefined : node;
 }
 
-/** The result of a read, or undefined after one of these errors. Without any, after each `OperatorError`. */
+/**
+ * Returns the result of a read, or undefined if it fails with one of `codes`. If no codes are given, every
+ * `OperatorError` matches.
+ */
 export async function unlessError<T>(
   read: Promise<T>,
   ...codes: readonly ErrorCode[]
@@ -74,7 +78,7 @@ export async function unlessError<T>(
   }
 }
 
-/** The result of a read, or undefined when it fails. For details that are useful but not necessary. */
+/** Returns the result of an optional read, or undefined if it fails. */
 export async function ifReadable<T>(read: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
   const result = await unlessError(read);
   if (result === undefined) signal.throwIfAborted();

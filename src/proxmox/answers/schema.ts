@@ -2,8 +2,8 @@ import { Ajv, type ErrorObject } from 'ajv';
 import { OperatorError } from '../../lib/errors.ts';
 
 /**
- * JSON Schemas that know the type of the values they allow, so that no type is written beside them, and checks of foreign JSON. A
- * schema has only the fields that we use, and others are allowed.
+ * Builders and validators for JSON Schemas from which TypeScript types are inferred. A schema lists only the
+ * fields that we use, and allows others.
  */
 
 declare const allowed: unique symbol;
@@ -20,8 +20,8 @@ type ObjectOf<Required extends Fields, Optional extends Fields> = {
   readonly [Name in keyof Required]: AnswerOf<Required[Name]>;
 } & { readonly [Name in keyof Optional]?: AnswerOf<Optional[Name]> };
 
-// It refuses infinite numbers, which `1e999` parses to, so a checked number is finite.
-// Typed builders make the schemas, so Ajv need not spend memory on its meta-schema to check them.
+// Ajv rejects Infinity, which `1e999` parses to, so a validated number is finite. The schemas come from typed
+// builders, so the meta-schema is disabled to save memory.
 const ajv = new Ajv({
   meta: false,
   validateSchema: false,
@@ -31,7 +31,7 @@ const ajv = new Ajv({
 });
 
 export function matches<T>(schema: Schema<T>, value: unknown): value is T {
-  // Compiles each schema when it is first used. To compile all at the start would take a quarter of the time until the operator listens.
+  // Each schema is compiled on first use. Compiling them all would take a quarter of the startup time.
   return ajv.validate(schema, value);
 }
 
@@ -41,7 +41,7 @@ export function faultOf(schema: Schema<unknown>, value: unknown): string {
   return describe(ajv.errors?.[0]);
 }
 
-/** Gives the checked value. Throws `UnexpectedAnswer`, which names the path and the field. */
+/** Returns the checked value. Throws `UnexpectedAnswer`, which names the path and the field. */
 export function expected<T>(schema: Schema<T>, value: unknown, path: string): T {
   if (matches(schema, value)) return value;
   throw unexpected(path, faultOf(schema, value));
@@ -62,11 +62,11 @@ function describe(error: ErrorObject | undefined): string {
   const field = at.map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~')).join('.');
   const missing = error.keyword === 'required' ? error.params.missingProperty : undefined;
   if (typeof missing === 'string') return `\`${field ? `${field}.` : ''}${missing}\` is missing`;
-  // A key may be foreign text of any length.
+  // A key may be untrusted text of any length.
   return `${field ? `\`${field.slice(0, 100)}\`` : 'it'} ${error.message ?? 'has a wrong form'}`;
 }
 
-/** For what the functions below cannot express. */
+/** Wraps a raw JSON Schema that the builders below cannot express. */
 export function schema<T>(json: object): Schema<T> {
   return json;
 }
@@ -83,12 +83,12 @@ export function object<Required extends Fields, Optional extends Fields = Record
   });
 }
 
-/** An object of which every field may be missing. */
+/** An object whose fields are all optional. */
 export function partial<Optional extends Fields>(optional: Optional) {
   return object({}, optional);
 }
 
-/** An object whose keys are names. */
+/** An object with arbitrary keys and values of one type. */
 export function record<T>(values: Schema<T>): Schema<Readonly<Record<string, T>>> {
   return schema({ type: 'object', additionalProperties: values });
 }
@@ -103,7 +103,7 @@ export function oneOf<const Values extends readonly (string | number | boolean)[
   return schema({ enum: values });
 }
 
-/** Objects of several kinds, which their field `type` tells apart. */
+/** A union of objects, discriminated by their `type` field. */
 export function byType<Kinds extends Fields>(
   kinds: Kinds,
 ): Schema<{ [Type in keyof Kinds]: { readonly type: Type } & AnswerOf<Kinds[Type]> }[keyof Kinds]> {
@@ -135,12 +135,14 @@ export function anyOf<A, B>(one: Schema<A>, other: Schema<B>): Schema<A | B> {
   return schema({ anyOf: [one, other] });
 }
 
-/** Not checked here, because its form differs between versions, or because one bad entry must not hide the others. */
+/**
+ * Accepts any value. Use it if the shape differs between versions, or if entries are validated one by one.
+ */
 export const ANYTHING = schema<unknown>({});
 
 export const INTEGER = schema<number>({ type: 'integer' });
 
-// The figures below refuse negative and absurd numbers.
+// The numeric schemas below reject negative and implausibly large values.
 export const NODE_NAME = text({ pattern: '^[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?$', maxLength: 63 });
 export const VMID = integer(100, 999_999_999);
 export const BYTES = number(0, Number.MAX_SAFE_INTEGER);
@@ -148,7 +150,7 @@ export const SECONDS = number(0, 1e10);
 /** Seconds since the epoch. */
 export const TIME = number(0, 1e11);
 export const CPU_COUNT = number(0, 8192);
-/** The value of a guest may exceed 1 a little. */
+/** CPU use as a fraction. A guest's value may slightly exceed 1. */
 export const CPU_SHARE = number(0, 1000);
 export const FLAG = oneOf(0, 1, true, false);
 export const NULL = schema<null>({ type: 'null' });

@@ -5,7 +5,7 @@ export type Upid = NonNullable<ReturnType<typeof parseUpid>>;
 const UPID =
   /^UPID:([A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?):([0-9A-Fa-f]{8}):([0-9A-Fa-f]{8,9}):([0-9A-Fa-f]{8}):([^:\s/]+):([^:\s/]*):([^:\s/]+):$/;
 
-/** The parts of a task's identifier (docs/proxmox-api.md §7.1). Undefined when the text is not a UPID. */
+/** The parts of a task's identifier (docs/proxmox-api.md §7.1). Undefined if the text is not a UPID. */
 export function parseUpid(text: string) {
   const match = UPID.exec(text);
   if (!match) return undefined;
@@ -15,7 +15,9 @@ export function parseUpid(text: string) {
     node,
     pid: Number.parseInt(pid, 16),
     processStart: Number.parseInt(processStart, 16),
-    /** In milliseconds since the epoch by that node's clock, but only accurate to the second. */
+    /**
+     * The start time on the node's clock, in milliseconds since the epoch, with a resolution of one second.
+     */
     startTime: Number.parseInt(startTime, 16) * 1_000,
     type,
     /** The VMID if the task is about a guest. May be empty. */
@@ -42,7 +44,7 @@ export function isRequestToHa(upid: string): boolean {
   return parseUpid(upid)?.type === 'hamigrate';
 }
 
-/** The type of guest that a task is about, if the task's type tells. */
+/** Returns the guest type that a task type implies, if any. */
 export function guestTypeOfTask(type: string): GuestType | undefined {
   if (type.startsWith('qm')) return 'qemu';
   return type.startsWith('vz') && type !== 'vzdump' ? 'lxc' : undefined;
@@ -53,7 +55,9 @@ export function parseVmid(text: string): number | undefined {
   return /^[1-9]\d{2,8}$/.test(text) ? Number(text) : undefined;
 }
 
-/** The tasks begun after `afterUpid` on the same node, oldest first; all of them when there was none before. */
+/**
+ * Returns one node's tasks that started after `afterUpid`, oldest first. Without `afterUpid`, returns all.
+ */
 export function tasksNewerThan<T extends { readonly upid: string }>(
   afterUpid: string | undefined,
   tasks: readonly T[],
@@ -63,12 +67,12 @@ export function tasksNewerThan<T extends { readonly upid: string }>(
     .sort((left, right) => compareStarts(left.upid, right.upid));
 }
 
-/** The newest of them, by the time in its UPID. */
+/** Returns the UPID of the task that started last. */
 export function newestUpid(tasks: readonly { readonly upid: string }[]): string | undefined {
   return tasksNewerThan(undefined, tasks).at(-1)?.upid;
 }
 
-/** UPIDs have whole seconds; within one, the start of the process (in ticks since boot) tells which came first. */
+/** Orders UPIDs by start time. Ties within a second are broken by the process start, in ticks since boot. */
 function compareStarts(left: string, right: string): number {
   const [one, other] = [parseUpid(left), parseUpid(right)];
   const seconds = (one?.startTime ?? 0) - (other?.startTime ?? 0);

@@ -8,22 +8,23 @@ import { readTaskList, succeeded } from '../tasks/tasks.ts';
 
 /** Why a guest is stopped or paused on its node. */
 export type DownCause =
-  /** A task is starting or stopping it right now. */
+  /** A task is starting or stopping the guest right now. */
   | { readonly kind: 'Pending' }
-  /** Its last start failed. `errorText` is the cause. */
+  /** The guest's last start failed. `errorText` is the cause. */
   | { readonly kind: 'StartFailed'; readonly errorText: string | undefined }
-  /** A user stopped, paused or hibernated it. `user` is `user@realm` or `user@realm!token`. */
+  /** A user stopped, paused or hibernated the guest. `user` is `user@realm` or `user@realm!token`. */
   | { readonly kind: 'Intended'; readonly user: string }
-  /** No task explains it: the guest crashed, was never resumed, or shut itself down. */
+  /** There is no matching task: the guest crashed, was never resumed, or shut itself down. */
   | { readonly kind: 'Unexplained' };
 
 const STARTS = ['qmstart', 'vzstart', 'qmresume', 'vzresume', 'qmreboot', 'vzreboot'];
 const STOPS = ['qmstop', 'qmshutdown', 'qmpause', 'qmsuspend', 'vzstop', 'vzshutdown', 'vzsuspend', 'hastop'];
 
 /**
- * Finds out from the tasks on a guest's node why the guest is down there. The newest start or stop tells.
+ * Determines why a guest is down from its most recent start or stop task on its node.
  *
- * @param since In Proxmox time, milliseconds since the epoch. Older tasks are from before the guest came to this node.
+ * @param since Proxmox time, in milliseconds since the epoch. Older tasks predate the guest's arrival on the
+ *   node and are ignored.
  */
 export async function readDownCause(
   reader: BoundReader,

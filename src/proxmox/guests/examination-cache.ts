@@ -14,7 +14,7 @@ export interface CachedExamination {
   readonly time: number;
 }
 
-/** How often the background reads each guest. */
+/** How often each guest is read again in the background. */
 const REFRESH_INTERVAL_MS = 3_600_000;
 /** The delay after a failed read. It doubles with each failure, up to the refresh interval. */
 const RETRY_DELAY_MS = 60_000;
@@ -28,7 +28,7 @@ interface Entry {
   readonly guest: GuestOnNode;
   readonly fingerprint: string;
   uptimeSeconds: number;
-  /** The nodes that were online when the guest was read. The examination says nothing about others. */
+  /** The nodes that were online when the guest was read. The examination covers only these nodes. */
   nodes: ReadonlySet<string>;
   cached: CachedExamination | undefined;
   account: AnswerAccount | undefined;
@@ -130,7 +130,7 @@ export function createExaminationCache(
         if (isCurrent(entry)) entries.delete(entry.guest.vmid);
       }
     },
-    /** Queues the guests that are due. Returns the running batch, which never rejects, if there is one. */
+    /** Queues the guests that are due. Returns the running batch, if any, as a promise that never rejects. */
     refresh(): Promise<void> | undefined {
       queue = [...entries.values()]
         .filter(isDue)
@@ -182,8 +182,8 @@ function reserve(entry: Entry, examination: ExaminedGuest, openAccount: OpenAcco
 }
 
 /**
- * Returns a function that summarises the parts of an inventory that a guest's examination depends on. These
- * include the nodes of its partners in HA rules, because Proxmox refuses targets on their account.
+ * Returns a function that fingerprints the inventory data that a guest's examination depends on. This
+ * includes where the other guests in its HA rules run, because that affects which targets Proxmox allows.
  */
 function fingerprints({ ha }: Cluster): (guest: Guest) => string {
   const places = new Map(ha.services.map(({ vmid, node }) => [vmid, node]));
@@ -201,11 +201,11 @@ function fingerprints({ ha }: Cluster): (guest: Guest) => string {
     [type, name, node, status, pool, cpuCount, service !== undefined, rules.get(vmid)?.toSorted()].join();
 }
 
-/** Returns a function that copies an examination, and shares its list of allowed nodes with equal ones. */
+/** Returns a function that copies an examination and deduplicates its list of allowed nodes. */
 function createListSharing(): (examination: ExaminedGuest) => ExaminedGuest {
   const lists = new Map<string, WeakRef<readonly string[]>>();
   return (examination) => {
-    // Substrings would keep the whole configuration in memory.
+    // Without the copy, substrings would keep the whole configuration in memory.
     const copy = structuredClone(examination);
     if (copy.allowedNodes === undefined) return copy;
     const key = hash('sha256', JSON.stringify(copy.allowedNodes), 'base64');

@@ -17,11 +17,11 @@ import { keysOf } from './ties/guest-options.ts';
 import { parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
 /**
- * Reads a guest's configuration and PVE's preconditions for migrating it (docs/proxmox-api.md §6.1, §6.3), and asks other nodes
- * whether they have what it needs to start. A fault that concerns only this guest is part of the result. Throws when the
- * cluster as a whole cannot be read.
+ * Reads a guest's configuration and migration preconditions (docs/proxmox-api.md §6.1, §6.3), and checks
+ * whether the other nodes have what the guest needs to start. An error that affects only this guest is part
+ * of the result. Cluster-wide errors are thrown.
  *
- * This takes 3 calls for a VM and 2 for a container. `targetChecks` adds one for each question that it has not asked a node lately.
+ * This takes 3 calls for a VM and 2 for a container, plus one for each cache miss in `targetChecks`.
  */
 export async function examineGuest(
   reader: ProxmoxReader,
@@ -71,7 +71,7 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
     allowedNodes: rules['allowed-nodes'],
     refusals: refusalsOf(rules['not-allowed-nodes']),
     dependents: rules['dependent-ha-resources'] ?? undefined,
-    // Proxmox migrates a container without checking its devices, but it does not start without them.
+    // Proxmox migrates a container without checking its devices, but the container cannot start without them.
     devices: keysOf('lxc', config, 'Device'),
     ...(sharedMount !== undefined && { sharedMount }),
     volumes: volumesOf(guest.vmid, config),
@@ -80,7 +80,10 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
   };
 }
 
-/** Lists the volumes, because PVE does not check whether the target has their storages (docs/proxmox-api.md §6.3). */
+/**
+ * Lists the volumes, because PVE does not check whether the target has their storages (docs/proxmox-api.md
+ * §6.3).
+ */
 function volumesOf(vmid: number, config: GuestConfig): readonly GuestVolume[] {
   // `parent` is the latest snapshot, and the only trace of snapshots in the configuration.
   const inSnapshot = config.parent !== undefined;

@@ -20,12 +20,14 @@ import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts
 /** GET .../status/current. Only a running VM has a machine: `pc-q35-10.1+pve0`. */
 const vmMachine = partial({ 'running-machine': text() });
 
-/** GET /cluster/qemu/custom-cpu-models/{cputype} (docs/proxmox-api.md §6.6). The flags are like `+avx2;-pcid`. */
+/**
+ * GET /cluster/qemu/custom-cpu-models/{cputype} (docs/proxmox-api.md §6.6). The flags are like `+avx2;-pcid`.
+ */
 const cpuModel = partial({ 'reported-model': text(), flags: text() });
 
 export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
   const [{ data: config }, { data: precondition, proxmoxTime }, { data: status }] = await Promise.all([
-    // The configuration that it runs with, without changes that wait for the next start.
+    // Read the running configuration, without pending changes.
     reader.read(vmConfig, guestPath(guest, 'config'), { current: 1 }),
     reader.read(vmPrecondition, guestPath(guest, 'migrate')),
     reader.read(vmMachine, guestPath(guest, 'status', 'current')),
@@ -50,7 +52,10 @@ export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
   };
 }
 
-/** The preconditions do not mention that a VNC clipboard fails a live migration before machine version 10.1. */
+/**
+ * Rejects all targets if the VM has a VNC clipboard and a machine version before 10.1. Its live migration
+ * would fail, and the preconditions do not report that.
+ */
 function clipboardRefusals(config: GuestConfig, runningMachine = '', { allowed_nodes = [] }: VmPrecondition) {
   const version = machineVersion(runningMachine);
   if (version === undefined || compareVersions(version, '10.1') >= 0) return [];
@@ -76,23 +81,26 @@ async function cpuOf(reader: BoundReader, config: GuestConfig): Promise<GuestCpu
     if (type === 'host' || type === 'max') return { kind: 'Host', type };
     return { kind: type === '' || type.includes('=') ? 'Unknown' : 'Named', type, ...flags };
   }
-  // Undefined before PVE 9.2, and where the user lacks Mapping.Audit on it.
+  // The custom model is unreadable before PVE 9.2, or if the user lacks Mapping.Audit on it.
   const path = apiPath('cluster', 'qemu', 'custom-cpu-models', type);
   const custom = await ifNodeAnswers(unlessError(reader.read(cpuModel, path), 'Forbidden'));
   const model = custom?.data['reported-model'];
-  // It may be based on the CPU of the node.
+  // An unreadable model may be based on the host CPU too.
   if (custom === undefined || model === 'host' || model === 'max') return { kind: 'Unknown', type };
   const all = [...(flagsOf(`flags=${custom.data.flags ?? ''}`).flags ?? []), ...(flags.flags ?? [])];
   return { kind: 'Named', type, model: model ?? 'kvm64', flags: all };
 }
 
-/** `x86-64-v3,flags=+pcid;-aes` */
+/** Parses the flags in a value such as `x86-64-v3,flags=+pcid;-aes`. */
 function flagsOf(cpu: string): Pick<GuestCpu, 'flags'> {
   const flags = /(?:^|,)flags=([^,]+)/.exec(cpu)?.[1]?.split(';');
   return flags === undefined ? {} : { flags };
 }
 
-/** The drives in the configuration, and other volumes that PVE finds on local storage, such as those of snapshots. */
+/**
+ * The drives in the configuration, and other volumes that PVE finds on local storage, such as those of
+ * snapshots.
+ */
 function volumesOf(vmid: number, config: GuestConfig, localDisks: readonly LocalDisk[]) {
   const local = new Map(localDisks.map((disk) => [disk.volid, disk]));
   const drives = volumesIn(config, DRIVES).map(([key, found]) =>
@@ -108,7 +116,7 @@ function volumesOf(vmid: number, config: GuestConfig, localDisks: readonly Local
   return [...drives, ...others];
 }
 
-/** Reads from a VM's configuration what its start demands of the node (docs/proxmox-api.md §6.6). */
+/** Returns the hardware that a node must have to start the VM (docs/proxmox-api.md §6.6). */
 function hardwareNeeds(config: GuestConfig): HardwareNeeds {
   const sockets = countOf(config.sockets ?? config.smp);
   const { hugepages } = config;
@@ -122,7 +130,10 @@ function hardwareNeeds(config: GuestConfig): HardwareNeeds {
   };
 }
 
-/** Whether `hugepages: any` takes pages of 1 GiB: it does for each NUMA node or DIMM with a whole number of GiB. */
+/**
+ * Whether `hugepages: any` uses 1 GiB pages. PVE uses them for each NUMA node or DIMM whose size is a whole
+ * number of GiB.
+ */
 function fillsGigabytePages(config: GuestConfig, sockets: number): boolean {
   // Hot-pluggable memory starts with 1 GiB, and its DIMMs grow to that size.
   if (/\bmemory\b/.test(String(config.hotplug))) return true;
@@ -140,7 +151,7 @@ function countOf(value: unknown): number {
   return count >= 1 ? count : 1;
 }
 
-/** `numa0: cpus=0-3,hostnodes=0-1,memory=4096,policy=bind` */
+/** Returns how many host NUMA nodes the VM needs, from options such as `numa0: cpus=0-3,hostnodes=0-1`. */
 function hostNodes(config: GuestConfig): number {
   const lists = Object.entries(config).flatMap(([key, value]) =>
     /^numa\d+$/.test(key) ? (/hostnodes=([\d;-]+)/.exec(String(value))?.[1] ?? []) : [],

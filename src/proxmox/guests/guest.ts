@@ -5,7 +5,7 @@ import { BYTES, FLAG, object, oneOf, text, textOrNull, VMID } from '../answers/s
 import { ProxmoxError } from '../client/proxmox-error.ts';
 
 export interface GuestToExamine extends GuestOnNode {
-  /** The node to which it is about to migrate. */
+  /** The node that the guest is about to migrate to. */
   readonly target?: string;
 }
 
@@ -24,7 +24,10 @@ const guestStatus = object(
   },
 );
 
-/** `Absent` only when the node has no configuration of the guest, or left the cluster. Any other failure throws. */
+/**
+ * Reads a guest's status. Returns `Absent` only if the node has no configuration for the guest or has left
+ * the cluster. Any other failure throws.
+ */
 export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
   try {
     const { data, proxmoxTime } = await reader.read(guestStatus, guestPath(guest, 'status', 'current'));
@@ -48,7 +51,7 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
   }
 }
 
-// PVE answers with an ordinary 500, so only the text tells (docs/proxmox-api.md §4.7).
+// PVE reports a missing guest as a plain 500, so only the message identifies it (docs/proxmox-api.md §4.7).
 function absentSince(error: unknown, vmid: number): number | undefined {
   if (!(error instanceof ProxmoxError) || error.code !== 'ServerError') return undefined;
   const missing = /Configuration file '\S*\/(\d+)\.conf' does not exist/.exec(error.text);

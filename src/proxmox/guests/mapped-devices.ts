@@ -14,7 +14,7 @@ export function mappedDevicesOf(
     'mapped-resource-info': info = {},
   } = precondition;
   const names = new Map(Object.entries(info).map(([key, { name = '' }]) => [key, name]));
-  // Older releases, and users without VM.Migrate, only have the configuration.
+  // On older releases, and for users without VM.Migrate, the mapping names are only in the configuration.
   for (const key of precondition.local_resources) {
     const pattern = /^virtiofs\d/.test(key) ? /(?:^|,)(?:dirid=)?([^,=]+)(?:,|$)/ : /(?:^|,)mapping=([^,]+)/;
     const name = pattern.exec(String(config[key]))?.[1];

@@ -8,15 +8,18 @@ export interface MigrationRequest extends GuestOnNode {
   readonly target: string;
   /** Whether the guest is stopped. */
   readonly stopped?: boolean;
-  /** In bytes per second. Without it, Proxmox's own limit applies. */
+  /** The bandwidth limit in bytes per second. Without it, Proxmox's own limit applies. */
   readonly bandwidthLimitBytes?: number;
-  /** Whether to copy the disks of a running VM that are on local storage. Those of containers are always copied. */
+  /** Whether to copy a running VM's local disks. A container's local disks are always copied. */
   readonly withLocalDisks?: boolean;
 }
 
 export type StartAnswer = RequestAnswer<{ readonly upid: string; readonly proxmoxTime: number }>;
 
-/** Sends the migrate POST at most once (docs/proxmox-api.md §6.2, §6.3), and only if `maySend` agrees right before. Never throws. */
+/**
+ * Sends the migrate POST at most once (docs/proxmox-api.md §6.2, §6.3), and only if `maySend` returns true
+ * right before sending. Never throws.
+ */
 export async function startMigration(
   client: Pick<ProxmoxClient, 'get' | 'post'>,
   migration: MigrationRequest,
@@ -28,11 +31,11 @@ export async function startMigration(
   const form: Record<string, string | number> = { target };
   // A container cannot migrate while it runs. PVE shuts it down, moves it and starts it again.
   if (!stopped) form[type === 'qemu' ? 'online' : 'restart'] = 1;
-  // PVE accepts this parameter only for VMs. For stopped VMs it copies local disks without it.
+  // PVE accepts this parameter only for VMs, and always copies the local disks of a stopped VM.
   if (isLive && migration.withLocalDisks) form['with-local-disks'] = 1;
-  // In KiB per second. Never 0, which would mean no limit at all.
+  // `bwlimit` is in KiB per second. It must not round to 0, which means unlimited.
   if (bandwidthLimitBytes !== undefined) form.bwlimit = Math.max(1, Math.floor(bandwidthLimitBytes / 1024));
-  // PVE 8 refuses the whole request when it has a parameter that it does not know.
+  // PVE 8 rejects a request with an unknown parameter, so check for support first.
   if (isLive && (await canMoveConnections(bind(client, signal), [node, target])))
     form['with-conntrack-state'] = 1;
   const outcome = await client.post(guestPath(migration, 'migrate'), form, signal, maySend);
@@ -53,8 +56,9 @@ function isTaskOf({ type, vmid, node }: MigrationRequest, task: Upid): boolean {
 const migrationCapabilities = partial({ 'has-dbus-vmstate': FLAG });
 
 /**
- * Whether the firewall's state of a VM's connections can go along, so that they survive a live migration. As in PVE's web
- * interface, source and target must both say so. Never throws: a node that cannot be asked counts as one that cannot do it.
+ * Whether a VM's conntrack state can be migrated, so that its connections survive a live migration. As in
+ * PVE's web UI, both source and target must support it. Never throws: an unreadable node counts as
+ * unsupported.
  */
 async function canMoveConnections(reader: BoundReader, nodes: readonly string[]): Promise<boolean> {
   const paths = nodes.map((node) => apiPath('nodes', node, 'capabilities', 'qemu', 'migration'));

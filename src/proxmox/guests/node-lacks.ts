@@ -9,14 +9,17 @@ const machineTypes = list(object({ version: text({ pattern: '^\\d+\\.\\d+' }) })
 /** GET /nodes/{node}/network (docs/proxmox-api.md §4.14). */
 const networkInterfaces = list(object({ iface: text() }));
 
-/** What a guest must find on its node, besides hardware and storages. */
+/** What a guest needs on a node to start, besides hardware and storages. */
 export interface StartNeeds {
   readonly node: string;
-  /** `10.1`, `9.2+pve1`; undefined for a container, and for a stopped VM that takes the newest when it starts. */
+  /**
+   * The machine version, such as `10.1` or `9.2+pve1`. Undefined for a container, and for a stopped VM
+   * without a pinned version.
+   */
   readonly machine: string | undefined;
   /** Bridges and VNets. */
   readonly networks: readonly string[];
-  /** The node to which the guest is about to migrate. Its answers are at most five minutes old. */
+  /** The node that the guest is about to migrate to. Its responses may be at most five minutes old. */
   readonly target: string | undefined;
 }
 
@@ -26,15 +29,16 @@ type Ask = (path: string, query?: Query) => Promise<RememberedAnswer>;
 export function createNodeLacks(answers: RememberedAnswers) {
   let nodes: readonly string[] = [];
   return {
-    /** The nodes to ask from now on. */
+    /** Sets the nodes to check. */
     setNodes(names: readonly string[]): void {
       nodes = names;
     },
     /**
-     * When a node does not answer, or not to this user, nothing is found: see `findUnverified`.
-     * Believes for an hour that a node has something, and for five minutes that it lacks it.
+     * Returns the requirements that other nodes lack. A node that is unreachable or denies access yields
+     * nothing here; see `findUnverified`. Positive results are cached for an hour, and negative ones for five
+     * minutes.
      *
-     * @param now Proxmox time, milliseconds since the epoch.
+     * @param now Proxmox time, in milliseconds since the epoch.
      */
     async find(needs: StartNeeds, now: number, signal: AbortSignal): Promise<readonly NodeLack[]> {
       const lacksOf = (node: string, maxAgeMs: number) =>
@@ -72,7 +76,7 @@ async function lacksOfNode(ask: Ask, node: string, { node: source, machine, netw
     ...(machine === undefined ? [] : [machineLack(ask, node, machine)]),
     ...networks.map(async (network): Promise<readonly NodeLack[]> => {
       if ((await hasNetwork(ask, node, network)) !== false) return [];
-      // A network that even the guest's own node does not show is hidden from this user.
+      // If even the guest's own node does not list the network, it is merely hidden from this user.
       return (await hasNetwork(ask, source, network)) ? [{ node, kind: 'Network', network }] : [];
     }),
   ]);
@@ -90,8 +94,8 @@ async function machineLack(ask: Ask, node: string, machine: string): Promise<rea
 }
 
 /**
- * Sys.Audit is enough to ask for a bridge by its name. VNets are only listed, and only with SDN privileges. Undefined when
- * the node does not answer.
+ * Whether a node has a bridge or VNet, or undefined if the node does not respond. A bridge can be read by
+ * name with Sys.Audit. VNets appear only in the list, and only with SDN privileges.
  */
 async function hasNetwork(ask: Ask, node: string, network: string): Promise<boolean | undefined> {
   const bridge = await ask(apiPath('nodes', node, 'network', network));
@@ -101,22 +105,25 @@ async function hasNetwork(ask: Ask, node: string, network: string): Promise<bool
   return all.data.some(({ iface }) => iface === network);
 }
 
-/** Reads `10.1` from `pc-q35-10.1+pve0`, and `9.2+pve1` from `pc-i440fx-9.2+pve1`. Undefined when the machine has no version. */
+/**
+ * Reads `10.1` from `pc-q35-10.1+pve0`, and `9.2+pve1` from `pc-i440fx-9.2+pve1`. Undefined if the machine
+ * has no version.
+ */
 export function machineVersion(machine: string): string | undefined {
   const [, version, revision = '0'] = /-(\d+\.\d+)(?:\.\d+)?(?:\+pve(\d+))?/.exec(machine) ?? [];
   return version === undefined ? undefined : `${version}${revision === '0' ? '' : `+pve${revision}`}`;
 }
 
 /**
- * Compares as PVE does when it starts a VM (docs/proxmox-api.md §6.6). Returns the newest version that the node knows when
- * that is too old for the VM, else undefined.
+ * Returns the node's newest machine version if it is too old for the VM, and undefined otherwise. PVE makes
+ * the same comparison when it starts a VM (docs/proxmox-api.md §6.6).
  *
- * @param known The versions that the node's QEMU and qemu-server know, in any order.
+ * @param known The versions that the node's QEMU and qemu-server support, in any order.
  */
 function newestWhereTooOld(machine: string, known: readonly string[]): string | undefined {
   const newest = known.reduce((found, each) => (compareVersions(each, found) > 0 ? each : found), '0.0');
   const [version = machine] = machine.split('+');
-  // Nodes list Proxmox's revisions since qemu-server 8.3.9. Before, only 4.1 had any.
+  // Nodes list `+pve` revisions since qemu-server 8.3.9. Before that, only version 4.1 had revisions.
   const listsRevision = version === '4.1' || known.includes(machine);
   const knows = compareVersions(version, newest) <= 0 && (version === machine || listsRevision);
   return known.length === 0 || knows ? undefined : newest;

@@ -2,7 +2,7 @@ import type { NodeRefusal } from '../../balancing/guest-examination.ts';
 import type { VmPrecondition } from '../answers/guest-answers.ts';
 import { own } from '../answers/lenient.ts';
 
-/** Why PVE refuses nodes, in words. An empty object means that PVE allows the node. */
+/** Converts PVE's reasons for rejecting nodes to messages. An empty object means that the node is allowed. */
 export function refusalsOf(refused: VmPrecondition['not_allowed_nodes'] = {}): readonly NodeRefusal[] {
   return Object.entries(refused).flatMap(([node, details]) => {
     const reasons = Object.entries(details).flatMap(([reason, items]) => inWords(reason, items));
@@ -14,7 +14,7 @@ function inWords(reason: string, details: unknown): readonly string[] {
   const describe = own(REASONS, reason);
   if (!describe) return [reason];
   if (details === null) return [];
-  // Anything but a list is unexpected, but still means that something is in the way.
+  // A value that is not a list is unexpected, but still blocks the node.
   const items: readonly unknown[] = Array.isArray(details) ? details : [details];
   return items.length === 0 ? [] : describe(items);
 }
@@ -25,7 +25,10 @@ const REASONS: Readonly<Record<string, (items: readonly unknown[]) => readonly s
   'blocking-ha-resources': haReasons,
 };
 
-/** Node affinity forbids the node to the guest itself or to one that HA moves with it. Other causes are guests already there. */
+/**
+ * Describes the HA resources that block a node. With the cause `node-affinity`, the resource is the guest
+ * itself or one that HA moves with it. With any other cause, it is a guest already on that node.
+ */
 function haReasons(items: readonly unknown[]): readonly string[] {
   const bound = items.filter((item) => Object(item).cause === 'node-affinity');
   const apart = items.filter((item) => !bound.includes(item));
@@ -39,7 +42,7 @@ function namesOf(items: readonly unknown[]): string {
   return items.map(nameOf).join(', ');
 }
 
-/** The name of a storage or mapping, or the HA resource that is in the way. */
+/** Returns the name of the blocking storage, mapping or HA resource. */
 function nameOf(item: unknown): string {
   if (typeof item === 'string') return item;
   const sid: unknown = Object(item).sid;

@@ -6,18 +6,18 @@ import { ProxmoxError } from '../client/proxmox-error.ts';
 
 export type RememberedAnswer =
   | { readonly kind: 'Data'; readonly data: unknown }
-  /** The node says that it has no such thing. */
+  /** The node reports that the resource does not exist. */
   | { readonly kind: 'Missing' }
-  /** This user, this version of Proxmox or this snapshot never gets a response. */
+  /** The path is forbidden to this user, unsupported by this Proxmox version, or absent from the snapshot. */
   | { readonly kind: 'Unavailable' }
   /** The request failed, and may succeed later. */
   | { readonly kind: 'Failed' };
 
 export type RememberedAnswers = ReturnType<typeof rememberAnswers>;
 
-/** How old an answer may be when it has to be right now. */
+/** The maximum age of an error, and of a response that must be current. */
 export const RECENT_MS = 300_000;
-/** How long data may be used at all. */
+/** The maximum age of any cached response. */
 export const OLD_MS = 3_600_000;
 
 interface Remembered {
@@ -28,13 +28,13 @@ interface Remembered {
   isPending: boolean;
 }
 
-/** Answers about things that rarely change on a node. They count as used memory until they are forgotten. */
+/** Caches responses that rarely change. Entries count against the memory budget until they are evicted. */
 export function rememberAnswers(reader: ProxmoxReader, openAccount?: OpenAccount) {
   const answers = new Map<string, Remembered>();
 
   function forget(path: string, remembered: Remembered): void {
     remembered.account?.close();
-    // Meanwhile another one may have taken its place.
+    // A newer entry may have replaced this one.
     if (answers.get(path) === remembered) answers.delete(path);
   }
 
@@ -42,7 +42,10 @@ export function rememberAnswers(reader: ProxmoxReader, openAccount?: OpenAccount
   const isUsable = ({ time, lastsMs }: Remembered, now: number, maxAgeMs: number) =>
     Math.abs(now - time) < Math.min(lastsMs, maxAgeMs);
 
-  /** Throws what concerns the whole cluster. No caller's signal ends the request, because others may wait for the same answer. */
+  /**
+   * Sends the request, and throws only cluster-wide errors. It takes no signal, because several callers may
+   * be waiting for the same response.
+   */
   async function read(path: string, query: Query, account?: AnswerAccount): Promise<RememberedAnswer> {
     try {
       return { kind: 'Data', data: (await reader.get(path, query, undefined, account)).data };
@@ -73,7 +76,9 @@ export function rememberAnswers(reader: ProxmoxReader, openAccount?: OpenAccount
   }
 
   return {
-    /** @param now Proxmox time, milliseconds since the epoch. */
+    /**
+     * Returns a response no older than `maxAgeMs`. `now` is Proxmox time, in milliseconds since the epoch.
+     */
     async get(path: string, query: Query, now: number, maxAgeMs: number, signal: AbortSignal) {
       signal.throwIfAborted();
       const known = answers.get(path);

@@ -1,6 +1,8 @@
 import type { ProxmoxReader } from '../answers/reader.ts';
 
-/** A reader with one request in flight at most, so that a hanging node leaves connections for other callers. */
+/**
+ * A reader with one request in flight at most, so that a hanging node leaves connections for other callers.
+ */
 export function serialReader(reader: ProxmoxReader): ProxmoxReader {
   let previous: Promise<void> = Promise.resolve();
   const ignore = () => undefined;

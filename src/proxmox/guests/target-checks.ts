@@ -45,7 +45,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
         return response;
       },
     });
-    // A user who has removed a tie should not wait for an hour.
+    // Confirm each tie with recent data, so that a user's fix does not take an hour to be noticed.
     const confirmed = async (find: typeof snippetTies) =>
       (await find(context(OLD_MS))).length === 0 ? [] : await find(context(RECENT_MS));
     const ties = await Promise.all([
@@ -96,7 +96,10 @@ interface GuestFacts {
   readonly proxmoxTime: number;
 }
 
-/** No API shows whether another node has the files and devices that these options name. */
+/**
+ * Returns a possible tie for options that name host files or devices. No API shows whether another node has
+ * them.
+ */
 function hostResourceTies(keys: readonly string[], nodes: readonly string[]): readonly NodeTie[] {
   const detail = `it relies on its node's setup (${someOf(keys)}), which the target may lack`;
   return keys.length === 0 ? [] : [{ kind: 'HostResource', harm: 'Possible', detail, nodes }];

@@ -2,10 +2,10 @@ import { clusterResources, guestResource } from '../answers/cluster-resources.ts
 import type { BoundReader } from '../answers/reader.ts';
 import { matches } from '../answers/schema.ts';
 
-/** A virtual machine, and the node that has it now. */
+/** A virtual machine and its current node. */
 export type VirtualMachine = Awaited<ReturnType<typeof readVirtualMachines>>[number];
 
-/** Without templates. The node is right a moment after any migration. */
+/** Lists all VMs except templates. The reported node is up to date moments after a migration. */
 export async function readVirtualMachines(reader: BoundReader) {
   const { data } = await reader.read(clusterResources, '/cluster/resources', { type: 'vm' });
   return data.flatMap((entry) => {

@@ -3,14 +3,14 @@ import type { GuestConfig, LocalDisk } from '../answers/guest-answers.ts';
 
 /** A drive of a VM or a mount point of a container, from its configuration. */
 export interface VolumeValue {
-  /** `ceph-vm:vm-100-disk-0`, or a path of the node. */
+  /** A volume ID such as `ceph-vm:vm-100-disk-0`, or a host path. */
   readonly volume: string;
-  /** Undefined for a path of the node. */
+  /** The storage name, or undefined for a host path. */
   readonly storage: string | undefined;
   readonly options: readonly string[];
 }
 
-/** What a guest's configuration says in these keys, in their order. Leaves out what is no volume. */
+/** Parses the matching configuration keys as volumes, sorted by key. Skips values that are not volumes. */
 export function volumesIn(config: GuestConfig, keys: RegExp): readonly (readonly [string, VolumeValue])[] {
   return Object.entries(config)
     .filter(([key]) => keys.test(key))
@@ -21,10 +21,10 @@ export function volumesIn(config: GuestConfig, keys: RegExp): readonly (readonly
     });
 }
 
-/** The drives of a VM, also those that are detached from it. */
+/** The configuration keys of a VM's drives, including detached ones. */
 export const DRIVES = /^(?:ide|sata|scsi|virtio|efidisk|tpmstate|unused)\d+$/;
 
-/** @param disk What the preconditions of a migration say of it, if it is on storage that is not shared. */
+/** Builds a guest volume. `disk` is its entry in the migration preconditions, if it is on local storage. */
 export function volumeOf(vmid: number, key: string, value: VolumeValue, disk?: LocalDisk): GuestVolume {
   const { volume, storage, options } = value;
   return {
@@ -57,9 +57,9 @@ function configuredBytes({ options }: VolumeValue): number {
 }
 
 /**
- * Why PVE does not copy a guest's volume from local storage: its name says that it belongs to another VMID, such as the
- * Kubernetes volume `local-lvm:vm-9999-pvc-1`, or that it is a linked clone, such as `zfs:base-900-disk-0/vm-100-disk-0`
- * (docs/proxmox-api.md §6.6).
+ * Returns why PVE would not copy a local volume, judging by its name (docs/proxmox-api.md §6.6):
+ * - It belongs to another VMID, like the Kubernetes volume `local-lvm:vm-9999-pvc-1`.
+ * - It is a linked clone, like `zfs:base-900-disk-0/vm-100-disk-0`.
  */
 export function fixedBy(volume: string, vmid: number): GuestVolume['fixed'] {
   const [, name = ''] = /^[^:]*:(.*)$/.exec(volume) ?? [];
@@ -70,8 +70,9 @@ export function fixedBy(volume: string, vmid: number): GuestVolume['fixed'] {
 }
 
 /**
- * Parses values such as `ceph-vm:vm-200-disk-0,size=8G`, `file=local:iso/x.iso,media=cdrom` and `/srv/data,mp=/data`. Undefined for
- * an empty drive (`none`), and for a path that its owner declares to be the same on every node (`shared=1`).
+ * Parses values such as `ceph-vm:vm-200-disk-0,size=8G`, `file=local:iso/x.iso,media=cdrom` and
+ * `/srv/data,mp=/data`. Undefined for an empty drive (`none`), and for a path that its owner declares to be
+ * the same on every node (`shared=1`).
  */
 export function parseVolumeValue(value: string): VolumeValue | undefined {
   const [first = '', ...options] = value.split(',');

@@ -9,10 +9,12 @@ import { matches } from '../answers/schema.ts';
 import { type HaPlacement, placementOfGroups, placementOfRules, vmidOfSid } from './ha-rules.ts';
 import { readHa, withoutOldStates } from './ha-state.ts';
 
-/** The answers that concern the whole cluster. Any node can give them (docs/proxmox-api.md §1.14). */
+/** The cluster-wide responses, which any node can serve (docs/proxmox-api.md §1.14). */
 export type ClusterReads = Awaited<ReturnType<typeof readClusterWide>>;
 
-/** Makes eight calls, or nine when HA has groups. Throws when one fails or its answer has the wrong shape. */
+/**
+ * Makes eight calls, or nine when HA has groups. Throws when one fails or its response has the wrong shape.
+ */
 export async function readClusterWide(reader: BoundReader) {
   const managed = reader.read(haResources, '/cluster/ha/resources');
   const [resources, status, tasks, haState, services, placement, options, replication] = await Promise.all([
@@ -39,21 +41,24 @@ export async function readClusterWide(reader: BoundReader) {
   };
 }
 
-/** Off by default: PVE then stores tags in lower case whenever a user changes them (docs/proxmox-api.md §4.13). */
+/**
+ * Whether tags are case-sensitive. By default they are not, and PVE lowercases tags whenever a user changes
+ * them (docs/proxmox-api.md §4.13).
+ */
 export function hasCaseSensitiveTags(options: unknown): boolean {
   const style = fieldsOf(fieldsOf(options)['tag-style']);
   return [1, '1', true].some((yes) => style['case-sensitive'] === yes);
 }
 
 /**
- * Reads the rules of PVE 9, and the groups of PVE 8 if a guest uses one. Both may exist until the last node has PVE 9. The rules
- * then include the groups, but not their `nofailback` (docs/proxmox-api.md §4.11, §9).
+ * Reads the rules of PVE 9, and the groups of PVE 8 if a guest uses one. Both may exist until the last node
+ * has PVE 9. The rules then include the groups, but not their `nofailback` (docs/proxmox-api.md §4.11, §9).
  */
 async function readPlacement(
   reader: BoundReader,
   resources: Promise<ProxmoxAnswer<readonly { readonly sid: string }[]>>,
 ): Promise<HaPlacement> {
-  // Undefined when the endpoint does not know rules.
+  // `rules` is undefined if the endpoint does not support HA rules.
   const rules = await unlessError(reader.read(haEntries, '/cluster/ha/rules'), 'NotImplemented');
   const groups = new Map(
     (await resources).data.flatMap((entry) => {
@@ -67,7 +72,10 @@ async function readPlacement(
   return rules ? { ...placementOfRules(rules.data), withoutFailback: ofGroups.withoutFailback } : ofGroups;
 }
 
-/** Collects storages from /cluster/resources, which has an entry for each node where a storage is enabled. Skips malformed ones. */
+/**
+ * Collects storages from /cluster/resources, which has an entry for each node where a storage is enabled.
+ * Skips malformed ones.
+ */
 export function storagesOf(resources: readonly ResourceEntry[]): readonly ClusterStorage[] {
   const entries = resources
     .flatMap((entry) => (entry.type === 'storage' && matches(storageResource, entry) ? [entry] : []))

@@ -12,12 +12,18 @@ import { isMigrateTask, parseVmid } from '../answers/upid.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { activeTasks } from './running-migration.ts';
 
-/** PVE's statistics show a change after two rounds and their broadcast (docs/proxmox-api.md §4.3, Staleness). */
+/**
+ * How long a change takes to show in PVE's statistics: two pvestatd rounds plus their broadcast
+ * (docs/proxmox-api.md §4.3, Staleness).
+ */
 export const SETTLE_SECONDS = 25;
-/** How often pvestatd reports, and so how far a guest's uptime lags. */
+/** The reporting interval of pvestatd. A guest's uptime lags by up to this much. */
 const STATISTICS_INTERVAL_SECONDS = 10;
 
-/** Reads the guests from their entries in /cluster/resources. Never throws, so that one bad entry does not hide the other guests. */
+/**
+ * Reads the guests from their entries in /cluster/resources. Never throws, so that one bad entry does not
+ * hide the other guests.
+ */
 export function readGuests(
   reads: ClusterReads,
   nodes: readonly ClusterNode[],
@@ -33,7 +39,7 @@ export function readGuests(
 
 type GuestContext = ReturnType<typeof contextOf>;
 
-/** What is known of guests besides their own entries, by VMID. */
+/** Indexes the data that is needed besides a guest's own entry. */
 function contextOf(reads: ClusterReads, nodes: readonly ClusterNode[], running: readonly TaskEntry[]) {
   return {
     nodes: new Map(nodes.map((node) => [node.name, node])),
@@ -63,7 +69,10 @@ function readGuestEntry(entry: ResourceEntry, context: GuestContext): Guest | Un
   return guestOf(entry, context);
 }
 
-/** Without these figures a running guest would seem to fit everywhere. A `cpu` of 0 only means that it is idle. */
+/**
+ * Returns the first required statistic that is missing. Without it, a running guest would seem to fit
+ * everywhere. A `cpu` of 0 is valid and means idle.
+ */
 function missingFigure(entry: GuestResource): string | undefined {
   if (entry.cpu === undefined) return 'cpu';
   if (!Number(entry.maxcpu ?? 0)) return 'maxcpu';
@@ -73,7 +82,7 @@ function missingFigure(entry: GuestResource): string | undefined {
 
 function guestOf(entry: GuestResource, context: GuestContext): Guest | UnreadableGuest {
   const { vmid } = entry;
-  // It is unknown on which node it is.
+  // The node of a guest that is listed twice is unknown.
   if (context.entries.get(vmid)?.length !== 1) {
     return unreadable(entry, 'the cluster lists its VMID more than once');
   }
@@ -93,7 +102,7 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     tags: (entry.tags ?? '').split(/[;,\s]+/).filter((tag) => tag !== ''),
     pool: entry.pool || undefined,
     ha: context.ha.serviceOf(vmid, entry.hastate),
-    // Proxmox refuses the target of a job that is being removed, and the job still rules out all other nodes.
+    // Proxmox rejects the target of a job that is being removed, yet the job still rules out all other nodes.
     replicationTargets: context.replications
       .get(vmid)
       ?.flatMap(({ target, remove_job }) => (typeof target === 'string' && !remove_job ? [target] : [])),
@@ -110,7 +119,10 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
   };
 }
 
-/** Guests whose migration has just ended. An end in the near future counts too, because the nodes' clocks differ. */
+/**
+ * Guests whose migration has just ended. An end in the near future counts too, because the nodes' clocks
+ * differ.
+ */
 function justMigrated(tasks: readonly TaskEntry[], proxmoxTime: number): ReadonlySet<number> {
   const recent = tasks.filter(({ type, endtime }) => {
     if (endtime === undefined || !isMigrateTask(type)) return false;
@@ -119,7 +131,7 @@ function justMigrated(tasks: readonly TaskEntry[], proxmoxTime: number): Readonl
   return new Set(recent.flatMap(({ id }) => parseVmid(id) ?? []));
 }
 
-/** By VMID: how long ago the VM's last successful migration ended. HA's migrations run the same task. */
+/** Returns the seconds since each VM's last successful migration, by VMID. This includes migrations by HA. */
 function secondsSinceMigration(
   tasks: readonly TaskEntry[],
   proxmoxTime: number,
@@ -133,7 +145,7 @@ function secondsSinceMigration(
   return ages;
 }
 
-/** Identifies the guest as far as its entry allows: vmid 0 and node '' mean that the entry does not say. */
+/** Describes an unreadable guest. The VMID is 0 and the node is '' if the entry lacks them. */
 function unreadable(entry: Partial<ResourceEntry>, detail: string): UnreadableGuest {
   const { vmid, node } = entry;
   return {

@@ -6,19 +6,22 @@ import { parseVmid } from '../answers/upid.ts';
 /** HA's placement rules, and the guests whose rules could not be read. */
 export interface HaPlacement {
   readonly rules: readonly HaRule[];
-  /** Why a guest's rule could not be read, by VMID. Parts of a sentence. */
+  /** Why a guest's rule could not be read, by VMID. Each value is a clause for use in a message. */
   readonly faults: ReadonlyMap<number, string>;
-  /** Set when an unreadable rule does not even name its guests, so that it may concern every HA guest. */
+  /** Set if not even the guests of a rule could be read, so the rule may affect any HA guest. */
   readonly faultOfAll: string | undefined;
   /** Guests whose group has `nofailback`. Groups exist until the last node has PVE 9. */
   readonly withoutFailback: ReadonlySet<number>;
-  /** Whether the endpoint knows rules. PVE 8 only knows groups. */
+  /** Whether the endpoint supports HA rules. PVE 8 supports only groups. */
   readonly knowsRules: boolean;
 }
 
 type Entry = Readonly<Record<string, unknown>>;
 
-/** Reads GET /cluster/ha/rules. Skips the rules that PVE ignores: disabled ones, and those in which it finds errors. */
+/**
+ * Reads GET /cluster/ha/rules. Skips the rules that PVE ignores: disabled ones, and those in which it finds
+ * errors.
+ */
 export function placementOfRules(entries: readonly Entry[]): HaPlacement {
   const rules: HaRule[] = [];
   const faults = new Map<number, string>();
@@ -41,13 +44,16 @@ export function placementOfRules(entries: readonly Entry[]): HaPlacement {
   return { rules, faults, faultOfAll, withoutFailback: new Set(), knowsRules: true };
 }
 
-/** To be careful, a rule counts as disabled only if `disable` is exactly 1 or true. */
+/** Whether PVE applies the rule. To be safe, only a `disable` of exactly 1 or true counts as disabled. */
 function isInForce({ disable, errors }: Entry): boolean {
   if (disable === 1 || disable === true) return false;
   return !(typeof errors === 'object' && errors !== null && Object.keys(errors).length > 0);
 }
 
-/** Reads GET /cluster/ha/groups (PVE 8). Turns groups into the same node affinity rules as the upgrade to PVE 9 does. */
+/**
+ * Reads GET /cluster/ha/groups (PVE 8). Turns groups into the same node affinity rules as the upgrade to PVE
+ * 9 does.
+ */
 export function placementOfGroups(
   entries: readonly Entry[],
   groupByVmid: ReadonlyMap<number, string>,
@@ -76,12 +82,12 @@ export function placementOfGroups(
   return { rules, faults, faultOfAll: undefined, withoutFailback, knowsRules: false };
 }
 
-/** `vm:100` or `ct:200`. */
+/** Returns the VMID in an HA service ID such as `vm:100` or `ct:200`. */
 export function vmidOfSid(sid: string): number | undefined {
   return /^(?:vm|ct):/.test(sid) ? parseVmid(sid.slice(3)) : undefined;
 }
 
-/** `vm:100,ct:200` */
+/** Parses a list of service IDs such as `vm:100,ct:200`. */
 function vmidsOf(resources: string): readonly number[] {
   return resources.split(/[,;\s]+/).flatMap((sid) => vmidOfSid(sid) ?? []);
 }

@@ -9,7 +9,7 @@ import { faultOf, matches } from '../answers/schema.ts';
 import { type HaPlacement, vmidOfSid } from './ha-rules.ts';
 
 /**
- * The state of HA, from its four reads (docs/proxmox-api.md §4.11, §10).
+ * Builds the HA state from four responses (docs/proxmox-api.md §4.11, §10).
  *
  * @param managed Entries of GET /cluster/ha/resources.
  */
@@ -29,7 +29,7 @@ export function readHa(
   );
   const reported = new Map(services.map(({ vmid, state }) => [vmid, state]));
   const disarming = disarmingOf(manager.disarm);
-  // Nodes with guests that HA would recover. It leaves guests in error, frozen ones, and those that should stay stopped.
+  // Find the nodes with guests that HA would recover. HA skips guests that are in error, frozen or disabled.
   const guarded = services.flatMap(({ vmid, node, state }) => {
     const entry = configured.get(vmid);
     const isDisabled = matches(haResource, entry) && entry.state === 'disabled';
@@ -39,7 +39,10 @@ export function readHa(
   const hold = doubtfulNode(states, new Set(guarded)) ?? disarming.hold;
 
   return {
-    /** HA as a whole. Some of it depends on the nodes' releases of Proxmox VE, which differ during an upgrade. */
+    /**
+     * Returns the cluster-wide HA state. It depends on the nodes' PVE versions, which differ during an
+     * upgrade.
+     */
     clusterHa(nodes: readonly ClusterNode[]): ClusterHa {
       const master = nodes.find(({ name }) => name === textOf(manager.master_node));
       const scheduler = schedulerOf(options, nodes);
@@ -61,7 +64,10 @@ export function readHa(
         services: services.flatMap(({ vmid, node }) => (node === undefined ? [] : [{ vmid, node }])),
       };
     },
-    /** The state of a guest in HA. Undefined when HA does not manage it. `hastate` is what /cluster/resources says. */
+    /**
+     * Returns a guest's HA state, or undefined if HA does not manage it. `hastate` is from
+     * /cluster/resources.
+     */
     serviceOf(vmid: number, hastate: string | null | undefined): HaService | undefined {
       if (disarming.ignoring) return undefined;
       const entry = configured.get(vmid);
@@ -74,7 +80,7 @@ export function readHa(
       const { state: requested = 'started' } = entry;
       const maxRelocate = Number(entry.max_relocate ?? 1);
       const wanted = WANTED[requested] ?? requested;
-      // A manager that lists no guests at all does not contradict the requested state.
+      // If the manager reports no services at all, assume the requested state.
       const state = manager.service_status ? reported.get(vmid) : wanted;
       return {
         state: stateOf(wanted, [hastate || undefined, state]),
@@ -87,14 +93,15 @@ export function readHa(
   };
 }
 
-/** HA still has a state for the guest but no configuration, so it is about to stop managing it. */
+/** Describes a guest that has an HA state but no HA configuration. HA is about to stop managing it. */
 function notConfigured(state: string | undefined): HaService {
   return { state, failback: true, autoRebalance: true, fault: 'its HA resource is not configured' };
 }
 
 /**
- * The state of a guest if the requested state and both reported ones agree. Otherwise the differing state, or `starting` or
- * `stopping` if HA is about to change it. Undefined while HA has not taken up the guest.
+ * Combines a guest's requested state with its two reported states. A reported state that differs from the
+ * request wins, and becomes `starting` or `stopping` if HA is about to change it. Returns undefined until HA
+ * reports a state.
  */
 function stateOf(wanted: string, live: readonly (string | undefined)[]): string | undefined {
   const known = live.filter((state) => state !== undefined);
@@ -115,7 +122,7 @@ function servicesOf(status: Fields = {}) {
   });
 }
 
-/** HA can be disarmed (docs/proxmox-api.md §10.4): its guests are then frozen, or it ignores them. */
+/** Parses HA's disarm state. Disarmed HA either freezes or ignores its guests (docs/proxmox-api.md §10.4). */
 function disarmingOf(disarm: unknown) {
   if (disarm === undefined || disarm === null) return { ignoring: false };
   const { mode, state } = fieldsOf(disarm);
@@ -128,15 +135,15 @@ function disarmingOf(disarm: unknown) {
 
 const RULES_SINCE = 9;
 
-/** Unknown releases count as new ones. */
+/** Returns a node's major PVE version. An unknown version counts as the newest. */
 function majorOf(node: ClusterNode): number {
   const version = node.availability === 'Online' ? node.figures.pveVersion : '';
   return version === '' ? Number.POSITIVE_INFINITY : Number.parseInt(version, 10);
 }
 
 /**
- * How HA chooses a node (docs/proxmox-api.md §10.1). The dynamic scheduler needs figures that nodes with PVE 8 do not have. While such a node
- * is online, HA uses the basic one.
+ * Returns the scheduler that HA actually uses (docs/proxmox-api.md §10.1). The dynamic scheduler needs
+ * statistics that PVE 8 lacks, so HA falls back to the basic one while a PVE 8 node is online.
  */
 function schedulerOf({ crs }: DatacenterOptions, nodes: readonly ClusterNode[]): HaSchedulerName {
   const { ha: name } = schedulerOptions(crs);
@@ -146,13 +153,18 @@ function schedulerOf({ crs }: DatacenterOptions, nodes: readonly ClusterNode[]):
   return online.every((node) => majorOf(node) >= RULES_SINCE) ? name : 'basic';
 }
 
-/** Older endpoints return the line from the configuration file: `ha=static,ha-rebalance-on-start=1`. It may be empty. */
+/**
+ * Parses the `crs` option. Older endpoints return it as a string, which may be empty:
+ * `ha=static,ha-rebalance-on-start=1`.
+ */
 function schedulerOptions(crs: unknown): Fields {
   if (typeof crs !== 'string') return fieldsOf(crs);
   return Object.fromEntries(crs.split(',').map((setting) => setting.trim().split('=', 2)));
 }
 
-/** A working HA manager writes its status every 10 s. After 120 s without a write, another node takes over. */
+/**
+ * A working HA manager writes its status every 10 s. After 120 s without a write, another node takes over.
+ */
 const OLD_AFTER_SECONDS = 120;
 
 interface HaNodeStates {
@@ -162,8 +174,8 @@ interface HaNodeStates {
 }
 
 /**
- * Removes the node states that HA's manager wrote before it went idle, which it does when HA has no guests
- * (docs/proxmox-api.md §4.12). Keeps maintenance, because that lasts while the manager is idle.
+ * Removes the stale node states of an idle HA manager. The manager goes idle when HA has no guests
+ * (docs/proxmox-api.md §4.12). The `maintenance` state is kept, because it remains valid.
  */
 export function withoutOldStates({ status, resources }: HaNodeStates, proxmoxTime: number): HaNodeStates {
   if (!isIdle(status, proxmoxTime)) return { status, resources };
@@ -179,7 +191,10 @@ export function withoutOldStates({ status, resources }: HaNodeStates, proxmoxTim
   };
 }
 
-/** Whether the manager has stopped writing. Its agents continue, so their times show how long ago that was. */
+/**
+ * Whether the HA manager has stopped writing its status. The nodes' local resource managers keep writing, so
+ * their timestamps also serve as the current time.
+ */
 function isIdle({ manager_status: manager, lrm_status: agents }: HaManagerStatus, proxmoxTime: number) {
   if (Object.keys(manager?.service_status ?? {}).length > 0) return false;
   const written = timestampOf(manager);
@@ -196,10 +211,10 @@ function timestampOf(status: unknown): number | undefined {
 }
 
 /**
- * Why HA may act on its guests at any moment, as a part of a sentence. A node stays `unknown` as long as it is off, but that no
- * longer matters once HA has recovered its guests.
+ * Describes a node whose state may make HA move guests at any moment, as a clause for a message. A node stays
+ * `unknown` as long as it is off, but is ignored once HA has recovered its guests.
  *
- * @param guarded The nodes that still have guests which HA would recover.
+ * @param nodesWithHaGuests The nodes that still have guests which HA would recover.
  */
 function doubtfulNode({ status, resources }: HaNodeStates, guarded: ReadonlySet<string>): string | undefined {
   const states = [
@@ -208,7 +223,7 @@ function doubtfulNode({ status, resources }: HaNodeStates, guarded: ReadonlySet<
       type === 'node' && typeof node === 'string' ? [[node, hastate] as const] : [],
     ),
   ];
-  // HA may list a node without a name, which does not exist.
+  // HA may list an entry with an empty name, which is not a real node.
   for (const [node, state] of states.filter(([name]) => name !== '')) {
     if (isSettled(state) || (state === 'unknown' && !guarded.has(node))) continue;
     const left = state === 'unknown' ? ', and guests of it are still there' : '';

@@ -3,19 +3,21 @@ import { guestResource, type ResourceEntry } from '../answers/cluster-resources.
 import { apiPath, type BoundReader } from '../answers/reader.ts';
 import { anyOf, BYTES, DIGITS, list, matches, object, VMID } from '../answers/schema.ts';
 
-/** GET /nodes/{node}/qemu. Without `full`, `mem` comes from the QEMU process and not from the balloon driver. */
+/**
+ * GET /nodes/{node}/qemu. Without `full`, `mem` comes from the QEMU process and not from the balloon driver.
+ */
 const vmList = list(object({ vmid: anyOf(VMID, DIGITS) }, { mem: BYTES }));
 
-/** A QEMU process rarely gives memory back, and growth also shows in the guest's own figure. */
+/** How long a value is reused. QEMU rarely frees memory, and growth also shows in the guest's own value. */
 const MAX_AGE_MS = 240_000;
-/** Windows touches all its memory while it boots, so the figure of a younger VM is not reused. */
+/** Windows touches all its memory while it boots, so the value of a VM with less uptime is not reused. */
 const MIN_UPTIME_SECONDS = 300;
 
 export type HostMemory = ReturnType<typeof createHostMemory>;
 
 /**
- * Supplies `memhost` for Proxmox VE 8 and older. There, /cluster/resources has only the guest's own view of its
- * memory, which for Windows or a large page cache is a fraction of what a target must provide.
+ * Supplies `memhost` for Proxmox VE 8 and older. There, /cluster/resources has only the guest's own view of
+ * its memory, which for Windows or a large page cache is a fraction of what a target must provide.
  */
 export function createHostMemory() {
   const byNode = new Map<string, { readonly time: number; readonly bytes: ReadonlyMap<number, number> }>();
@@ -25,7 +27,7 @@ export function createHostMemory() {
     /** Whether `refresh` has never run. */
     isNew: () => isNew,
     /**
-     * Reads those of the nodes whose figures are missing or old, with one request each.
+     * Reads the nodes whose values are missing or stale, with one request each.
      *
      * @returns The error message for each node that could not be read.
      */
@@ -65,7 +67,7 @@ export function createHostMemory() {
       await Promise.all(nodes.map(read));
       return failures;
     },
-    /** Adds the known figures. Proxmox's estimate tends to be low, so the guest's own view is the minimum. */
+    /** Adds the known `memhost` values. They tend to be low, so the guest's own value is the minimum. */
     apply(resources: readonly ResourceEntry[]): readonly ResourceEntry[] {
       if (byNode.size === 0) return resources;
       return resources.map((entry) => {

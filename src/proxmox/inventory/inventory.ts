@@ -20,34 +20,38 @@ import {
 /** Everything that a plan needs to know about a cluster. */
 export interface Inventory {
   readonly cluster: Cluster;
-  /** The names of the resource pools, also of empty ones. */
+  /** The names of all resource pools, including empty ones. */
   readonly pools: readonly string[];
   readonly quorate: boolean;
-  /** The time of the oldest answer. */
+  /** The Proxmox time of the oldest response. */
   readonly proxmoxTime: number;
-  /** The running migrate tasks of the whole cluster, of all users. */
+  /** The running migrate tasks of all users in the cluster. */
   readonly runningMigrations: readonly RunningMigration[];
-  /** Those that have just succeeded, of all users. */
+  /** The recent successful migrations of all users. */
   readonly endedMigrations: ReturnType<typeof endedMigrations>;
   readonly apiCalls: number;
 }
 
-/** Not counting one call for each node. Calls that the cluster-wide reads do not need are left for logs of migrations. */
+/**
+ * The request budget, excluding the per-node calls. What the cluster-wide reads leave of it is spent on
+ * migration logs.
+ */
 const MOST_CALLS = 9;
 
 /**
- * A plan looks at each guest on each node, and the process does nothing else meanwhile. So an endpoint that invents a huge cluster
- * would stop it for all other clusters. 10,000 guests on 100 nodes are a quarter of this.
+ * The limit on nodes times guests. Planning checks every such pair, so an endpoint that reports a huge
+ * cluster would block planning for all other clusters. 10,000 guests on 100 nodes are a quarter of the limit.
  */
 const MOST_PLACES = 4_000_000;
 
 /**
- * Reads a cluster in at most 9 + N calls, plus those of `hostMemory` before Proxmox VE 9.
- * Throws when a cluster-wide read fails or has the wrong shape, because nothing may be
- * migrated on half the truth. A fault of one node or guest only excludes that one, with a detail that says why. The reader limits
- * how many calls run at once.
+ * Reads a cluster of N nodes in at most 9 + N calls, plus those of `hostMemory` before Proxmox VE 9. The
+ * reader limits concurrency.
  *
- * @param targets Pass the same memory every time, so that the log of each migration is read only once.
+ * Throws if a cluster-wide read fails or is malformed, because incomplete data must not cause a migration. An
+ * error about a single node or guest excludes only that node or guest, and its `detail` gives the reason.
+ *
+ * @param targets Pass the same cache every time, so that each migration's log is read only once.
  */
 export async function readInventory(
   reader: ProxmoxReader,
@@ -105,7 +109,7 @@ export async function readInventory(
       storages: storagesOf(reads.resources),
       caseSensitiveTags: reads.caseSensitiveTags,
     },
-    // Each pool has an entry of its own, and guests name theirs.
+    // Pool names appear both in the pools' own entries and in guest entries.
     pools: [...new Set(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])))],
     quorate,
     proxmoxTime,
@@ -128,7 +132,10 @@ function unlessFailed(node: ClusterNode, failure: string | undefined): ClusterNo
   };
 }
 
-/** A node that shuts down stops its guests first, and looks as always meanwhile (docs/proxmox-api.md §14.2). */
+/**
+ * Whether a node is shutting down. It stops its guests first and looks healthy meanwhile, so only its
+ * `stopall` task reveals the shutdown (docs/proxmox-api.md §14.2).
+ */
 function isShuttingDown(
   { name, availability, uptimeSeconds }: ClusterNode,
   running: readonly TaskEntry[],
@@ -137,7 +144,8 @@ function isShuttingDown(
   if (running.some(({ type, node }) => type === 'stopall' && node === name)) return true;
   if (availability === 'Offline') return false;
   const bootTime = resourcesTime - uptimeSeconds * 1_000;
-  // It still has to leave HA and to stop its services. A user who only stops guests is seldom root itself.
+  // After `stopall`, the node still has to leave HA and stop its services. A shutdown runs the task as
+  // root@pam, whereas a manual bulk stop usually has another user.
   return tasks.some(({ type, node, upid, endtime = 0 }) => {
     const endTime = endtime * 1_000;
     const isRecent = endTime > bootTime && resourcesTime - endTime < UNTIL_OFF_MS;
@@ -145,10 +153,10 @@ function isShuttingDown(
   });
 }
 
-/** How long after the end of its guests a node may take to go down. */
+/** How long a node may take to power off after its guests have stopped. */
 const UNTIL_OFF_MS = 600_000;
 
-/** Throws `UnexpectedAnswer` for a cluster that cannot be real, or is too large to be planned at once. */
+/** Throws `UnexpectedAnswer` if the cluster is too large to plan. */
 function checkSize({ resources }: ClusterReads): void {
   const nodes = resources.filter(({ type }) => type === 'node').length;
   const guests = resources.filter(isGuest).length;
@@ -162,12 +170,15 @@ export function onlineNodes({ cluster }: Inventory): readonly string[] {
   return cluster.nodes.filter(({ availability }) => availability === 'Online').map(({ name }) => name);
 }
 
-/** Takes some seconds. A hundred nodes with a thousand guests in rules of ten each need a hundredth. */
+/**
+ * The limit on anti-affinity comparisons, which amounts to a few seconds. 100 nodes with 1,000 guests in
+ * rules of ten need 1% of the limit.
+ */
 const MOST_COMPARISONS = 100_000_000;
 
 /**
- * Throws `UnexpectedAnswer` when the HA rules keep so many guests apart that planning would stop everything else for minutes.
- * Proxmox itself ignores a rule that keeps more guests apart than there are nodes.
+ * Throws `UnexpectedAnswer` when the HA rules keep so many guests apart that planning would stop everything
+ * else for minutes. Proxmox itself ignores a rule that keeps more guests apart than there are nodes.
  */
 function refuseEndlessRules({ nodes, ha }: Pick<Cluster, 'nodes' | 'ha'>): void {
   const partners = new Map<number, number>();

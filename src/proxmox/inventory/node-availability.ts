@@ -9,7 +9,10 @@ import { apiPath, type BoundReader } from '../answers/reader.ts';
 import { expected, faultOf, matches } from '../answers/schema.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 
-/** Reads the cluster's nodes, sorted by name, with one call for each available node. If that call fails, the node is `Unknown`. */
+/**
+ * Reads the cluster's nodes, sorted by name, with one call for each available node. If that call fails, the
+ * node is `Unknown`.
+ */
 export async function readNodes(reads: ClusterReads, reader: BoundReader): Promise<readonly ClusterNode[]> {
   async function readStatus(node: string): Promise<NodeStatusReading> {
     try {
@@ -35,7 +38,7 @@ export async function readNodes(reads: ClusterReads, reader: BoundReader): Promi
   );
 }
 
-/** All members of the cluster. Those that are available come with their entry in /cluster/resources. */
+/** Lists all cluster members. An available node comes with its entry in /cluster/resources. */
 function listedNodes({ resources, status, haStatus }: ClusterReads) {
   const entries = resources.filter((entry) => entry.type === 'node');
   const identities = entries.map((entry) => expected(nodeIdentity, entry, '/cluster/resources'));
@@ -70,9 +73,9 @@ type NodeStatusReading =
   | { readonly kind: 'Failed'; readonly detail: string };
 
 /**
- * Why an online node is not available, or why it is offline. Undefined when only its own status can tell.
+ * Returns why a node is unavailable, or undefined if the cluster-wide responses show no reason.
  *
- * @param resource The node's entry in /cluster/resources. Undefined when it is missing or malformed.
+ * @param resource The node's entry in /cluster/resources. Undefined if it is missing or malformed.
  */
 function absenceOf(
   name: string,
@@ -113,9 +116,9 @@ function isMaintenanceRequested(name: string, ha: HaManagerStatus): boolean {
 }
 
 /**
- * An online member of the cluster. `Unknown` when its statistics are missing or stale.
+ * Builds an online cluster member. It is `Unknown` if its statistics are missing or stale.
  *
- * @param oldNodes Those with Proxmox VE 8, which may not understand the statistics of newer ones.
+ * @param version8Nodes The nodes with Proxmox VE 8, which may not understand the statistics of newer nodes.
  */
 function onlineNode(
   name: string,
@@ -140,7 +143,7 @@ function onlineNode(
     return unread('its figures are missing in /cluster/resources: the user needs Sys.Audit on /nodes');
   }
   const behind = Math.round(reading.status.uptime - resource.uptime - reading.secondsAfterResources);
-  // After a quick restart, the list still has the figures from before it until pvestatd writes new ones.
+  // After a quick reboot, /cluster/resources has the old statistics until pvestatd writes new ones.
   if (behind < -STALE_AFTER_SECONDS) {
     return stale(
       'its statistics are stale: they are from before its last start; check pvestatd on it when that lasts',
@@ -158,7 +161,7 @@ function isVersion8({ pveversion }: NodeStatus): boolean {
 
 function figuresOf(status: NodeStatus, cpuUsedShare: number): NodeFigures {
   const { cpuinfo, memory } = status;
-  // The schema accepts only numbers and digits, and three of them.
+  // The schema guarantees exactly three numeric values.
   const [oneMinute = 0, fiveMinutes = 0, fifteenMinutes = 0] = status.loadavg.map(Number);
   const { total: swapTotal = 0, used: swapUsed = 0 } = status.swap ?? {};
   const figures: NodeFigures = {
@@ -185,7 +188,10 @@ function figuresOf(status: NodeStatus, cpuUsedShare: number): NodeFigures {
 const FULL_SWAP_FRACTION = 0.8;
 const SWAPPING_IO_WAIT_FRACTION = 0.1;
 
-/** Sets `swappedBytes` by the node's I/O wait. A full swap alone says little: Linux leaves unused pages there. */
+/**
+ * Sets `swappedBytes` if swap is full and I/O wait is high. Full swap alone is normal, because Linux leaves
+ * unused pages there.
+ */
 export function withIoWait(
   { swappedBytes: _, ...figures }: NodeFigures,
   ioWaitFraction: number,
@@ -195,7 +201,10 @@ export function withIoWait(
   return isSwapping ? { ...figures, swappedBytes: fullSwapBytes } : figures;
 }
 
-/** Gives `9.1.2` for `pve-manager/9.1.2/c0ffee`, and `7.4.16` for `pve-manager/7.4-16/c0ffee`. Empty for any other text. */
+/**
+ * Returns `9.1.2` for `pve-manager/9.1.2/c0ffee`, and `7.4.16` for `pve-manager/7.4-16/c0ffee`. Empty for any
+ * other text.
+ */
 function versionOf(pveversion = ''): string {
   const match = /^pve-manager\/(\d+(?:[.-]\d+)*)/.exec(pveversion);
   return match?.[1]?.replaceAll('-', '.') ?? '';

@@ -13,11 +13,11 @@ import type { MigrateTask } from '../tasks/tasks.ts';
 /** A running migrate task of any user. */
 export interface RunningMigration extends Omit<MigrateTask, 'running'> {
   readonly type: GuestType;
-  /** From the task's log. Undefined when the log could not be read or does not say. */
+  /** The target node, from the task's log. Undefined if the log is unreadable or names no target. */
   readonly target: string | undefined;
 }
 
-/** The running tasks. Leaves out those of offline nodes, because PVE lists their last known tasks as running for ever. */
+/** Returns the running tasks of online nodes. PVE lists an offline node's last tasks as running forever. */
 export function runningTasks(tasks: readonly TaskEntry[], status: readonly ClusterStatusEntry[]) {
   const dead = new Set(
     status.flatMap((entry) => (entry.type === 'node' && !entry.online ? [entry.name] : [])),
@@ -25,10 +25,10 @@ export function runningTasks(tasks: readonly TaskEntry[], status: readonly Clust
   return tasks.filter((task) => isRunning(task) && !dead.has(task.node));
 }
 
-/** An open console is a task of its guest too, and can stay open for days. A migration only closes it. */
+/** Console tasks do not make a guest busy. They can stay open for days, and a migration just closes them. */
 const CONSOLES: readonly string[] = ['vncproxy', 'vncshell', 'termproxy', 'spiceproxy', 'spiceshell'];
 
-/** The type of a task that keeps each guest busy. A migration counts before other tasks. */
+/** Returns the type of each busy guest's task, by VMID. A migration takes precedence over other tasks. */
 export function activeTasks(running: readonly TaskEntry[]): ReadonlyMap<number, string> {
   const active = new Map<number, string>();
   for (const task of running) {
@@ -39,7 +39,10 @@ export function activeTasks(running: readonly TaskEntry[]): ReadonlyMap<number, 
   return active;
 }
 
-/** The running migrations, without their targets. `hamigrate` does not name the type of its guest, so that is looked up. */
+/**
+ * The running migrations, without their targets. `hamigrate` does not name the type of its guest, so that is
+ * looked up.
+ */
 export function runningMigrations(running: readonly TaskEntry[], resources: readonly ResourceEntry[]) {
   return running.flatMap((task) => {
     const upid = parseUpid(task.upid);
@@ -54,8 +57,8 @@ export function runningMigrations(running: readonly TaskEntry[], resources: read
 }
 
 /**
- * Migrations that have succeeded, as far as the list of recent tasks goes back. Of a guest of HA, only the requests to HA count:
- * HA itself moves it as root, with or without a request of a user.
+ * Returns the successful migrations in the recent task list. For HA guests, only `hamigrate` requests count,
+ * because HA runs the actual migration as root whether or not a user requested it.
  */
 export function endedMigrations(tasks: readonly TaskEntry[], guests: readonly Guest[]) {
   const ofHa = new Set(guests.flatMap(({ vmid, ha }) => (ha === undefined ? [] : [vmid])));
@@ -65,15 +68,15 @@ export function endedMigrations(tasks: readonly TaskEntry[], guests: readonly Gu
     if (vmid === undefined || task === undefined || endtime === undefined) return [];
     if (!isMigrateTask(type) || (type === 'hamigrate') !== ofHa.has(vmid)) return [];
     if (status !== 'OK') return [];
-    /** The node that the guest left. Any node takes a request to HA. */
+    /** The node that the guest left. It is unknown for an HA request, which any node accepts. */
     const source = type === 'hamigrate' ? undefined : task.node;
     return [{ vmid, user: task.user, endTime: endtime * 1_000, source }];
   });
 }
 
 /**
- * The memory that running migrations will need on each node. A migration with an unknown target may go to any node, so it counts
- * on every node except its source.
+ * The memory that running migrations will need on each node. A migration with an unknown target may go to any
+ * node, so it counts on every node except its source.
  */
 export function incomingMemory(
   migrations: readonly RunningMigration[],

@@ -2,15 +2,15 @@ import { listOf } from '../../lib/fields.ts';
 import type { ProxmoxAnswer, ProxmoxReader } from '../answers/reader.ts';
 import { hasCaseSensitiveTags } from './cluster-reads.ts';
 
-/** Less than the default interval of a policy, so that only frequent evaluations reuse a response. */
+/** The maximum age is below a policy's default interval, so only frequent evaluations reuse a response. */
 const MAX_AGE_MS = 240_000;
 
-/** A response that cannot affect a migration as long as another one shows that its feature is not in use. */
+/** A Proxmox feature whose response can be cached while another response shows that the feature is unused. */
 interface Feature {
-  /** The path of the other response, which an inventory requests first and always afresh. */
+  /** The path that shows whether the feature is used. An inventory requests it first and never caches it. */
   readonly evidence: string;
   isUnused(evidence: unknown): boolean;
-  /** What to keep of the response. Undefined if it must not be reused. */
+  /** Returns the data to cache, or undefined if the response must not be reused. */
   reusable(data: unknown): unknown;
 }
 
@@ -36,7 +36,7 @@ const FEATURES = new Map<string, Feature>([
 ]);
 
 /**
- * Saves an inventory the requests about HA and replication in a cluster that uses neither. The returned function
+ * Skips the HA and replication requests in clusters that do not use these features. The returned function
  * wraps the reader of one inventory.
  */
 export function createUnusedFeatureCache(): (reader: ProxmoxReader) => ProxmoxReader {

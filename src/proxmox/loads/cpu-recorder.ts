@@ -20,7 +20,7 @@ export type CpuRecorder = ReturnType<typeof createCpuRecorder>;
 /** Keeps a day of CPU use for each guest and node of one cluster. */
 export function createCpuRecorder(openAccount?: OpenAccount) {
   const kept = new Map<LoadParty, KeptSeries>();
-  /** The number of the interval with which all series start, counted from the epoch. */
+  /** The interval at index 0 of every series, counted from the epoch. */
   let newest = 0;
 
   /** Returns undefined if the tenant has no memory left for another series. */
@@ -53,7 +53,9 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
   }
 
   return {
-    /** Records the samples of the intervals that are not complete yet. The samples are sorted oldest first. */
+    /**
+     * Records the samples of the intervals that are not complete yet. The samples are sorted oldest first.
+     */
     record(samples: readonly LoadSample[]): void {
       const first = Math.min(newest, intervalOf(samples.at(-1)?.time ?? 0));
       for (const [interval, group] of Map.groupBy(samples, ({ time }) => intervalOf(time))) {
@@ -65,7 +67,7 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
         }
       }
     },
-    /** Adds what Proxmox remembers of a guest. Readings that are coarser than an interval only fill gaps. */
+    /** Adds a guest's history from Proxmox. Readings that are coarser than an interval only fill gaps. */
     restore(vmid: number, readings: readonly CpuReading[]): void {
       const series = seriesOf(vmid);
       if (!series) return;

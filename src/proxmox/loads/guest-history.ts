@@ -15,12 +15,15 @@ const guestRows = list(object({ time: integer(0, 1e11) }, { cpu: CPU_SHARE, maxc
 const MAX_ROW_PERIOD_MS = 1_800_000;
 /** A response has up to 460 kB, so only this many guests are read: those with the most CPUs. */
 const MAX_GUESTS = 256;
-/** One evaluation makes at most this many requests, and starts none after this time. */
+/** One evaluation makes at most `MAX_REQUESTS` requests, and starts none after `MAX_READ_MS`. */
 const MAX_REQUESTS = 64;
 const MAX_READ_MS = 30_000;
 /** Each failed request may have run into the timeout, so an evaluation gives up after this many nodes. */
 const MAX_FAILED_NODES = 2;
-/** After this time, the operator's own samples show what lasts: no guest counts as unread or is retried. */
+/**
+ * After this time, the operator's own samples suffice to detect sustained load. Guests are then no longer
+ * reported as pending, and failed reads are not retried.
+ */
 const RESTORE_TIMEOUT_MS = LASTING_INTERVALS * INTERVAL_MS;
 
 /** Restores the guests' CPU history from Proxmox after the operator has started, spread over evaluations. */
@@ -28,7 +31,7 @@ export function createHistoryRestorer(recorder: CpuRecorder) {
   let startTime: number | undefined;
   const unread = new Set<number>();
 
-  /** Reads the next guests, and returns the VMIDs of those still unread. `now` is Proxmox time. */
+  /** Reads the next guests, and returns the VMIDs that are still pending. `now` is Proxmox time. */
   return async (guests: readonly Guest[], now: number, reader: BoundReader): Promise<ReadonlySet<number>> => {
     if (startTime === undefined) {
       startTime = now;
@@ -42,7 +45,7 @@ export function createHistoryRestorer(recorder: CpuRecorder) {
     const reachable = queue.filter(({ status }) => status !== 'unknown');
     const failedNodes = new Set<string>();
     let requests = 0;
-    // The requests are sequential, because pvedaemon has three workers for these, logins and migrations.
+    // The requests are sequential, because they share pvedaemon's three workers with logins and migrations.
     for (const guest of reachable) {
       if (failedNodes.has(guest.node)) continue;
       if (requests === MAX_REQUESTS) break;

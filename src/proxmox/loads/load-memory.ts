@@ -18,15 +18,15 @@ import { createCpuRecorder } from './cpu-recorder.ts';
 import { createHistoryRestorer } from './guest-history.ts';
 import { type NodeMinute, type NodePast, type NodePasts, pastOf, readNodeMinutes } from './node-history.ts';
 
-/** Each node has a call of its own, and the cache of ZFS grows slowly. */
+/** How often node history is read. It costs one call per node, and the ZFS cache grows slowly. */
 const HISTORY_EVERY_MS = 600_000;
-/** Probes may follow each other closely. */
+/** The minimum time between samples, because probes can run in quick succession. */
 const SAMPLE_EVERY_MS = 30_000;
 const MOST_SAMPLES = 60;
 
 export type LoadMemory = ReturnType<typeof createLoadMemory>;
 
-/** Remembers the loads of a cluster, so that evaluations need not ask for them. */
+/** Stores a cluster's recent loads, so that evaluations need not request them. */
 export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccount) {
   const readTimes = new Map<string, number>();
   const pasts = new Map<string, NodePast>();
@@ -35,7 +35,7 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
   const samples = (): readonly LoadSample[] => kept.map(({ sample }) => sample);
   const cpu = createCpuRecorder(openAccount);
   const restoreCpu = createHistoryRestorer(cpu);
-  // Only clusters whose policy uses the CPU history pay for it.
+  // CPU history is recorded only once a policy has asked for it.
   let recordsCpu = false;
 
   function keep(time: number, loads: Loads): void {
@@ -46,7 +46,7 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
       account?.take(sample.figures.byteLength + (sharesParties ? 0 : 8 * sample.parties.length));
     } catch {
       account?.close();
-      // Without memory for more samples, the oldest one goes, so that averages stay current.
+      // If the memory budget is exhausted, evict the oldest sample so that averages stay current.
       const oldest = kept.shift();
       oldest?.account?.close();
       if (oldest) keep(time, loads);
@@ -77,11 +77,11 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
     get pasts(): NodePasts {
       return pasts;
     },
-    /** Of the last hour or so, the oldest first. */
+    /** Returns the samples of about the last hour, oldest first. */
     samples,
     /** Returns the CPU use of the last day. `now` is Proxmox time, in milliseconds since the epoch. */
     async readCpuHistory(cluster: Cluster, now: number, signal: AbortSignal): Promise<CpuHistory> {
-      // With a long `probeInterval`, the last sample must not stand for the present.
+      // With a long `probeInterval`, the last sample may be too old to represent the current load.
       const isStale = now - (kept.at(-1)?.sample.time ?? 0) >= INTERVAL_MS;
       if (isStale) keep(now, presentLoads(cluster));
       if (isStale || !recordsCpu) cpu.record(samples());
@@ -90,9 +90,9 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
       return { series: cpu.series(samples(), now), unread };
     },
     /**
-     * Remembers the loads that a probe has seen. Looks at the history of nodes that were not looked at for some minutes. Never throws.
+     * Stores the loads from a probe, and reads the history of the nodes that are due. Never throws.
      *
-     * @param now Proxmox time, milliseconds since the epoch.
+     * @param now Proxmox time, in milliseconds since the epoch.
      */
     async observe(observed: ObservedLoads, now: number, signal: AbortSignal): Promise<void> {
       for (const known of [...readTimes.keys()].filter((name) => !observed.nodes.has(name))) {
@@ -114,8 +114,8 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
 }
 
 /**
- * What nodes and guests used in the last hour, computed from the history of the nodes alone. It assumes that each
- * guest always had its present part of its node's load. By Proxmox time, the oldest first.
+ * Estimates the last hour's node and guest loads from node history alone. It assumes that each guest's
+ * fraction of its node's load was constant. Returns pairs of Proxmox time and loads, oldest first.
  */
 function guessPastLoads(
   { nodes, guests }: ObservedLoads,
@@ -155,7 +155,7 @@ function ratio(then: number, now: number): number {
 
 export type ObservedLoads = ReturnType<typeof observeLoads>;
 
-/** The loads of online nodes, by name, and of guests, as one answer of /cluster/resources shows them. Leaves out what cannot be read. */
+/** Extracts the loads of online nodes and active guests from /cluster/resources. Skips malformed entries. */
 export function observeLoads(resources: readonly ResourceEntry[]) {
   const nodes = resources.flatMap((entry) => {
     if (!matches(loadedNodeResource, entry)) return [];
@@ -174,10 +174,10 @@ export function observeLoads(resources: readonly ResourceEntry[]) {
 }
 
 /**
- * The loads of guests, and what nodes use themselves. Figures lag behind a migration, so they say nothing of a guest that is on
- * another node than before, nor of both nodes.
+ * Splits the observed loads into guest loads and each node's own overhead. Statistics lag behind a migration,
+ * so a guest that has just moved is omitted, as are its source and target nodes.
  *
- * @param before The node of each guest, by VMID.
+ * @param before Each guest's node at the previous sample, by VMID.
  */
 function partObserved({ nodes, guests }: ObservedLoads, before: ReadonlyMap<number, string>): Loads {
   const hasMoved = ({ vmid, node }: LoadingGuest) => (before.get(vmid) ?? node) !== node;

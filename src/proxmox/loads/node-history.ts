@@ -4,7 +4,7 @@ import { type AnswerOf, BYTES, CPU_SHARE, integer, list, number, object } from '
 import { type Inventory, onlineNodes, readInventory } from '../inventory/inventory.ts';
 import { withIoWait } from '../inventory/node-availability.ts';
 
-/** A minute of a node. One without data has only its time, in seconds since the epoch. */
+/** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
 export type NodeMinute = AnswerOf<typeof nodeMinutes>[number];
 
 /** An average may exceed 100 a little. */
@@ -19,22 +19,28 @@ const FIGURES = {
 };
 
 /**
- * GET /nodes/{node}/rrddata?timeframe=hour (docs/proxmox-api.md §4.9). The newest is the last. `memused` includes the ZFS cache, whose
- * size is `arcsize` from PVE 9.0 on. The pressures are as new.
+ * GET /nodes/{node}/rrddata?timeframe=hour, oldest row first (docs/proxmox-api.md §4.9). `memused` includes
+ * the ZFS cache, whose size is `arcsize`. `arcsize` and the pressures exist since PVE 9.0.
  */
 const nodeMinutes = list(object({ time: integer(0, 1e11) }, FIGURES), { maxItems: 1_000 });
 
-/** What only the history of a node shows, as far as the node tells. PVE before 9.0 does not, nor does any to users without Sys.Audit. */
+/**
+ * The statistics that are only available from a node's history, which requires Sys.Audit. The ZFS cache size
+ * and the pressures also require PVE 9.0.
+ */
 export type NodePast = Pick<NodeFigures, 'zfsCacheBytes'> &
   Pick<OnlineNode, 'pressures'> & {
     /** The average I/O wait of the last minutes, which every version reports. */
     readonly ioWaitFraction?: number;
   };
 
-/** By the name of the node. */
+/** Node histories by node name. */
 export type NodePasts = ReadonlyMap<string, NodePast>;
 
-/** The last hour of a node, the newest minute last; empty when it cannot be read. Any node can answer, even for one that is off. */
+/**
+ * Reads a node's last hour, oldest row first. Returns no rows on failure. Any node can serve this request,
+ * even for a node that is off.
+ */
 export async function readNodeMinutes(reader: BoundReader, node: string): Promise<readonly NodeMinute[]> {
   const read = reader.read(nodeMinutes, apiPath('nodes', node, 'rrddata'), { timeframe: 'hour' });
   return (await ifReadable(read, reader.signal))?.data ?? [];
@@ -54,7 +60,7 @@ export function pastOf(minutes: readonly NodeMinute[]): NodePast {
   return {
     ...(waits.length > 0 && { ioWaitFraction: waits.reduce((sum, wait) => sum + wait) / waits.length }),
     ...(zfsCacheBytes !== undefined && { zfsCacheBytes }),
-    // Without any figures, it is unknown whether the node reports its pressure.
+    // If no row has data, it is unknown whether the node reports pressure.
     ...(minutes.some(({ cpu }) => cpu !== undefined) && { pressures: pressures.slice(-MOST_MINUTES) }),
   };
 }
@@ -74,7 +80,7 @@ export function withPasts(cluster: Cluster, pasts: NodePasts): Cluster {
   return { ...cluster, nodes };
 }
 
-/** An inventory for one plan only, with a call more for each node. */
+/** Reads an inventory for a one-off plan. It includes node history, which costs one more call per node. */
 export async function readInventoryOnce(
   reader: ProxmoxReader,
   signal: AbortSignal = new AbortController().signal,

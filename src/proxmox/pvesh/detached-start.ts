@@ -1,11 +1,14 @@
 import { quoted } from './node-shell.ts';
 
-/** Exit code of the script when the request may have been carried out, but that is unknown. `pvesh` itself exits with any errno. */
+/**
+ * The script's exit code if the request's outcome is unknown. It is above the errnos that `pvesh` exits with.
+ */
 export const UNKNOWN_EXIT_CODE = 200;
 
 /**
- * What systemd runs. It begins only if it can take the file `go`, which `startScript` takes away when systemd does not start it. So
- * one of them knows for sure. The folder stays for a minute, longer than `startScript` looks at it.
+ * Returns the script that systemd runs. This script renames the file `go` before it starts, and `startScript`
+ * renames the same file to cancel. Only one rename can succeed, so a cancelled request never runs. The
+ * directory is kept for a minute, which is longer than `startScript` polls it.
  */
 function unit(create: string): string {
   return `dir=$1
@@ -23,15 +26,14 @@ rm -rf "$dir"
 const LIST_TASKS = 'pvesh get /nodes/localhost/tasks --source=active --output-format=json';
 
 /**
- * A script that starts a task by `pvesh create` on the node of the task, and prints its UPID, as `pvesh` itself does at the end of the
- * task.
+ * Returns a script that starts a task with `pvesh create` on the task's node, and prints the UPID without
+ * waiting for the task to end.
  *
- * `pvesh` takes its task with it when it ends (docs/proxmox-api.md §13). So systemd runs it: then neither the end of cslb, nor that of
- * an SSH session, nor that of another node concerns it.
+ * A task dies with its `pvesh` process (docs/proxmox-api.md §13). So `pvesh` runs under systemd, where it
+ * survives the loss of cslb, the SSH session or another node.
  *
- * The script watches the start for some 25 seconds. The process of the task is a child of `pvesh` with the UPID in its title.
- * When the list of tasks has it too, others can follow it. If `pvesh` fails and no task has written anything, nothing
- * has started.
+ * The script polls for about 25 seconds. It finds the UPID in the title of a child process of `pvesh`, and
+ * prints it once the task list shows it too. If `pvesh` fails without any task output, no task has started.
  */
 export function startScript(create: string): string {
   return `dir=$(mktemp -dt cslb-XXXXXXXX) || exit

@@ -3,7 +3,7 @@ import { commandLine, type NodeShell, type NotRun } from './node-shell.ts';
 /** Where a script runs. */
 export interface Place {
   readonly endpoint: string;
-  /** Undefined for the endpoint itself. */
+  /** The node to reach from the endpoint, or undefined to run on the endpoint itself. */
   readonly node: OtherNode | undefined;
 }
 
@@ -15,7 +15,7 @@ export interface OtherNode {
 
 export type ScriptEnd =
   | { readonly kind: 'Ended'; readonly result: ScriptResult }
-  /** It did not come to its end. `stdout` is what it wrote before. */
+  /** The script did not finish. `stdout` is its partial output. */
   | { readonly kind: 'CutOff'; readonly why: string; readonly stdout: string }
   | NotRun;
 
@@ -27,7 +27,7 @@ export interface ScriptResult {
   readonly time: number;
 }
 
-/** Runs a script to its end, but not for longer than `seconds`. Throws the signal's reason. */
+/** Runs a script with a timeout of `seconds`. Throws the signal's reason if aborted. */
 export async function runScript(
   shell: NodeShell,
   { endpoint, node }: Place,
@@ -37,7 +37,7 @@ export async function runScript(
 ): Promise<ScriptEnd> {
   const timeout = AbortSignal.timeout(seconds * 1_000);
   const command = node ? onNode(node, script) : script;
-  // Without the exit code and the node's time, it did not come to its end.
+  // Append the exit code and the node's time. Output without this trailer means that the script was cut off.
   const withEnd = `(${command}\n)\nprintf '\\n%s %s' "$?" "$(date +%s)"`;
   try {
     const output = await shell.run(endpoint, withEnd, AbortSignal.any([signal, timeout]));
@@ -54,7 +54,7 @@ export async function runScript(
   }
 }
 
-/** Runs a script on another node, which it reaches as `pvesh` does. The host keys are known by the nodes' names. */
+/** Wraps a script to run on another node over SSH, as `pvesh` does. Host keys are looked up by node name. */
 function onNode({ name, address }: OtherNode, script: string): string {
   const knownHosts = `UserKnownHostsFile=/etc/pve/nodes/${name}/ssh_known_hosts ~/.ssh/known_hosts`;
   const options = ['BatchMode=yes', 'ConnectTimeout=10', `HostKeyAlias=${name}`, knownHosts];

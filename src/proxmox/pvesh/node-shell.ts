@@ -1,18 +1,18 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { OperatorError } from '../../lib/errors.ts';
 
-/** The POSIX shell of Proxmox VE nodes, as root. */
+/** A root POSIX shell on Proxmox VE nodes. */
 export interface NodeShell {
   /**
-   * Runs a script. Throws only the signal's reason. The script may go on when the signal is aborted.
+   * Runs a script. Throws only the signal's reason. The script may keep running after an abort.
    *
-   * @param endpoint The node, as the shell's client names it.
+   * @param endpoint The node, as given in the client's list of endpoints.
    */
   run(endpoint: string, script: string, signal: AbortSignal): Promise<ProcessEnd | NotRun>;
   close(): Promise<void>;
 }
 
-/** There is no shell to run it, so it never began. */
+/** The script never started, because no usable shell was available. */
 export interface NotRun {
   readonly kind: 'NotRun';
   readonly error: OperatorError;
@@ -26,11 +26,12 @@ interface ProcessEnd {
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** More than any answer of Proxmox VE. */
+/** The output limit, which exceeds any response of Proxmox VE. */
 const MOST_CHARACTERS = 32 * 1024 ** 2;
 
 /**
- * Runs a program to its end. Gives what it wrote, also when it could not be started or was killed. Throws the signal's reason.
+ * Runs a program and returns its output, even if it failed to start or was killed. Throws the signal's reason
+ * if aborted.
  */
 export function runProcess(
   program: string,
@@ -40,7 +41,8 @@ export function runProcess(
 ): Promise<ProcessEnd> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
-    // In a group of its own, so that Ctrl-C reaches only us and we end it with all its children.
+    // Use a separate process group, so that Ctrl-C reaches only us and we can kill the child with its
+    // children.
     const child = spawn(program, args, { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     const output = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const) {
@@ -64,31 +66,31 @@ export function runProcess(
   });
 }
 
-/** Ends a process that was started with a group of its own, and all its children. */
+/** Terminates a detached process and its whole process group. */
 export function endGroup({ pid }: ChildProcess): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGTERM');
   } catch {
-    // It has ended already.
+    // The process has already exited.
   }
 }
 
-/** What a program said last. Empty when it said nothing. */
+/** Returns the last line of a program's output, or an empty string if there is none. */
 export function lastLine(stderr: string): string {
   return stderr.trim().split('\n').at(-1)?.trim() ?? '';
 }
 
-/** A word as the POSIX shell must see it to pass it on as it is. */
+/** Quotes a word for the POSIX shell. */
 export function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-/** A command line of these words. */
+/** Quotes words and joins them into a command line. */
 export function commandLine(...words: readonly string[]): string {
   return words.map(quoted).join(' ');
 }
 
-/** The shell of the machine that we run on. */
+/** Creates a shell on the local machine. */
 export function createLocalShell(env: Environment): NodeShell {
   let checked = false;
   return {
@@ -105,10 +107,10 @@ export function createLocalShell(env: Environment): NodeShell {
   };
 }
 
-/** Prints what `nodeFault` reads. A shell may print other lines before it. */
+/** Prints the user ID and the path of `pvesh`, for `nodeCheckError`. A shell may print other lines first. */
 export const CHECK_NODE = `echo "cslb $(id -u) $(command -v pvesh)"`;
 
-/** What `CHECK_NODE` has printed, once the line is complete. */
+/** Returns the line that `CHECK_NODE` printed, or undefined until that line is complete. */
 export function checkIn(printed: string): string | undefined {
   return printed
     .split('\n')
@@ -116,7 +118,7 @@ export function checkIn(printed: string): string | undefined {
     .find((line) => line.startsWith('cslb '));
 }
 
-/** Why `pvesh` cannot work here. Undefined when it can. */
+/** Returns an error if the output of `CHECK_NODE` shows that `pvesh` cannot work on the node. */
 export function nodeFault(printed: string, endpoint: string): OperatorError | undefined {
   const [, user, program] = checkIn(printed)?.split(' ') ?? [];
   if (program === '') {

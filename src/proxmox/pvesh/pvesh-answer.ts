@@ -3,24 +3,29 @@ import type { ExchangeRequest } from '../client/exchange.ts';
 import type { HttpAnswer } from '../client/http-answer.ts';
 import type { ScriptResult } from './node-script.ts';
 
-/** The memory for answers is not counted here: the node is one that lets us in as root. */
+/**
+ * A request through `pvesh`. It has no memory account, because a node that gives us root access is trusted.
+ */
 export type PveshRequest = Omit<ExchangeRequest, 'account'>;
 
 /** Exit code of `timeout` when it had to end the command. */
 const TIMED_OUT = 124;
 
-/** `400 Parameter verification failed.` A call that went through another node repeats that node's last line. */
+/**
+ * Matches a line such as `400 Parameter verification failed.` A forwarded call repeats the remote node's last
+ * line with a prefix.
+ */
 const STATUS_LINE = /^(?:proxy handler failed: )?([45]\d\d) (\S.*)$/;
 const UNKNOWN_PATH = /^(?:proxy handler failed: )?no '\w+' handler/i;
-/** What ssh says when `pvesh` cannot reach the node in the path. */
+/** The errors that ssh prints if `pvesh` cannot reach the node in the path. */
 const SSH_FAILED =
   /^(?:proxy handler failed: )?(?:ssh: |Host key verification failed|\S+: Permission denied \(|Connection (?:closed|reset|timed out)|kex_exchange_identification|Timeout, server )/;
-/** The node's cluster file system is down, so it can tell nothing. */
+/** The error of a node whose cluster file system is down. Such a node cannot serve any request. */
 const FILE_SYSTEM_DOWN = /^ipcc_send_rec\S* failed: /;
 
 /**
- * The result of a call of `pvesh` (docs/proxmox-api.md §13) in the form in which the API gives it over HTTPS, so that everything above treats both alike. Its status is the one
- * that pveproxy would have sent.
+ * Converts a `pvesh` result to the HTTP response that pveproxy would have sent, so that callers can treat
+ * both transports alike (docs/proxmox-api.md §13).
  */
 export function answerOf(request: PveshRequest, result: ScriptResult): HttpAnswer {
   const failure = result.exitCode === 0 ? undefined : failureOf(request, result);
@@ -32,7 +37,7 @@ export function answerOf(request: PveshRequest, result: ScriptResult): HttpAnswe
     path,
     status,
     reason: '',
-    // As pveproxy names itself, for these are Proxmox VE's own words.
+    // Use pveproxy's `Server` header, because the output does come from Proxmox VE.
     server: 'pve-api-daemon',
     contentType: 'application/json',
     date: result.time,
@@ -40,7 +45,7 @@ export function answerOf(request: PveshRequest, result: ScriptResult): HttpAnswe
   };
 }
 
-/** The JSON is on the last line. Before it, PVE sometimes prints progress. Nothing stands for null. */
+/** Returns the JSON on the last line, skipping any progress lines. Empty output means null. */
 function dataOf(stdout: string): string {
   return stdout.trimEnd().split('\n').at(-1) || 'null';
 }
@@ -67,7 +72,7 @@ function failureOf({ method, path }: PveshRequest, { stderr, exitCode }: ScriptR
 
 const COMPLAINT = /^([\w-]+): (.*)$/;
 
-/** `upid: no such task`, one on each line, until the usage of the command begins. */
+/** Parses lines such as `upid: no such task`, up to the start of the usage text. */
 function complaintsIn(lines: readonly string[]): Readonly<Record<string, string>> {
   const found = lines.map((line) => COMPLAINT.exec(line));
   const end = found.indexOf(null);

@@ -15,7 +15,10 @@ import { createReadBatches } from './read-batches.ts';
 
 const WRITE_COMMANDS = { POST: 'create', PUT: 'set', DELETE: 'delete' } as const;
 
-/** The client that needs no credentials: it runs `pvesh` on a node, which works as root. The shell takes the client's endpoints. */
+/**
+ * Creates a client that runs `pvesh` as root on a node, and so needs no API credentials. The endpoints are
+ * passed to the shell.
+ */
 export function createPveshClient(options: ClientOptions & { readonly shell: NodeShell }): ProxmoxClient {
   return createClient({
     ...options,
@@ -30,7 +33,7 @@ export function createPveshClient(options: ClientOptions & { readonly shell: Nod
   });
 }
 
-/** Longer than the start of a task takes, for shells that do not answer. */
+/** The timeout for an unresponsive shell. Starting a task takes less time than this. */
 const START_SECONDS = 60;
 const CLUSTER_STATUS = '/cluster/status';
 
@@ -41,7 +44,7 @@ function createPveshExchanger(shell: NodeShell): Exchanger {
 
   async function get(request: PveshRequest, signal: AbortSignal): Promise<Exchange> {
     const { endpoint, path, query } = request;
-    // Until it is known where that is, `pvesh` itself forwards the call, which costs more.
+    // Run on the node in the path. Until its address is known, `pvesh` forwards the call, which is slower.
     const node = places.get(endpoint)?.get(nodeOfPath(path) ?? '');
     const end = await read({ endpoint, node, words: pveshWords('get', path, query) }, signal);
     const exchange = exchangeOf(request, end);
@@ -85,7 +88,7 @@ function otherNodes(status: readonly ClusterStatusEntry[]): ReadonlyMap<string, 
   return new Map(others.map((node) => [node.name, node]));
 }
 
-/** `pvesh` takes paths as they are, without the encoding of URLs. */
+/** Builds the arguments for `pvesh`, which expects paths without URL encoding. */
 function pveshWords(command: 'get' | 'create' | 'set' | 'delete', path: string, parameters: Query = {}) {
   const options = Object.entries(parameters).map(([name, value]) => `--${name}=${value}`);
   const plainPath = path.split('/').map(decodeURIComponent).join('/');

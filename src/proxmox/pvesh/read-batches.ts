@@ -4,9 +4,9 @@ import { createConcurrencyLimit } from '../client/concurrency-limit.ts';
 import { type Place, runScript, type ScriptEnd, type ScriptResult } from './node-script.ts';
 import { commandLine, type NodeShell } from './node-shell.ts';
 
-/** A call of `pvesh` that only reads. */
+/** A read-only `pvesh` call. */
 interface PveshRead extends Place {
-  /** The words after `pvesh`. */
+  /** The arguments to `pvesh`. */
   readonly words: readonly string[];
 }
 
@@ -15,14 +15,14 @@ interface WaitingRead extends PveshRead {
   readonly end: PromiseWithResolvers<ScriptEnd>;
 }
 
-/** Keeps the answers of a batch well below what we take from one process. */
+/** This batch size keeps a batch's output well below the output limit of one process. */
 const MOST_READS = 50;
-/** For each endpoint. An SSH server allows ten sessions in a login, and the starts of tasks take up to three. */
+/** The limit per endpoint. sshd allows ten sessions per connection, and starting tasks uses up to three. */
 const MOST_BATCHES = 5;
-/** To log in and to load the API. */
+/** The time allowed for logging in and loading the API. */
 const START_SECONDS = 30;
 
-/** Runs reads that come at the same time in one script for each node, because they share most of their cost. */
+/** Batches concurrent reads into one script per node, because most of a read's cost is startup. */
 export function createReadBatches(shell: NodeShell) {
   const queues = new Map<string, ReturnType<typeof createQueue>>();
   return async (read: PveshRead, signal: AbortSignal): Promise<ScriptEnd> => {
@@ -32,13 +32,13 @@ export function createReadBatches(shell: NodeShell) {
   };
 }
 
-/** The reads through one endpoint. */
+/** Creates the read queue of one endpoint. */
 function createQueue(shell: NodeShell) {
   const inTurn = createConcurrencyLimit(MOST_BATCHES, 0);
   let waiting: readonly WaitingRead[] = [];
 
   async function runNext(): Promise<void> {
-    // A caller that wants several answers asks for them in one turn of the event loop.
+    // Wait one turn of the event loop, so that concurrent reads join the batch.
     await setImmediate();
     const wanted = waiting.filter(({ signal }) => !signal.aborted);
     const batch = wanted.filter(({ node }) => node?.name === wanted[0]?.node?.name).slice(0, MOST_READS);
@@ -61,7 +61,7 @@ function createQueue(shell: NodeShell) {
   };
 }
 
-/** Ends when no caller waits for it any more. */
+/** Runs a batch, and aborts it once all of its callers have aborted. */
 async function run(
   shell: NodeShell,
   place: Place,
@@ -84,7 +84,7 @@ async function run(
       const result = results.get(index);
       if (result) return { kind: 'Ended', result };
       if (end.kind === 'CutOff') return end;
-      // Tells why there are no results, such as an SSH connection to the node that failed.
+      // The script's own stderr explains the missing result, for example a failed SSH connection.
       return { kind: 'Ended', result: { ...end.result, stdout: '', exitCode: end.result.exitCode || 255 } };
     };
   } finally {
@@ -92,17 +92,17 @@ async function run(
   }
 }
 
-/** As long as pveproxy waits for another node. */
+/** The timeout of one read. It equals the time that pveproxy waits for another node. */
 const READ_SECONDS = 30;
-/** How many reads of a batch run at once: as many as a pveproxy has workers. */
+/** The concurrency within a batch. It equals the number of pveproxy workers. */
 const AT_ONCE = 3;
 
 /**
- * `pvesh` takes a second of CPU time to load the API, and milliseconds to answer. So this process loads the API once, and then each
- * call runs in a fork of it, as pvedaemon does it. Where the API does not load, each call is a `pvesh` of its own. CPU time belongs
- * to the guests first: so `nice`.
+ * The Perl program that runs a batch. `pvesh` needs a second of CPU time to load the API but only
+ * milliseconds to respond. So the program loads the API once and forks for each call, like pvedaemon. If the
+ * API fails to load, each call runs its own `pvesh`. The program runs under `nice` to give guests priority.
  *
- * One line for each call: its number, exit code, time, and what it wrote, in Base64.
+ * It prints one line per call: index, exit code, time, and stdout and stderr in Base64.
  */
 const PROGRAM = `use strict;
 use MIME::Base64 "encode_base64";
@@ -170,13 +170,13 @@ while (%running || $begun < @calls) {
 }
 `;
 
-/** A script that runs some calls of `pvesh` that only read. */
+/** Returns the script for a batch of reads. */
 function readScript(calls: readonly PveshRead[]): string {
   const words = calls.flatMap((call) => [String(call.words.length), ...call.words]);
   return `export LC_ALL=C.UTF-8; exec nice ${commandLine('perl', '-e', PROGRAM, ...words)} </dev/null`;
 }
 
-/** The results by the calls' numbers. Those that did not come to their end are missing. */
+/** Parses the results by call index. Calls that did not finish are missing. */
 function readResults(stdout: string): ReadonlyMap<number, ScriptResult> {
   const lines = stdout.matchAll(/^(\d+) (\d+) (\d+) (\S*) (\S*)$/gm);
   return new Map(

@@ -21,8 +21,8 @@ import {
 type Login = ReturnType<typeof logIn>;
 
 /**
- * What we need, whatever the user's own configuration says. Its hosts, keys, agent, proxies and known hosts stay as they are.
- * `BatchMode` makes ssh fail where it would ask.
+ * The options that override the user's SSH configuration. Hosts, keys, agent, proxies and known hosts are
+ * left alone. `BatchMode` makes ssh fail instead of prompting.
  */
 const OPTIONS = [
   'BatchMode=yes',
@@ -33,15 +33,17 @@ const OPTIONS = [
   'RequestTTY=no',
 ].flatMap((option) => ['-o', option]);
 
-/** Ends with our input, which closes when we die. So no login outlives us. */
+/** Keeps the connection open until stdin closes, so that it never outlives this process. */
 const HOLD = `${CHECK_NODE}; cat >/dev/null`;
-/** The folder of the socket is removed at the end of the login, even if we are killed. */
+/**
+ * Runs a command with a temporary directory for the socket, and removes it even if this process is killed.
+ */
 const IN_FOLDER = 'trap : TERM; dir=$1; shift; mkdir -m 700 "$dir" || exit; "$@"; rm -rf "$dir"';
 
 /**
- * The shells of other machines, over the system's `ssh`. Endpoints are like `ssh://root@pve1`.
+ * Creates a remote shell that uses the system's `ssh`. Endpoints look like `ssh://root@pve1`.
  *
- * @param keyFile A private key beside those of the user's configuration.
+ * @param keyFile A private key to use in addition to those in the user's configuration.
  */
 export function createSshShell(env: Environment, keyFile?: string): NodeShell {
   const logins = new Map<string, Login>();
@@ -69,7 +71,7 @@ export function createSshShell(env: Environment, keyFile?: string): NodeShell {
   };
 }
 
-/** Begins a login that all commands share over its `socket`, so that each takes milliseconds. */
+/** Opens a master connection that all commands share through `socket`, so that each takes milliseconds. */
 function logIn(destination: string, env: Environment, keyFile: string | undefined) {
   const folder = join(tmpdir(), `cslb-${randomUUID().slice(0, 8)}`);
   const socket = join(folder, 'ssh');
@@ -78,7 +80,7 @@ function logIn(destination: string, env: Environment, keyFile: string | undefine
   const command = [...ssh, ...key, destination, commandLine('sh', '-c', HOLD)];
   const process = spawn('sh', ['-c', IN_FOLDER, 'sh', folder, ...command], { env, detached: true });
   const output = { stdout: '', stderr: '' };
-  // When it does not take our input any more, its end tells why.
+  // Ignore errors on stdin. The `close` handler reports why ssh exited.
   process.stdin.on('error', () => undefined);
   process.on('error', ({ message }) => {
     output.stderr += message;
@@ -100,13 +102,13 @@ function logIn(destination: string, env: Environment, keyFile: string | undefine
 async function logOut({ process, fault }: Login): Promise<void> {
   const ended = once(process, 'close');
   process.stdin.end();
-  // One that is not through yet may hang.
+  // A login that is still in progress may hang, so kill it.
   const isThrough = await Promise.race([fault.then(() => true), setImmediate(false)]);
   if (!isThrough) endGroup(process);
   await ended;
 }
 
-/** Why ssh could not log in, by its own words: its exit code is always 255. */
+/** Classifies a failed login by its stderr, because the exit code of ssh is always 255. */
 function sshFault(destination: string, stderr: string): OperatorError {
   const { hostname, port } = new URL(destination);
   const host = hostname.replace(/^\[|\]$/g, '');

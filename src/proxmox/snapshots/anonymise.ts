@@ -7,13 +7,14 @@ import type { RecordedError, Snapshot } from './snapshot.ts';
 
 export interface AnonymousSnapshot {
   readonly snapshot: Snapshot;
-  /** Old names with their new ones, in order. */
+  /** The pairs of original and replacement names, sorted. */
   readonly names: { names(kind: NameKind): readonly (readonly [string, string])[] };
 }
 
 /**
- * Replaces all names, and leaves out every text that a plan does not need: addresses, comments, certificates, users. VMIDs, sizes,
- * loads, CPU models and versions stay. A plan for the result is the same but for names and the words of errors.
+ * Replaces all names, and drops all text that a plan does not need: addresses, comments, certificates and
+ * users. VMIDs, sizes, loads, CPU models and versions are kept. The result yields the same plan, except for
+ * names and error messages.
  */
 export function anonymise(snapshot: Snapshot): AnonymousSnapshot {
   const known = new Map<NameKind, Set<string>>();
@@ -29,7 +30,7 @@ export function anonymise(snapshot: Snapshot): AnonymousSnapshot {
   };
 }
 
-/** Keeps the prefixes of ProxLB's tags, and lets pin tags name the renamed nodes. */
+/** Preserves the prefixes of ProxLB tags, and rewrites pin tags to the new node names. */
 function withProxlbMeanings(
   tags: ReadonlyMap<string, string> = new Map(),
   nodes: ReadonlyMap<string, string> = new Map(),
@@ -42,7 +43,10 @@ function withProxlbMeanings(
   );
 }
 
-/** `node1`, or `node01` when there are ten or more. New names have the order of the old ones, because plans prefer the first of equals. */
+/**
+ * Assigns names such as `node1`, or `node01` if there are ten or more. The sort order is preserved, because
+ * plans break ties by name.
+ */
 function numbered(kind: NameKind, names: ReadonlySet<string>): ReadonlyMap<string, string> {
   const digits = String(names.size).length;
   const ordered = [...names].sort(compareNames);
@@ -82,7 +86,7 @@ function renamedPath(path: string, rename: Rename): string {
   return apiPath(...changed);
 }
 
-/** The words that distinguish one error from another. */
+/** The phrases that are kept in error messages, because errors are classified by them. */
 const TELLING =
   /(?:VM|CT) is locked \([a-z-]+\)|binary not installed|not initialized|rados_connect failed - No such file or directory|does not exist/;
 

@@ -46,7 +46,7 @@ const task = record({
   status: text((exitStatus) => (['OK', 'RUNNING'].includes(exitStatus) ? exitStatus : 'failed')),
 });
 
-/** A UPID names its node and its user. */
+/** Replaces the node and the user in a UPID. */
 export function anonymousUpid(value: string, rename: Rename): string {
   const parsed = parseUpid(value);
   if (!parsed) return 'unreadable';
@@ -54,7 +54,7 @@ export function anonymousUpid(value: string, rename: Rename): string {
   return formatUpid({ ...parsed, node: rename('node', parsed.node), id, user: 'user@pve' });
 }
 
-/** A migrate task names its target in its log. */
+/** Reduces a log line to the target nodes that it names. */
 const logLine = text((line, rename) =>
   nodesNamedIn(line)
     .map((name) => `to node '${rename('node', name)}'`)
@@ -74,7 +74,7 @@ const haManager = record({
   lrm_status: byName('node', agent),
 });
 
-/** `pve1:2,pve3` */
+/** Renames the nodes in a list such as `pve1:2,pve3`. */
 const nodesWithPriorities = text((value, rename) =>
   value.replace(/[^,;\s]+/g, (entry) => {
     const [name = '', ...priority] = entry.split(':');
@@ -88,7 +88,7 @@ const haRule = record({
   rule: nameOf('rule'),
   group: nameOf('rule'),
   nodes: nodesWithPriorities,
-  // Only whether there are any matters.
+  // Only the presence of errors matters, not their text.
   errors: byWord(() => 1),
 });
 
@@ -102,10 +102,10 @@ const nodeStatus = record({
   swap: record({}),
 });
 
-/** The options of a volume that say what may happen to it. */
+/** The volume options that affect a migration. */
 const VOLUME_OPTION = /^(?:size|media|replicate|shared)=/;
 
-/** `ceph:vm-100-disk-0,size=8G`, `file=local:iso/x.iso,media=cdrom`, `/srv/data,mp=/data` */
+/** Scrubs values such as `ceph:vm-100-disk-0,size=8G`, `file=local:iso/x.iso` and `/srv/data,mp=/data`. */
 const volumeValue = text((value, rename) => {
   const [first = '', ...options] = value.split(',');
   const [, key = '', volume = ''] = /^((?:volume|file)=)?(.*)$/s.exec(first) ?? [];
@@ -121,7 +121,9 @@ function volumeId(volume: string, rename: Rename): string {
   return `${rename('storage', volume.slice(0, colon))}:${path.map((part) => volumePart(part, rename)).join('/')}`;
 }
 
-/** Keeps what names the owner and kind of a volume: `100`, `vm-100-disk-0.qcow2`, `base-900-disk-0`. */
+/**
+ * Keeps the parts that identify a volume's owner and kind: `100`, `vm-100-disk-0.qcow2`, `base-900-disk-0`.
+ */
 function volumePart(part: string, rename: Rename): string {
   if (/^(?:\d+|iso|(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit)(?:\.[a-z0-9]+)?)$/.test(part))
     return part;
@@ -135,18 +137,24 @@ const network = text((value, rename) => {
   return bridge === undefined ? '' : `bridge=${rename('net', bridge)}${link}`;
 });
 
-/** `local:snippets/start.sh`, `user=local:snippets/a.yaml,meta=local:snippets/b.yaml` */
+/**
+ * Scrubs values such as `local:snippets/start.sh` and
+ * `user=local:snippets/a.yaml,meta=local:snippets/b.yaml`.
+ */
 const snippets = text((value, rename) =>
   value.replace(/[^,]+/g, (part) => volumeId(part.replace(/^\w+=/, ''), rename)),
 );
 
-/** Only whether a VM's arguments choose its CPU or name a file of its node matters. */
+/** Reduces a VM's `args` to two facts: whether they set the CPU, and whether they name a host file. */
 const qemuArguments = text((args) => {
   const cpu = /(?:^|\s)-cpu\b/.test(args) ? '-cpu' : '';
   return `${cpu}${hasDependency('qemu', 'args', args, 'HostResource') ? ' /path' : ''}` || undefined;
 });
 
-/** Keeps the raw options that tie a container to its node. Their values may be paths, except in ID maps. */
+/**
+ * Keeps the raw options that tie a container to its node. Values may contain paths, so only those of ID maps
+ * are kept.
+ */
 const rawOptions: Form = (pairs) =>
   [pairs].flat().flatMap((pair) => {
     const [key = '', value = ''] = [pair].flat().map(String);
@@ -215,7 +223,7 @@ const precondition = record({
   'dependent-ha-resources': listOf(asItIs),
 });
 
-/** The form of each answer that a plan needs. */
+/** The scrubber for each response that a plan needs, by path. */
 const FORMS: readonly (readonly [RegExp, Form])[] = [
   ...FAILOVER_FORMS,
   [/^\/version$/, record(keep('version', 'release'))],
@@ -256,7 +264,7 @@ const FORMS: readonly (readonly [RegExp, Form])[] = [
   ],
 ];
 
-/** Undefined for an answer that no plan needs. */
+/** Returns the scrubber for a path, or undefined if no plan needs its response. */
 export function formOf(path: string): Form | undefined {
   return FORMS.find(([pattern]) => pattern.test(path))?.[1];
 }

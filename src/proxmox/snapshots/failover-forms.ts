@@ -5,7 +5,7 @@ import { byWord, type Form, keep, listOf, nameOf, record, text } from './form.ts
 
 const cephName = nameOf('ceph');
 const host = text((name, rename) => rename('node', name.split('.')[0] ?? ''));
-/** Admins may define bucket types of their own. */
+/** Bucket types are renamed too, because admins may define their own. */
 const bucketType = text((type, rename) => (type === 'osd' ? type : rename('ceph', type)));
 
 const bucket: Form = record({
@@ -42,7 +42,7 @@ const cephStatus = record({
 
 const poolName = text((name, rename) => (name === '.mgr' ? name : rename('ceph', name)));
 
-/** The anonymous form of each response that only the failover check needs. */
+/** The scrubbers for the responses that only the failover check needs. */
 export const FAILOVER_FORMS: readonly (readonly [RegExp, Form])[] = [
   [
     /^\/access\/permissions$/,

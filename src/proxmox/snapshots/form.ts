@@ -1,16 +1,16 @@
 import { isRecord } from '../../lib/is-record.ts';
 
-/** Gives a part of an answer without anything that could identify its owner. Undefined leaves the part out. */
+/** Removes identifying data from part of a response. Returns undefined to drop the part. */
 export type Form = (value: unknown, rename: Rename) => unknown;
 
-/** A word of Proxmox VE's own vocabulary, or a figure. */
+/** Keeps a value unchanged. Use it for numbers and for Proxmox VE's own keywords. */
 export const asItIs: Form = (value) => value;
 
-/** Figures and flags say nothing about their owner. Anything else is left out. */
+/** Keeps numbers, booleans and null, which identify no one, and drops everything else. */
 export const figure: Form = (value) =>
   typeof value === 'number' || typeof value === 'boolean' || value === null ? value : undefined;
 
-/** These fields as they are. */
+/** Keeps the given fields unchanged. */
 export function keep(...fields: readonly string[]): Readonly<Record<string, Form>> {
   return Object.fromEntries(fields.map((field) => [field, asItIs]));
 }
@@ -28,7 +28,9 @@ export function listOf(form: Form): Form {
     Array.isArray(value) ? value.map((item) => form(item, rename) ?? null) : figure(value, rename);
 }
 
-/** Takes the fields that are named, by name or pattern, and all other figures. */
+/**
+ * Scrubs the fields that match a name or pattern. Other fields are kept only if they are numbers or flags.
+ */
 export function record(
   fields: Readonly<Record<string, Form>>,
   patterns: readonly (readonly [RegExp, Form])[] = [],
@@ -37,17 +39,17 @@ export function record(
     Object.hasOwn(fields, key) ? fields[key] : patterns.find(([pattern]) => pattern.test(key))?.[1];
   return entries((key, value, rename) => {
     const form = formOf(key);
-    // The key of an unknown field may be a name.
+    // Drop unusual keys, because they may be user-chosen names.
     return /^[a-z][a-z0-9_-]*$/i.test(key) ? [key, (form ?? figure)(value, rename)] : undefined;
   });
 }
 
-/** An object whose keys are names. */
+/** Scrubs an object whose keys are user-chosen names, and renames the keys. */
 export function byName(kind: NameKind, form: Form): Form {
   return entries((key, value, rename) => [rename(kind, key), form(value, rename)]);
 }
 
-/** An object whose keys are words of Proxmox VE, such as `vm:100` and `hostpci0`. */
+/** Scrubs an object whose keys are defined by Proxmox VE, such as `vm:100` and `hostpci0`. */
 export function byWord(form: Form): Form {
   return entries((key, value, rename) => [key, form(value, rename)]);
 }
@@ -65,7 +67,7 @@ function entries(
   };
 }
 
-/** What a name is for. New names begin with it. */
+/** The kind of object that a name refers to. It is also the prefix of the replacement name. */
 export type NameKind =
   | 'cluster'
   | 'node'
@@ -82,5 +84,5 @@ export type NameKind =
   | 'mapping'
   | 'backup';
 
-/** Gives the new name of something. The empty name stays empty. */
+/** Returns the replacement for a name. An empty name stays empty. */
 export type Rename = (kind: NameKind, name: string) => string;

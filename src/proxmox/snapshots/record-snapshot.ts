@@ -10,7 +10,7 @@ import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 
 /**
- * Reads everything that any plan for the cluster may need, every guest's examination included, and gives each answer. Throws when
+ * Records every response that a plan for the cluster may need, including each guest's examination. Throws if
  * the cluster cannot be read well enough to plan at all.
  */
 export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal): Promise<Snapshot> {
@@ -21,7 +21,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
     async get(path, query, own) {
       try {
         const answer = await reader.get(path, query, own);
-        // A later response must not replace the one that the inventory was made of.
+        // Keep the first response, because the inventory was built from it.
         responses[path] ??= answer.data;
         times[path] ??= new Date(answer.proxmoxTime).toISOString();
         return answer;
@@ -37,7 +37,8 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   targetChecks.setCluster(inventory.cluster);
   const guests = inventory.cluster.guests.filter(({ node, template }) => !template && online.includes(node));
   await Promise.all(guests.map((guest) => examineGuest(recorder, guest, signal, targetChecks)));
-  // Proxmox rejects the preconditions of a locked guest, so the failover check goes by its configuration.
+  // Proxmox rejects the precondition request for a locked guest, so the failover check uses its
+  // configuration.
   const { configReader } = createReadOnlyUser(recorder);
   const locked = guests.filter(({ lock }) => lock !== undefined);
   await Promise.all(locked.map((guest) => examineGuest(configReader, guest, signal, targetChecks)));

@@ -17,20 +17,20 @@ import { REQUEST_FAILURES } from '../client/client-observer.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 
 export interface SnapshotReader extends ProxmoxReader {
-  /** Whether the snapshot has the answer for this path. */
+  /** Whether the snapshot has the response for this path. */
   has(path: string): boolean;
   /** Whether Proxmox rejected the request because its guest was locked. */
   wasLocked(path: string): boolean;
   /** The BalancePolicy that was recorded with the cluster, unchecked. */
   readonly policy: unknown;
   /**
-   * The paths that are missing in the snapshot and were answered as if there were no problem, in alphabetical order. Paths of
-   * single guests are left out (see `has`).
+   * Returns the sorted paths that the snapshot lacks and for which a harmless default was served. Per-guest
+   * paths are omitted (see `has`).
    */
   assumed(): readonly string[];
 }
 
-/** An error in place of an answer. The last three are from Proxmox VE itself (see `ProxmoxError`). */
+/** A recorded error. `status`, `text` and `fields` come from Proxmox VE itself (see `ProxmoxError`). */
 export type RecordedError = AnswerOf<typeof recordedError>;
 
 const recordedError = object({
@@ -41,17 +41,17 @@ const recordedError = object({
   fields: record(text()),
 });
 
-/** Recorded answers to GET requests, by path. */
+/** The recorded responses to GET requests, by path. */
 export type Snapshot = AnswerOf<typeof snapshotSchema>;
 
 const snapshotSchema = object(
   {
-    /** The `data` part of each answer. */
+    /** The `data` part of each response. */
     responses: schema<Readonly<Record<string, unknown>>>(object({ '/cluster/resources': list(ANYTHING) })),
   },
   {
     errors: record(recordedError),
-    /** The Proxmox time of answers, RFC 3339. */
+    /** The Proxmox time of each response, in RFC 3339. */
     times: record(text()),
     /** The BalancePolicy to plan with. */
     policy: ANYTHING,
@@ -59,12 +59,12 @@ const snapshotSchema = object(
 );
 
 /**
- * Answers GET requests from a recorded cluster: `{"responses": {"/cluster/resources": [...], ...}}` has the `data` part of each
- * answer by path. Throws `InvalidInput` when the file has another form. The reader throws it for a missing path if there is no
- * harmless answer.
+ * Serves GET requests from a snapshot such as `{"responses": {"/cluster/resources": [...]}}`, which holds
+ * each response's `data` by path. Throws `InvalidInput` if the file has another shape. The reader throws the
+ * same error for a missing path that has no harmless default.
  *
  * @param json The parsed file.
- * @param defaultTime The Proxmox time of answers for which the file has none, in milliseconds since the epoch.
+ * @param defaultTime The Proxmox time of responses without a recorded time, in milliseconds since the epoch.
  */
 export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotReader {
   if (!matches(snapshotSchema, json)) {
@@ -108,7 +108,7 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
   };
 }
 
-/** The resources. If only the configuration of storages was recorded, adds an entry for each node that has the storage. */
+/** Returns /cluster/resources. If it has no storage entries, derives them from the storage configuration. */
 function resourcesOf(responses: Snapshot['responses']): unknown {
   const resources = responses['/cluster/resources'];
   const storages = responses['/storage'];
@@ -135,7 +135,7 @@ function resourcesOf(responses: Snapshot['responses']): unknown {
   return [...resources, ...added];
 }
 
-/** The answers of a cluster without any obstacle to migrations. */
+/** The responses of a cluster without any obstacle to migrations. */
 const UNPROBLEMATIC: Readonly<Record<string, unknown>> = {
   '/cluster/tasks': [],
   '/cluster/ha/resources': [],
@@ -145,7 +145,7 @@ const UNPROBLEMATIC: Readonly<Record<string, unknown>> = {
   '/cluster/options': {},
 };
 
-/** What is asked for more exact plans. They can be made without it. */
+/** Optional paths, which only make a plan more accurate. */
 const DETAIL = /^\/(nodes\/[^/]+\/(network|capabilities|rrddata|storage|qemu$)|cluster\/(qemu|backup|sdn))\b/;
 
 /** The paths that `examineGuest` reads. */

@@ -1,10 +1,10 @@
 /**
- * Finds in a task's log why the task failed. Proxmox repeats an error several times and ends with a summary. So the cause is the
- * first decisive error. If that one only says that something else failed, the cause is the line before it
- * (docs/proxmox-api.md §6.6).
+ * Extracts the cause of a failure from a task's log. Proxmox repeats an error several times and ends with a
+ * summary, so the cause is the first decisive error. If that error is generic, the cause is the line before
+ * it (docs/proxmox-api.md §6.6).
  */
 
-/** Limits what is read of a line, because a guest's hook script may print anything into the log. */
+/** Lines are truncated, because a guest's hook script may print anything to the log. */
 const LINE_LENGTH = 2_000;
 const CAUSE_LENGTH = 500;
 
@@ -13,7 +13,7 @@ interface Line {
   readonly isError: boolean;
 }
 
-/** Undefined when the log names no error. */
+/** Returns the cause of a task's failure, or undefined if the log contains no error. */
 export function failureCause(log: readonly string[]): string | undefined {
   const lines = log.map(parseLine).filter(({ text }) => text !== '');
   const decisive = decisiveError(lines);
@@ -33,7 +33,9 @@ function parseLine(line: string): Line {
 const ABORTED = /^migration aborted \(duration [\d:]+\): /;
 const SUMMARY = /^migration (?:aborted$|problems$|finished with problems \()/;
 const LIVE_FAILURE = 'online migrate failure - ';
-/** Errors that leave the guest stopped on its target. Other errors of the same task only concern the cleanup. */
+/**
+ * Errors that leave the guest stopped on its target. Other errors of the same task only concern the cleanup.
+ */
 const NOT_RUNNING = /^tunnel replied 'ERR: resume failed|^command '.* (?:pct start|qm resume) \d+/;
 
 function decisiveError(
@@ -54,10 +56,10 @@ function decisiveError(
   );
 }
 
-/** Errors that only say that something failed. The lines before them say what. */
+/** Generic errors, whose cause is in the preceding lines. */
 const SAYS_ONLY_THAT =
   /^remote command failed with exit code \d+$|^command '.*' failed: exit code \d+$|check log$|aborting$/;
-/** Lines in which Proxmox starts a new step. Nothing before the last of them concerns the error. */
+/** Lines that start a new step. Only the output of the last step is relevant to the error. */
 const STEP =
   /^(?:# |start|found |copying |volume |shutdown |set migration |migration (?:active|status: )|Requesting HA )/;
 

@@ -1,7 +1,7 @@
 import type { GuestType } from '../../balancing/cluster.ts';
 import { parseBytes } from '../../lib/bytes.ts';
 
-/** A VM's pause is long above this. Proxmox VE aims at a tenth of it by default. */
+/** The threshold above which a VM's downtime counts as long. Proxmox VE's default target is 100 ms. */
 export const LONG_DOWNTIME_MS = 1_000;
 
 /** How long a migration kept a guest from running: a VM's pause, or a container's restart. */
@@ -10,7 +10,7 @@ export interface Downtime {
   readonly milliseconds: number;
 }
 
-/** What the log of a migration says about the cost to its guest. Absent fields are unknown. */
+/** A migration's impact on its guest, according to the task log. Absent fields are unknown. */
 export interface GuestImpact {
   readonly downtime?: Downtime;
   /** The VM changes its memory faster than the migration copies it. */
@@ -32,7 +32,7 @@ const FINISHED = /migration finished successfully \(duration (\d{2,3}):(\d\d):(\
  */
 const MAX_PASSES = { whileOutpaced: 1.1, otherwise: 3 } as const;
 
-/** The progress of a live migration, from 0 to 100. Undefined for containers, whose log does not say. */
+/** Returns a live migration's progress, from 0 to 100. Undefined for containers, which log no progress. */
 export function progressOf(lines: readonly string[]): number | undefined {
   const transfer = lastTransfer(lines);
   if (transfer === undefined) return undefined;
@@ -46,7 +46,7 @@ export function impactOf(lines: readonly string[]): GuestImpact {
   const [raisedMs] = lastNumbers(lines, RAISED_LIMIT);
   const allowedDowntimeMs = raisedMs ?? (transfer && lastNumbers(lines, INITIAL_LIMIT)[0]);
   const maxPasses = transfer?.isOutpaced ? MAX_PASSES.whileOutpaced : MAX_PASSES.otherwise;
-  // Proxmox VE also raises the limit while nothing remains to copy, so the first doublings prove nothing.
+  // Proxmox VE also doubles the limit when nothing remains to copy, so only a high limit indicates a problem.
   const notConverging = (raisedMs ?? 0) > LONG_DOWNTIME_MS || (transfer?.passes ?? 0) >= maxPasses;
   const downtime = downtimeOf(lines);
   return {

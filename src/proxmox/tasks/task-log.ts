@@ -8,8 +8,8 @@ const taskLog = list(object({ n: INTEGER, t: text() }));
 const LINES = 50;
 
 /**
- * Reads up to 50 lines of a task's log. A `limit` of 0 reads to its end. `total` is how many lines the whole log has; `pvesh` does not
- * tell.
+ * Reads a page of a task's log, 50 lines by default. A `limit` of 0 reads to the end. `total` is the line
+ * count of the whole log, which `pvesh` does not report.
  */
 async function readLog(
   reader: BoundReader,
@@ -21,7 +21,7 @@ async function readLog(
   return { lines: data.map((line) => line.t), total };
 }
 
-/** About eight minutes of a live migration, which logs up to two lines a second. */
+/** This many lines cover about eight minutes of a live migration, which logs up to two lines a second. */
 const MAX_LINES = 1_000;
 
 /**
@@ -45,18 +45,20 @@ export async function readLogTail(
   return (await read({ start: Math.max(0, total - MAX_LINES), limit: MAX_LINES }))?.lines ?? tail;
 }
 
-/** More tasks than ever run at once. The oldest are forgotten first. */
+/**
+ * The cache size, which exceeds any realistic number of concurrent tasks. The oldest entry is evicted first.
+ */
 const REMEMBERED = 1_000;
 
 export type TargetMemory = ReturnType<typeof createTargetMemory>;
 
-/** Remembers the targets of migrate tasks. A target never changes, so a log that has named it is never read again. */
+/** Caches the target nodes of migrate tasks. A target never changes, so entries never go stale. */
 export function createTargetMemory() {
-  // The oldest is first.
+  // Targets by UPID, oldest first.
   const targets = new Map<string, string>();
 
   function remember(upid: string, target: string): void {
-    // A copy: a part of a text keeps all of it in memory, and a log may have long lines.
+    // Copy the string, because a substring would keep its whole log line in memory.
     targets.set(upid, Buffer.from(target).toString());
     const [oldest] = targets.keys();
     if (oldest !== undefined && targets.size > REMEMBERED) targets.delete(oldest);
@@ -65,7 +67,7 @@ export function createTargetMemory() {
   return {
     remember,
     known: (upid: string) => targets.get(upid),
-    /** Looks in memory, then in the first lines of the task's log. Undefined when the log does not say. */
+    /** Returns the target from the cache or the start of the task's log. Undefined if the log names none. */
     async read(reader: BoundReader, upid: string): Promise<string | undefined> {
       const known = targets.get(upid);
       if (known !== undefined) return known;
@@ -80,12 +82,15 @@ export function createTargetMemory() {
   };
 }
 
-/** `starting migration of VM 102 to node 'pve3' (198.51.100.13)`, `Requesting HA migration for VM 100 to node pve3`. */
+/**
+ * `starting migration of VM 102 to node 'pve3' (198.51.100.13)`, `Requesting HA migration for VM 100 to node
+ * pve3`.
+ */
 const TARGET = /\b(?:to|on remote) node ['"]?([A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)/gi;
 
 /**
- * Finds the target in the log of a migrate task. Undefined while the log does not name it. PVE may change the wording of its log
- * (docs/proxmox-api.md §7.3, §6.4), so this looks for little more than the name of a node.
+ * Finds the target in the log of a migrate task. Undefined while the log does not name it. PVE may change the
+ * wording of its log (docs/proxmox-api.md §7.3, §6.4), so this looks for little more than the name of a node.
  *
  * @param source The node where the task runs, which is never its target.
  */

@@ -9,7 +9,10 @@ import { failureCause } from './failure-cause.ts';
 import { impactOf, progressOf } from './migration-log.ts';
 import { readLogTail } from './task-log.ts';
 
-/** GET /nodes/{node}/tasks/{upid}/status (docs/proxmox-api.md §7.2). PVE itself reads no more than 4 KiB of an exit status. */
+/**
+ * GET /nodes/{node}/tasks/{upid}/status (docs/proxmox-api.md §7.2). PVE itself reads no more than 4 KiB of an
+ * exit status.
+ */
 const taskStatus = object(
   { status: oneOf('running', 'stopped'), starttime: TIME },
   { exitstatus: text({ maxLength: 10_000 }) },
@@ -25,7 +28,7 @@ export interface MigrateTask {
   readonly node: string;
   /** `user@realm` or `user@realm!token`. */
   readonly user: string;
-  /** Milliseconds since the epoch, Proxmox time. */
+  /** Proxmox time, in milliseconds since the epoch. */
   readonly startTime: number;
   readonly running: boolean;
 }
@@ -60,7 +63,7 @@ export async function readTask(reader: BoundReader, upid: string) {
       !isOk || type !== 'qmigrate' || 'downtime' in impactOf(tail);
     const needsLog = !isOk || type === 'qmigrate' || type === 'vzmigrate';
     const lines = needsLog ? await readLogTail(reader, upid, isEnough) : [];
-    /** Why it failed. Undefined when it succeeded or the log does not say. */
+    /** Why the task failed. Undefined if it succeeded or the log gives no cause. */
     const errorText = isOk ? undefined : failureCause(lines);
     return { kind: 'Stopped', startTime, exitStatus, errorText, ...impactOf(lines), proxmoxTime } as const;
   } catch (error) {
@@ -71,13 +74,16 @@ export async function readTask(reader: BoundReader, upid: string) {
   }
 }
 
-/** Whether the lines name the downtime limit, or the limit does not matter because the migration converges. */
+/** Whether the lines name the downtimeout, or the limit does not matter because the migration converges. */
 function hasRelevantLimit(lines: readonly string[]): boolean {
   const { notConverging, allowedDowntimeMs } = impactOf(lines);
   return !notConverging || allowedDowntimeMs !== undefined;
 }
 
-/** The guest's running and finished migrate tasks on its node, newest first. Empty when the node left the cluster. */
+/**
+ * The guest's running and finished migrate tasks on its node, newest first. Empty if the node left the
+ * cluster.
+ */
 export async function listMigrateTasks(reader: BoundReader, guest: GuestOnNode) {
   const { entries, proxmoxTime } = await readTaskList(reader, guest);
   const tasks = entries.flatMap((entry): readonly MigrateTask[] => {
@@ -89,7 +95,7 @@ export async function listMigrateTasks(reader: BoundReader, guest: GuestOnNode) 
   return { tasks: tasks.sort((left, right) => right.startTime - left.startTime), proxmoxTime };
 }
 
-/** The newest tasks about a guest on its node, running and finished. Empty when the node left the cluster. */
+/** The newest tasks about a guest on its node, running and finished. Empty if the node left the cluster. */
 export async function readTaskList(
   reader: BoundReader,
   { node, vmid }: GuestOnNode,
@@ -105,18 +111,18 @@ export async function readTaskList(
   }
 }
 
-/** The newest tasks of a node. Throws while it is down. */
+/** Reads a node's newest tasks. Throws if the node is down. */
 export async function readNodeTasks(reader: BoundReader, node: string, query: Query) {
   const path = apiPath('nodes', node, 'tasks');
   return (await reader.read(taskList, path, { ...query, limit: LISTED_TASKS })).data;
 }
 
-/** A task with warnings succeeded too (docs/proxmox-api.md §7.2). */
+/** Whether an exit status means success, with or without warnings (docs/proxmox-api.md §7.2). */
 export function succeeded(exitStatus: string): boolean {
   return exitStatus === 'OK' || /^WARNINGS: \d+$/.test(exitStatus);
 }
 
-/** The Proxmox time of an error that says that the task's log is gone. Undefined for any other error. */
+/** Returns the error's Proxmox time if it reports that the task's log is gone, and undefined otherwise. */
 export function prunedSince(error: unknown): number | undefined {
   if (!(error instanceof ProxmoxError) || error.code !== 'InvalidRequest') return undefined;
   return error.fields.upid?.includes('no such task') ? error.proxmoxTime : undefined;

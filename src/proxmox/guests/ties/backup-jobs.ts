@@ -28,7 +28,7 @@ const backupJobs = list(
 
 type BackupJob = AnswerOf<typeof backupJobs>[number];
 
-/** The targets on which no job would back up a guest that has a backup job now. */
+/** Returns the targets on which a guest would no longer be covered by any backup job. */
 export async function backupTies({ guest, targets, storages, get }: TieContext): Promise<readonly NodeTie[]> {
   const response = await get('/cluster/backup');
   if (response.kind === 'Unavailable') return [];
@@ -55,7 +55,10 @@ export async function backupTies({ guest, targets, storages, get }: TieContext):
   );
 }
 
-/** A job selects by the first of `pool`, `vmid` and `all` that it has. Nested pools do not count. */
+/**
+ * Whether a job includes the guest. `pool` takes precedence over `vmid`, and `vmid` over `all`. Nested pools
+ * are not included.
+ */
 function selects(job: BackupJob, { vmid, pool }: TieContext['guest']): boolean {
   const isIn = (vmids: string | number = '') =>
     String(vmids)

@@ -13,7 +13,7 @@ import type { GuestConfig } from '../../answers/guest-answers.ts';
  */
 type Dependency = 'None' | 'Device' | 'Volume' | 'Hardware' | 'HaRule' | NodeTie['kind'];
 
-/** The dependency, the names that have it, and the values for which they do (default: all). */
+/** A dependency, the space-separated option names that cause it, and an optional filter on their values. */
 type Row = readonly [dependency: Dependency, names: string, applies?: (value: string) => boolean];
 
 const matching = (pattern: RegExp) => (value: string) => pattern.test(value);
@@ -25,12 +25,12 @@ const COMMON_NUMBER = '(?:10:(?:200|229)|1:(?:[35789]|11))';
 const isPluggedIn = except(/(?:^|,)link_down=1(?:,|$)/);
 
 /**
- * Every option of a guest and every cluster object that names a node, with how it ties a guest to a node.
- * Names are those of Proxmox's API schema, with which a test compares them. A name may be in several rows.
+ * Classifies every guest option, and every cluster object that names a node, by how it ties a guest to a
+ * node. A test compares the names with Proxmox's API schema. A name may appear in several rows.
  */
 export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster', readonly Row[]>> = {
   qemu: [
-    // The precondition response reports these. The rows serve users who may not request it.
+    // The precondition response reports these devices. The rows are for users who cannot read that response.
     ['Device', 'hostpci[n] parallel[n] virtiofs[n] ivshmem amd-sev intel-tdx'],
     ['Device', 'usb[n]', except(/(?:^|,)(?:host=)?spice\b/i)],
     ['Device', 'serial[n]', except(/^socket$/)],
@@ -42,7 +42,7 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['HostResource', 'rng0', matching(/\/dev\/hwrng/)],
     // VirGL renders on the node's GPU.
     ['HostResource', 'vga', matching(/\bvirtio-gl\b/)],
-    // QEMU creates its own sockets, and every node has the same packages.
+    // Some paths are exempt: QEMU creates its own sockets, and every node has the same packages.
     [
       'HostResource',
       'args',
@@ -75,7 +75,7 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['None', 'description digest lock onboot protection snaptime startup tags template timezone tty'],
     ['None', 'unprivileged'],
   ],
-  // The schema does not list raw keys. Those that are missing here act only inside the container.
+  // The API schema does not list raw LXC keys. Keys that are not listed here act only inside the container.
   rawLxc: [
     [
       'Device',
@@ -87,7 +87,7 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
       'lxc.cgroup.devices.allow lxc.cgroup2.devices.allow',
       except(new RegExp(`^c ${COMMON_NUMBER}\\b`)),
     ],
-    // These name files of the node. Every node has those of its packages and of the cluster file system.
+    // These keys name files on the node. Packaged files and /etc/pve are exempt, because every node has them.
     [
       'HostResource',
       'lxc.include lxc.mount.fstab lxc.seccomp.profile lxc.hook.autodev lxc.hook.mount lxc.hook.pre-mount ' +
@@ -112,19 +112,21 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['HaRule', '/cluster/ha/groups /cluster/ha/rules'],
     ['Device', '/cluster/mapping/dir /cluster/mapping/pci /cluster/mapping/usb'],
     ['LocalNetwork', '/cluster/sdn/zones'],
-    // These route between nodes. A zone decides where its VNets exist.
+    // Controllers and fabrics only route between nodes. The zone determines where a VNet exists.
     ['None', '/cluster/sdn/controllers /cluster/sdn/fabrics/node/{fabric_id}'],
     ['None', '/cluster/acme/plugins /cluster/config/nodes/{node}'],
   ],
 };
 
-/** Whether `u 1000 1000 1` maps IDs that the node's /etc/subuid or /etc/subgid does not grant by default. */
+/**
+ * Whether an ID map such as `u 1000 1000 1` uses IDs outside the default /etc/subuid and /etc/subgid range.
+ */
 function mapsCustomIds(value: string): boolean {
   const [, , first = 100_000, count = 0] = value.trim().split(/\s+/).map(Number);
   return first < 100_000 || first + count > 165_536;
 }
 
-/** Whether an option with this value has the dependency. An option that the table lacks has none. */
+/** Whether an option with this value has the dependency. Unknown options have no dependencies. */
 export function hasDependency(
   scope: GuestType | 'rawLxc',
   key: string,
@@ -155,7 +157,7 @@ export function optionsOf(type: GuestType, config: GuestConfig, wanted: Dependen
   return found.sort((left, right) => (left.key < right.key ? -1 : 1));
 }
 
-/** The keys of `optionsOf`, each once. */
+/** Returns the distinct keys of `optionsOf`. */
 export function keysOf(type: GuestType, config: GuestConfig, wanted: Dependency): readonly string[] {
   return [...new Set(optionsOf(type, config, wanted).map(({ key }) => key))];
 }

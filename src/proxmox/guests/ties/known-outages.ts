@@ -2,8 +2,8 @@ import type { NodeTie } from '../../../balancing/guest-examination.ts';
 import type { GuestOnNode } from '../../answers/guest-answers.ts';
 
 /**
- * Remembers the ties that would certainly cause an outage. A failed request leaves only a doubt, which a drain
- * overrides, so it must not replace what an earlier check has proven.
+ * Remembers the ties that would certainly cause an outage. A failed request yields only an uncertain tie,
+ * which a drain overrides, so it must not replace the result of an earlier check.
  */
 export function createKnownOutages() {
   const outages = new Map<string, readonly NodeTie[]>();
@@ -15,7 +15,7 @@ export function createKnownOutages() {
       const present = new Set(guests.map(keyOf));
       for (const key of outages.keys()) if (!present.has(key)) outages.delete(key);
     },
-    /** Returns the ties that a check has found, with the earlier outages that its failed requests hide. */
+    /** Returns the ties that a check found, plus the known outages that it missed because requests failed. */
     merge(guest: GuestOnNode, found: readonly NodeTie[], hasFailed: (target: string) => boolean) {
       const isInDoubt = ({ kind }: NodeTie, target: string) => {
         const alike = found.filter((tie) => tie.kind === kind && tie.nodes.includes(target));

@@ -14,7 +14,7 @@ const zoneList = list(object({ zone: text(), type: text() }, { bridge: text() })
 
 type Bridge = AnswerOf<typeof bridgeConfig>;
 
-/** The targets on which a guest's bridge or VNet has the same name, but is another network. */
+/** Returns the targets on which a guest's bridge or VNet has the same name but is a different network. */
 export async function networkTies(context: TieContext): Promise<readonly NodeTie[]> {
   const devices = optionsOf(context.guest.type, context.config, 'LocalNetwork');
   const networks = networksOf(Object.fromEntries(devices.map(({ key, value }) => [key, value])));
@@ -36,7 +36,7 @@ async function bridgeTies(context: TieContext, name: string): Promise<readonly N
   const source = await readBridge(context, context.guest.node, name);
   return await tiesByTarget('LocalNetwork', context.targets, async (node) => {
     const target = await readBridge(context, node, name);
-    // A missing bridge is a reason of its own.
+    // A missing bridge is reported by another check.
     if (target === 'Missing') return undefined;
     if (source === 'Failed' || target === 'Failed') return unread(name);
     if (![source, target].some((bridge) => typeof bridge === 'object' && hasNoPorts(bridge)))
@@ -59,14 +59,16 @@ function hasNoPorts({ method, bridge_ports, ovs_ports }: Bridge): boolean {
   return ports === undefined ? method !== undefined : ['', 'none'].includes(ports.trim());
 }
 
-/** Whether the guest certainly loses its uplink or gateway. Equal NAT bridges on both nodes may still work. */
+/**
+ * Whether the guest certainly loses its uplink or gateway. Equal NAT bridges on both nodes may still work.
+ */
 function isCutOff(source: Bridge, target: Bridge): boolean {
   if (!hasNoPorts(target)) return false;
   if (target.cidr === undefined) return !hasNoPorts(source);
   return source.cidr !== undefined && subnetOf(source.cidr) !== subnetOf(target.cidr);
 }
 
-/** A key that is equal for addresses in the same IPv4 subnet. Any other text is its own key. */
+/** Returns a key that is equal for addresses in the same IPv4 subnet. Other text is returned unchanged. */
 export function subnetOf(cidr: string): string {
   const [address = '', prefix = '32'] = cidr.split('/');
   if (!isIPv4(address)) return cidr;
@@ -90,7 +92,7 @@ async function vnetTies(context: TieContext, name: string): Promise<readonly Nod
     const detail = `it may lose its network, because VNet ${name} is in a simple zone, which does not connect nodes`;
     return everywhere({ harm: 'Possible', detail });
   }
-  // VLAN and QinQ zones reach as far as the bridge below them.
+  // VLAN and QinQ zones have the connectivity of their underlying bridge.
   return zone?.bridge === undefined ? [] : await bridgeTies(context, zone.bridge);
 }
 

@@ -7,7 +7,7 @@ import { type Finding, type TieContext, tiesByTarget } from './tie-context.ts';
 /** GET /nodes/{node}/storage/{storage}/content. Without Datastore.Allocate, it lists no snippets. */
 const storageContent = list(object({ volid: text() }));
 
-/** A hookscript and four cloud-init files. */
+/** A guest has at most one hookscript and four cloud-init files. */
 const MAX_SNIPPETS = 5;
 
 /** The targets that are not known to have a guest's hookscript and custom cloud-init files. */
@@ -28,7 +28,7 @@ export async function snippetTies(context: TieContext): Promise<readonly NodeTie
 
 function findingOf(key: string, volume: string, isPresent: boolean | undefined): Finding | undefined {
   if (isPresent) return undefined;
-  // Each guest tends to have its own cloud-init files. Without their names, reports count the guests together.
+  // Cloud-init file names usually differ per guest. Omit them, so that reports can group the guests.
   const file = key === 'hookscript' ? volume : `file in ${volume.split('/')[0]}`;
   const need = `it cannot start without its ${key} ${file}`;
   if (isPresent === undefined) return { harm: 'Possible', detail: `${need}, which the target may lack` };
@@ -51,6 +51,6 @@ async function hasSnippet({ guest, storages, get }: TieContext, volume: string, 
   const onTarget = await listOn(target);
   if (onTarget === undefined) return undefined;
   if (onTarget.length > 0) return onTarget.some(({ volid }) => volid === volume);
-  // An empty list proves something only if this user can see snippets at all.
+  // An empty list proves that the file is missing only if this user can list snippets at all.
   return (await listOn(guest.node))?.length ? false : undefined;
 }

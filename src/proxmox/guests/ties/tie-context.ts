@@ -4,7 +4,7 @@ import type { GuestConfig, GuestOnNode } from '../../answers/guest-answers.ts';
 import type { Query } from '../../answers/reader.ts';
 import type { RememberedAnswer } from '../remembered-answers.ts';
 
-/** What the search for one guest's ties works with. */
+/** The inputs for finding a guest's ties, which are dependencies on its node that Proxmox does not check. */
 export interface TieContext {
   readonly guest: GuestOnNode & { readonly pool: string | undefined };
   readonly config: GuestConfig;
@@ -15,7 +15,7 @@ export interface TieContext {
   get(path: string, query?: Query): Promise<RememberedAnswer>;
 }
 
-/** A tie with regard to one target. */
+/** The problem that a check found on one target. */
 export type Finding = Pick<NodeTie, 'detail' | 'harm'>;
 
 /** Checks each target, and joins those with the same finding into one tie. */
