@@ -29,7 +29,7 @@ import { withLock } from './restored-reboot.ts';
 /**
  * Finishes a reboot whose maintenance is deleted, or unreadable because its namespace's RBAC is deleted. The
  * in-memory state is used to restart the guests and to release the lock
- * (docs/development/decisions/finalizer.md).
+ * (docs/development/decisions/maintenance-finalizer.md).
  */
 
 /**
