@@ -5,17 +5,18 @@ import { comparedLoad, presentLoad, presentNodeLoad, sumOfLoads } from './load.t
 import { averageLoads, type LoadSample, type Loads, packLoads, partLoads } from './load-history.ts';
 import type { BalanceSettings } from './plan.ts';
 
-/** For how long a sudden imbalance must last before guests migrate because of it, as a share of the window. */
+/** How long a sudden imbalance must last before it causes migrations, as a fraction of the window. */
 export const LASTING_SHARE = 1 / 3;
-/** The operator must know the loads for this long before guests migrate to even them out. */
+/** The minimum length of the load history before guests migrate for balance. */
 const LEAST_KNOWN_MS = 300_000;
 
 /**
- * The cluster with the average loads of its guests, and of its nodes with the guests that they have now. So a guest that was
- * migrated counts at its new node at once.
+ * Adds average loads to the guests and nodes. A node's average is computed from its current guests, so a
+ * migrated guest counts on its new node immediately.
  *
- * @param history The oldest first.
- * @param window Until `now` by Proxmox time, in milliseconds since the epoch. With 0 `milliseconds`, only the present loads count.
+ * @param history The samples, oldest first.
+ * @param window The averaging window. It ends at `now`, in epoch milliseconds on the Proxmox clock. If its
+ *   length is 0, only the current loads count.
  */
 export function withAverageLoads(
   cluster: Cluster,
@@ -36,7 +37,7 @@ export function withAverageLoads(
     const own = averages.get(node.name);
     if (node.availability !== 'Online' || own === undefined) return node;
     const here = byNode.get(node.name) ?? [];
-    // A guest without a past counts with its present load.
+    // A guest without history counts with its current load.
     const pastLoad = (guest: Guest) =>
       guest.status === 'stopped' ? [] : (earlier.get(guest.vmid) ?? comparedLoad(guest));
     return {
@@ -54,7 +55,7 @@ export function withAverageLoads(
 const CPU_STEP = 0.001;
 const MEMORY_STEP = 2 ** 20;
 
-/** Sums of the same loads differ in their last digits, which must not decide between two plans that are equally good. */
+/** Rounds a load, so that floating-point noise does not decide between two equally good plans. */
 function rounded({ busyCpus, memoryBytes }: Load): Load {
   return {
     busyCpus: Math.max(0, Math.round(busyCpus / CPU_STEP) * CPU_STEP),
@@ -72,8 +73,8 @@ export function presentLoads(cluster: Cluster): Loads {
 }
 
 /**
- * The cluster with the present memory use if a node is above `relieveAbove`: it must not run out of memory while its
- * average is still low.
+ * Replaces the memory averages with current values if any node is above `relieveAbove`. Otherwise a node
+ * could run out of memory while its average is still low.
  */
 export function withUrgentMemory(
   cluster: Cluster,

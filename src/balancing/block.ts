@@ -3,11 +3,11 @@ import type { AbsentNode } from './cluster.ts';
 import type { GuestVolume } from './guest-examination.ts';
 
 /**
- * Everything that keeps a guest on its node: for each kind what is known of it, and how it reads as part of a sentence. Guests in the same
- * situation get the same text, so that a report can count them together.
+ * A block is a reason why a guest cannot migrate. This file declares the details and the message of each kind
+ * of block. Guests in the same situation get the same message, so that reports can group them.
  */
 
-/** By kind. `target` is the name of the node that may not take the guest. */
+/** A message builder for each kind of block. `target` is the name of the rejected node. */
 type Sentences<Particulars> = {
   readonly [Kind in keyof Particulars]: (known: Particulars[Kind], target: string) => string;
 };
@@ -25,7 +25,7 @@ const GUEST_SENTENCES = sentences({
   HardToMigrate: ({ until }: { until: string }) =>
     `its migration did not converge or paused a VM for long, so it does not move for balance until ${until}`,
   Settling: () => 'just migrated or started, and its statistics do not show it yet',
-  /** `why` follows the name of the Kubernetes node. */
+  /** `why` is a phrase that follows the name of the Kubernetes node. */
   KubernetesNode: ({ name, why }: { name: string; why: string }) => `its Kubernetes node ${name} ${why}`,
   ContainerNeedsRestart: ({ setting }: { setting: string }) =>
     `it is a container and would have to restart, which the policy forbids (${setting})`,
@@ -35,13 +35,13 @@ const GUEST_SENTENCES = sentences({
   HaUnclear: ({ fault }: { fault: string }) => `managed by Proxmox HA, but ${fault}`,
   HaState: ({ state }: { state: string | undefined }) =>
     state === undefined ? 'managed by Proxmox HA, which does not know it yet' : `its HA state is '${state}'`,
-  /** `most`: how many companions a migration may have, when this guest has more. */
+  /** `most` is the companion limit of a migration. It is set only if the guest exceeds that limit. */
   MovesWithOthers: ({ others, most }: { others: readonly string[]; most?: number }) =>
     `Proxmox HA would move ${someOf(others)} along with it${most === undefined ? '' : `, and a migration has ${most} companions at most`}`,
-  /** Proxmox HA would move these guests to the node that this one leaves. */
+  /** Proxmox HA would move the `others` to the node that the guest leaves. */
   OthersFollow: ({ others }: { others: readonly number[] }) =>
     `Proxmox HA would then move ${guestList(others)} to its node`,
-  /** Its leaving would break a required rule of the policy that is satisfied now. */
+  /** Moving the guest would break a required rule that is currently satisfied. */
   KeptTogether: ({ rule }: { rule: string }) =>
     `rule '${rule}' of the policy keeps it with others on its node`,
   RefusedByProxmox: ({ detail }: { detail: string }) => `Proxmox refuses: ${detail}`,
@@ -53,14 +53,14 @@ const GUEST_SENTENCES = sentences({
     `its ${describeVolume(volume)} is local to its node, and Proxmox cannot copy it`,
   FixedDisk: ({ volume }: { volume: GuestVolume }) =>
     `Proxmox does not copy its ${describeVolume(volume)}, which is ${volume.fixed === 'LinkedClone' ? 'a linked clone' : 'a disk of another VMID'}`,
-  /** `isReplicated`: its replication targets have all of them. */
+  /** `isReplicated` is set if the guest's replication targets have all of its local disks. */
   LocalDisk: ({ volumes, isReplicated }: { volumes: readonly GuestVolume[]; isReplicated?: true }) =>
     isReplicated
       ? 'it has disks on local storage, and may only go to their replicas with migration.replicatedDisks: true'
       : `it has disks on local storage (${someOf([...new Set(volumes.map(({ storage, volume }) => storage ?? volume))].sort())}), which are only copied with migration.localDisks: true`,
 });
 
-/** `Missing`: the cluster has no such node. */
+/** The message for each state of an unavailable node. `Missing` means that the node is not in the cluster. */
 const UNAVAILABLE: Readonly<Record<AbsentNode['availability'] | 'Missing', string>> = {
   Missing: 'its node is not in the cluster',
   Offline: 'its node is offline',
@@ -70,7 +70,7 @@ const UNAVAILABLE: Readonly<Record<AbsentNode['availability'] | 'Missing', strin
 
 const TARGET_SENTENCES = sentences({
   TargetUnavailable: ({ why }: { why: string }, target) => `${target} ${why}`,
-  /** Proxmox HA would move these guests there as well, from other nodes. */
+  /** Proxmox HA would also move the `others` to the target, from other nodes. */
   MovesWithOthers: ({ others }: { others: readonly number[] }, target) =>
     `Proxmox HA would bring ${guestList(others)} to ${target} as well`,
   HaNodeAffinity: ({ rule }: { rule: string }, target) => `its HA rule '${rule}' does not allow ${target}`,
@@ -78,13 +78,13 @@ const TARGET_SENTENCES = sentences({
     `its HA rule '${rule}' keeps it apart from guest ${partner} on ${target}`,
   PinnedElsewhere: ({ rule }: { rule: string }, target) =>
     `rule '${rule}' of the policy does not allow ${target}`,
-  /** `domain`: where the partner is, if not on the same node. */
+  /** `domain` is the partner's failure domain. It is absent if the rule counts by node. */
   KeptApart: ({ rule, partner, domain }: { rule: string; partner: number; domain?: string }, target) =>
     `rule '${rule}' of the policy keeps it apart from guest ${partner} ${domain === undefined ? `on ${target}` : `in ${domain}`}`,
-  /** `there`: the node or domain that would have too many guests of the rule. */
+  /** `there` is the node or domain that would have too many of the rule's guests. */
   LessEven: ({ rule, there }: { rule: string; there: string }) =>
     `rule '${rule}' of the policy spreads guests evenly, and ${there} has enough of them`,
-  /** The rule counts guests by domain, and the node is in none. */
+  /** The rule counts guests by domain, and the target belongs to no domain. */
   InNoDomain: ({ rule }: { rule: string }, target) =>
     `rule '${rule}' of the policy is across domains, and ${target} is in none`,
   FurtherApart: ({ rule }: { rule: string }, target) =>
@@ -104,22 +104,25 @@ const TARGET_SENTENCES = sentences({
     `its machine version ${machine} is newer than the QEMU of ${target} (${newest})`,
   TooFewCpus: (_: object, target) => `it has more vCPUs than ${target} has CPUs`,
   TooLittleMemory: (_: object, target) => `it is configured with more memory than ${target} has`,
-  /** `what`: `CPU 12`, `NUMA node 1`. `unknown`: the node may have it, but Proxmox does not tell. */
+  /**
+   * `what` names the hardware, such as `CPU 12` or `NUMA node 1`. `unknown` is set if Proxmox does not report
+   * whether the target has it.
+   */
   HardwareMissing: ({ what, unknown }: { what: string; unknown?: true }, target) =>
     unknown
       ? `it needs ${what}, and no Pin says that ${target} has them`
       : `${target} lacks ${what}, which it needs`,
   TiedToNode: describeTie,
   NetworkMissing: ({ network }: { network: string }, target) => `${target} lacks ${network}, which it needs`,
-  /** `isReserved`: the target has room, but only in its reserve. */
+  /** `isReserved` is set if the guest would fit only by using the target's memory reserve. */
   NoRoom: ({ isReserved }: { isReserved?: true }, target) =>
     `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`,
-  /** Its running guests would be configured with more memory than the policy allows. */
+  /** The target's running guests would be configured with more memory or CPUs than the policy allows. */
   Overcommitted: ({ resource }: { resource?: 'cpu' }, target) =>
     `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
   StorageFull: ({ storage }: { storage: string }, target) =>
     `storage ${storage} of ${target} has no room for its disks`,
-  /** It would return to a node that it has left within a day. */
+  /** The guest would return to a node that it left less than a day ago. */
   LeftLately: (_: object, target) => `it left ${target} less than a day ago`,
   /** The move would only shift the imbalance to another node. */
   NoGain: () => 'the load would be no more even on any target',
@@ -140,7 +143,7 @@ export function describeGuestBlock(block: GuestBlock): string {
   return describe(GUEST_SENTENCES, block, '');
 }
 
-/** @param target The name of the node that may not take the guest. */
+/** Returns the message for a block. `target` is the name of the rejected node. */
 export function describeTargetBlock(block: TargetBlock, target: string): string {
   return describe(TARGET_SENTENCES, block, target);
 }
@@ -153,12 +156,12 @@ function describe<Particulars, Kind extends keyof Particulars>(
   return table[block.kind](block, target);
 }
 
-/** Lets the compiler infer the particulars of each kind from the parameters of its sentence. */
+/** Returns the table unchanged. The call makes the compiler infer each block's fields from the table. */
 function sentences<Particulars>(table: Sentences<Particulars>): Sentences<Particulars> {
   return table;
 }
 
-/** Whether this is about a target, and not about the guest alone. */
+/** Whether blocks of this kind always concern a specific target. */
 export function isAboutTarget(kind: string): boolean {
   return kind in TARGET_SENTENCES && !(kind in GUEST_SENTENCES);
 }

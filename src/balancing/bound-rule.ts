@@ -6,29 +6,32 @@ import type { PlacementRule, RuleGuests } from './placement.ts';
 import type { PlacementSettings } from './plan.ts';
 import { proxlbRules } from './proxlb-tags.ts';
 
-/** A rule of the policy, with the guests and nodes of this cluster to which it applies. */
+/** A placement rule whose selectors have been resolved to the guests and nodes of a cluster. */
 export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {
-  /** With the tag, where `perTag` made the rule: `apps/app-web`. */
+  /** The rule's name. A rule expanded from `perTag` has the tag appended: `apps/app-web`. */
   readonly name: string;
-  /** Ascending. Existing guests in any state. */
+  /** The selected guests in any state, in ascending order. */
   readonly vmids: readonly number[];
-  /** For a `Pin`: the allowed nodes that exist, sorted by name. */
+  /** The existing nodes that the rule's `nodes` match, sorted by name. */
   readonly nodes: readonly string[];
-  /** Whether an `AntiAffinity` or a `Spread` counts guests by the policy's domains. Then they go to no node outside of these. */
+  /** Whether the rule counts guests by failure domain. If so, its guests only move to nodes in a domain. */
   readonly acrossDomains: boolean;
-  /** For these two: the domain in which they count the guests of a node. */
+  /** The domain in which each node's guests are counted. */
   readonly domainOf: DomainOfNode;
-  /** For a `Spread`: how many more guests one domain may have than another. */
+  /** The maximum difference between the guest counts of two domains of a `Spread`. */
   readonly maxSkew: number;
 }
 
-/** Each node is a domain of its own, unless the rule is across the policy's domains. Some nodes may be in no domain. */
+/**
+ * Maps node names to domains. Each node is its own domain, unless the rule is across the policy's failure
+ * domains. Nodes that belong to no domain have no entry.
+ */
 export type DomainOfNode = ReadonlyMap<string, string>;
 
-/** `perTag` makes no more rules than this. */
+/** The maximum number of rules that one `perTag` expands to. */
 export const MOST_TAGS = 64;
 
-/** Sorts the rules by name. No rule applies to a template, even when the template is in a pool that the rule names. */
+/** Resolves the policy's rules against a cluster, sorted by name. Rules never select templates. */
 export function bindRules(cluster: Cluster, settings: PlacementSettings): readonly BoundRule[] {
   const { guests, nodes } = cluster;
   const rules = [...settings.placement.rules, ...proxlbRules(cluster, settings)];
@@ -57,7 +60,8 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
   if (spreadsKubernetesNodes)
     bound.push(...kubernetesRules(guests, bound, domains.length > 0 ? [itself, byDomain] : [itself]));
   if (!bound.some(({ type }) => type === 'Spread')) return bound;
-  // One that only takes no guests for now, such as after a reboot, is open: otherwise guests would leave it meanwhile and come back later.
+  // A node that is only temporarily closed to guests, such as after a reboot, still counts. Otherwise guests
+  // would leave it and come back later.
   const open = nodes
     .filter(({ availability }) => availability === 'Online' || availability === 'Unknown')
     .filter(({ name }) => isOpen(name, settings))
@@ -69,10 +73,10 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
 }
 
 /**
- * Preferred rules that spread each group of Kubernetes nodes. A rule of the user that says how some of the group are to be placed takes
- * their place.
+ * Returns preferred rules that spread each group of Kubernetes nodes. A group gets none if a user's rule
+ * already relates two of its guests.
  *
- * @param places Over what they are spread.
+ * @param places The topologies to spread over: nodes first, then failure domains if there are any.
  */
 function kubernetesRules(
   guests: readonly Guest[],
@@ -98,17 +102,18 @@ function kubernetesRules(
   });
 }
 
-/** The rule itself, or with `perTag` one for each tag that it matches. */
+/** Expands a `perTag` rule into one rule for each matching tag. Returns any other rule unchanged. */
 function rulePerTag(rule: PlacementRule, cluster: Cluster): readonly PlacementRule[] {
   if (rule.perTag === undefined) return [rule];
   const ofTag = (tag: string) => ({ ...rule, guests: { vmids: [], tags: [tag], pools: [] } });
   const tags = matchingTags(rule.perTag, cluster).slice(0, MOST_TAGS);
-  // A Pin is the same for each of its guests. Where no tag matches, the rule stays, so that it can be reported.
+  // A rule that treats each guest separately needs no expansion. A rule without matching tags is kept, so
+  // that it can be reported.
   if (rule.type === 'Pin' || tags.length === 0) return [ofTag(rule.perTag)];
   return tags.map((tag) => ({ ...ofTag(tag), name: `${rule.name}/${tag}` }));
 }
 
-/** The tags of guests that the glob matches, sorted. */
+/** Returns the guest tags that match the glob, sorted. */
 export function matchingTags(glob: string, { guests, caseSensitiveTags }: Cluster): readonly string[] {
   const tags = guests.filter(({ template }) => !template).flatMap((guest) => guest.tags);
   return [...new Set(caseSensitiveTags ? tags : tags.map((tag) => tag.toLowerCase()))]
@@ -116,7 +121,10 @@ export function matchingTags(glob: string, { guests, caseSensitiveTags }: Cluste
     .sort(compareNames);
 }
 
-/** The domains with open nodes that Pins allow to some of the guests. A `Spread` is even over these, whatever others still have. */
+/**
+ * Returns the domains that can host at least one of the rule's guests: those with an open node that the
+ * guest's Pins allow.
+ */
 function openDomains(
   { vmids, domainOf }: BoundRule,
   nodes: readonly string[],
@@ -135,7 +143,7 @@ function openDomains(
   return new Map([...domainOf].filter(([, domain]) => open.has(domain)));
 }
 
-/** The guests by everything that a rule can name. Only the VMID is known of guests that could not be read. */
+/** Indexes the guests by every attribute that a rule can select. */
 function guestsByName({ guests, unreadable }: Cluster) {
   const live = guests.filter(({ template }) => !template);
   return {

@@ -3,10 +3,10 @@ import type { NodeRefusal } from './guest-examination.ts';
 import { isInUse } from './volumes.ts';
 
 /**
- * The nodes where Proxmox VE cannot create a clone of the guest (docs/proxmox-api.md §6.9). It makes every clone on the guest's own node,
- * and only hands over a clone that the other node can reach.
+ * Returns the nodes to which Proxmox VE cannot clone the guest (docs/proxmox-api.md §6.9). Proxmox creates
+ * every clone on the source guest's node, and can assign it to another node only if its storage is shared.
  *
- * @param storage Where a full clone is to be. Undefined for the storages of the guest.
+ * @param storage The target storage of a full clone, or undefined to use the guest's storages.
  */
 export function cloneRefusals(
   { nodes, storages }: Pick<Cluster, 'nodes' | 'storages'>,
@@ -32,7 +32,7 @@ export function cloneRefusals(
   if (target?.shared === false) {
     return refuse(`it clones guest ${vmid} to the local storage of ${node} only`, isElsewhere);
   }
-  // The storage of the original does not matter for a full clone of a container. For a VM it does.
+  // A full clone of a container works from any source storage. A VM's source storage must be shared.
   if (type === 'lxc' && target !== undefined) return [];
   const local = volumes.find((volume) => volume.local || !isShared(volume.storage));
   return local === undefined
@@ -43,7 +43,7 @@ export function cloneRefusals(
       );
 }
 
-/** A sentence for a guest that Proxmox VE clones only from a snapshot while it runs. Undefined for any other. */
+/** Returns a warning if Proxmox VE can clone this running guest only from a snapshot. */
 export function describeCloneSnapshot(source: Guest): string | undefined {
   const { type, vmid, status } = source;
   const hasTpm = examined(source)?.volumes.some(({ key }) => key === 'tpmstate0');

@@ -5,10 +5,10 @@ import type { NodeAffinity } from './high-availability.ts';
 import { compareNames, groupPairs } from './order.ts';
 import type { PlacementSettings } from './plan.ts';
 
-/** Finds parts of a cluster by name or number, so that decisions need not search its lists. */
+/** Lookup tables for the nodes, guests, storages and rules of a cluster. */
 export type ClusterIndex = ReturnType<typeof indexCluster>;
 
-/** A rule of HA or of the policy. */
+/** An HA rule or a placement rule. */
 interface GuestRule {
   readonly vmids: readonly number[];
 }
@@ -18,13 +18,13 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
   const storages = new Map(cluster.storages.map((storage) => [storage.name, storage]));
   const incoming = new Map<string, number>();
   for (const { node, bytes } of cluster.incoming) incoming.set(node, (incoming.get(node) ?? 0) + bytes);
-  // Made on first use: there may be thousands of guests, and most callers never ask for one.
+  // This map is built lazily: there may be thousands of guests, and most callers never look one up.
   let byVmid: ReadonlyMap<number, Guest> | undefined;
   const guestOf = (vmid: number) => {
     byVmid ??= new Map(cluster.guests.map((guest) => [guest.vmid, guest]));
     return byVmid.get(vmid);
   };
-  // PVE lists them in no particular order.
+  // PVE lists the rules in no particular order.
   const statedRules = [...cluster.ha.rules].sort((left, right) => compareNames(left.name, right.name));
   const partners = partnersByRules(statedRules);
   const haRules = withImpliedRules(statedRules, partners);
@@ -35,35 +35,35 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
   const places = placesOf(cluster, new Set([...rules.keys(), ...named]));
   const byNode = remembered((rule: GuestRule) => byPlace(rule, places, (node) => node));
   const byDomain = remembered((rule: BoundRule) => byPlace(rule, places, (node) => rule.domainOf.get(node)));
-  /** Guests that HA keeps together with this one, directly or through others. Ascending. */
+  /** Returns the guests that HA keeps together with this guest, directly or transitively, sorted by VMID. */
   const partnersOf = (vmid: number): readonly number[] =>
     partners(vmid)
       // A guest that cannot be read may still be an HA resource.
       .filter((partner) => places.has(partner) && (guestOf(partner) === undefined || guestOf(partner)?.ha))
       .sort((left, right) => left - right);
   return {
-    /** Its rules are sorted by name, and include what follows from them (`withImpliedRules`). */
+    /** The HA state. Its rules are sorted by name and include the implied ones (`withImpliedRules`). */
     ha: { ...cluster.ha, rules: haRules },
     caseSensitiveTags: cluster.caseSensitiveTags,
     /** The settings that the index was made for. */
     settings,
-    /** In no particular order. */
+    /** All nodes, in no particular order. */
     nodes: cluster.nodes,
     node: (name: string) => nodes.get(name),
-    /** Undefined when no node has it, or when the operator's user may not see it. */
+    /** Returns the storage, or undefined if no node has it or the Proxmox user may not see it. */
     storage: (name: string) => storages.get(name),
-    /** Memory of guests that are migrating to the node. */
+    /** Returns the memory of the guests that are migrating to the node. */
     incomingBytes: (node: string) => incoming.get(node) ?? 0,
-    /** The HA rules in force that name the guest. */
+    /** Returns the active HA rules that include the guest. */
     rulesOf: (vmid: number) => rules.get(vmid) ?? [],
-    /** The guests that HA keeps apart from this one. */
+    /** Returns the guests that HA keeps apart from this guest. */
     apartFrom: (vmid: number) =>
       (rules.get(vmid) ?? []).flatMap((rule) =>
         rule.kind === 'ResourceAffinity' && rule.affinity === 'Negative'
           ? rule.vmids.filter((other) => other !== vmid)
           : [],
       ),
-    /** The online nodes of the rule that have its highest priority. A node with unknown figures may be online. */
+    /** Returns the rule's online nodes with the highest priority. A node without stats counts as online. */
     preferredNodesOf: remembered((rule: NodeAffinity) => {
       const online = rule.nodes.filter(({ name }) => {
         const availability = nodes.get(name)?.availability;
@@ -73,23 +73,26 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
       return online.filter(({ priority }) => priority === highest).map(({ name }) => name);
     }),
     partnersOf,
-    /** Those of `partnersOf` that are not known to be on another node. They move along with the guest. */
+    /** Returns the partners that move along with the guest: all that are not known to be on another node. */
     movesWith: (vmid: number) => {
       const node = guestOf(vmid)?.node;
       return partnersOf(vmid).filter((partner) => (guestOf(partner)?.node ?? node) === node);
     },
     guest: guestOf,
-    /** The nodes where any source reports the guest, and the target of its migration; some twice. Empty for guests that no rule names. */
+    /**
+     * Returns every node on which the guest is reported, plus its migration target, possibly with duplicates.
+     * Only guests that belong to a rule are indexed.
+     */
     placesOf: (vmid: number) => places.get(vmid) ?? [],
-    /** Whether the node is among `placesOf` the guest. */
+    /** Whether the guest is on the node or is migrating to it. */
     isOrGoesTo: (vmid: number, node: string) => places.get(vmid)?.includes(node) === true,
-    /** The guests of the rule for which `isOrGoesTo` holds. Quick however many guests the rule has. */
+    /** Returns the rule's guests that are on the node or are migrating to it. The result is memoised. */
     membersOn: (rule: GuestRule, node: string) => byNode(rule).get(node) ?? [],
-    /** The same for a domain of an `AntiAffinity` or a `Spread`. */
+    /** Returns the rule's guests that are in the domain or are migrating into it. */
     membersIn: (rule: BoundRule, domain: string) => byDomain(rule).get(domain) ?? [],
     /** The rules of the policy, sorted by name. */
     placementRules,
-    /** The required rules of the policy that apply to the guest. */
+    /** Returns the required placement rules that apply to the guest. */
     requiredRulesOf: (vmid: number) => required.get(vmid) ?? [],
   };
 }
@@ -103,7 +106,7 @@ function remembered<Rule extends GuestRule, Result>(find: (rule: Rule) => Result
   };
 }
 
-/** The guests of the rule by node, or by what `placeOf` says of their nodes. */
+/** Groups a rule's guests by the node or domain that `placeOf` returns. */
 function byPlace(
   { vmids }: GuestRule,
   places: ReadonlyMap<number, readonly string[]>,
@@ -120,7 +123,10 @@ function byGuest<Rule extends GuestRule>(rules: readonly Rule[]): ReadonlyMap<nu
   return groupPairs(rules.flatMap((rule) => [...new Set(rule.vmids)].map((vmid) => [vmid, rule] as const)));
 }
 
-/** A migrating guest has two places: its node and its target. HA may know its place earlier than the statistics do. */
+/**
+ * Returns the nodes of each wanted guest. A migrating guest has two: its source and its target. HA may report
+ * a guest's new node before the statistics do.
+ */
 function placesOf(
   { guests, unreadable, incoming, ha }: Cluster,
   wanted: ReadonlySet<number>,

@@ -4,8 +4,8 @@ import type { ClusterHa, HaService } from './high-availability.ts';
 import type { ClusterServices } from './outage/assess-outage.ts';
 
 /**
- * The model of a Proxmox cluster that all planning works on. It is plain data. What makes it (`proxmox/inventory`, a
- * snapshot, a test) validates it first, so every number here is finite and not negative.
+ * The model of a Proxmox cluster that all planning uses. It is plain data. Its producers
+ * (`proxmox/inventory`, snapshots, tests) validate their input, so every number is finite and non-negative.
  */
 
 export type GuestType = 'qemu' | 'lxc';
@@ -13,36 +13,42 @@ export type GuestType = 'qemu' | 'lxc';
 interface NodeBase {
   readonly name: string;
   readonly uptimeSeconds: number;
-  /** Why the policy migrates nothing to it for now, as part of a sentence that follows its name. */
+  /** Why the node is temporarily not a migration target, as a phrase that follows the node's name. */
   readonly receivesNothing?: string;
 }
 
-/** A node whose figures are known. */
+/** An online node with current stats. */
 export interface OnlineNode extends NodeBase {
   readonly availability: 'Online';
   readonly figures: NodeFigures;
-  /** By which Optimize compares it; by its present figures when absent. */
+  /** The average load, which Optimize compares. If it is absent, Optimize uses the current stats. */
   readonly average?: Load;
-  /** The same average as it was some minutes ago, with the guests that the node has now. */
+  /** The average load of a few minutes ago, computed from the node's current guests. */
   readonly earlier?: Load;
-  /** Of the last hour, the newest last. Empty where the node reports none, undefined where they were not read. */
+  /**
+   * The pressure samples of the last hour, oldest first. The list is empty if the node reports none, and
+   * undefined if they were not read.
+   */
   readonly pressures?: readonly PressureMinute[];
-  /** When a guest last migrated away from it, by Proxmox time, in milliseconds since the epoch. Undefined when none did lately. */
+  /**
+   * When a guest last migrated off the node, in epoch milliseconds on the Proxmox clock. Undefined if no
+   * guest has left recently.
+   */
   readonly lastLeftTime?: number;
 }
 
-/** By resource: the share of the time in which something on the node waited for it, 0 to 1. */
+/** The fraction of time, 0 to 1, in which some task on the node waited for each resource (Linux PSI). */
 export interface Pressure {
   readonly cpu: number;
   readonly memory: number;
 }
 
 export interface PressureMinute extends Pressure {
-  /** Proxmox time, milliseconds since the epoch. */
+  /** The sample's time, in epoch milliseconds on the Proxmox clock. */
   readonly time: number;
 }
 
-/** What a node or a guest uses. */
+/** The resource usage of a node or a guest. */
 export interface Load {
   readonly busyCpus: number;
   readonly memoryBytes: number;
@@ -50,48 +56,59 @@ export interface Load {
 
 /** A node that takes no part in balancing. */
 export interface AbsentNode extends NodeBase {
-  /** `Unknown`: it is online, but its figures are missing or stale. No guest leaves it or goes to it. */
+  /**
+   * `Unknown` means that the node is online, but its stats are missing or stale. No guest moves from or to
+   * such a node.
+   */
   readonly availability: 'Maintenance' | 'Offline' | 'Unknown';
-  /** The reason, for the message of a condition. */
+  /** Why the node is unavailable, for condition messages. */
   readonly detail: string;
-  /** Only for `Unknown`: whether its figures could not be read or are out of date. */
+  /** Whether the stats of an `Unknown` node are unreadable or stale. */
   readonly doubt?: 'Unread' | 'Stale';
-  /** Only for `Maintenance`: an admin has asked HA for it, so it lasts over a reboot. */
+  /** Whether an admin requested the `Maintenance` state from HA, in which case it survives a reboot. */
   readonly byRequest?: boolean;
 }
 
 export type ClusterNode = OnlineNode | AbsentNode;
 
 export interface NodeFigures {
-  /** `cpuinfo.mhz`; 0 when unknown. Varies at random on nodes with frequency scaling (docs/proxmox-api.md §4.5). */
+  /**
+   * The clock speed (`cpuinfo.mhz`), or 0 if unknown. It fluctuates on nodes with frequency scaling
+   * (docs/proxmox-api.md §4.5).
+   */
   readonly cpuMhz: number;
-  /** Physical cores of all sockets together, as PVE reports it (`cpuinfo.cores`; 1 on ARM, however many it has). */
+  /** The physical cores of all sockets (`cpuinfo.cores`). PVE always reports 1 on ARM. */
   readonly cpuCores: number;
   readonly cpuSockets: number;
-  /** Logical CPUs. */
+  /** The number of logical CPUs. */
   readonly cpuThreads: number;
-  /** '' when unknown. */
+  /** The CPU model, or '' if unknown. */
   readonly cpuModel: string;
-  /** Features of its CPU (`cpuinfo.flags`); empty when unknown, as on ARM. */
+  /** The CPU features (`cpuinfo.flags`). The list is empty if they are unknown, as on ARM. */
   readonly cpuFlags: readonly string[];
-  /** The kernel's: `x86_64`, `aarch64`; '' when unknown. */
+  /** The kernel's architecture, such as `x86_64` or `aarch64`, or '' if unknown. */
   readonly architecture: string;
-  /** `9.1.2`; '' when unknown. */
+  /** The Proxmox VE version, such as `9.1.2`, or '' if unknown. */
   readonly pveVersion: string;
-  /** 1, 5 and 15 minutes. */
+  /** The load averages over 1, 5 and 15 minutes. */
   readonly loadAverage: readonly [number, number, number];
-  /** Busy share of all logical CPUs, 0 to 1, over the last 10 s (`/cluster/resources`). */
+  /** The utilisation of all logical CPUs over the last 10 s, 0 to 1 (`/cluster/resources`). */
   readonly cpuUsedShare: number;
   readonly memoryTotalBytes: number;
   readonly memoryUsedBytes: number;
-  /** PVE's `memory.free`: less than total − used on PVE 9, where page cache counts as neither (docs/proxmox-api.md §4.5). */
+  /**
+   * PVE's `memory.free`. On PVE 9 it is less than total − used, because the page cache counts as neither used
+   * nor free (docs/proxmox-api.md §4.5).
+   */
   readonly memoryFreeBytes: number;
   readonly ksmSharedBytes: number;
-  /** What ZFS caches, which counts as used and not as free. Undefined where the node does not tell. */
+  /** The size of the ZFS ARC, which PVE counts as used memory. Undefined if the node does not report it. */
   readonly zfsCacheBytes?: number;
-  /** What it has moved to its swap. Undefined unless it is busy with that: most nodes keep a little there for ever. */
+  /**
+   * The swap in use. It is set only if the node is actively swapping, since most nodes always use a little.
+   */
   readonly swappedBytes?: number;
-  /** What is in its swap, if that is nearly full. */
+  /** The swap in use. It is set only if the swap is nearly full. */
   readonly fullSwapBytes?: number;
 }
 
@@ -100,67 +117,76 @@ export interface Guest {
   readonly type: GuestType;
   readonly name: string;
   readonly node: string;
-  /** PVE's word: `running`, `stopped`, `paused`, `unknown`, ... */
+  /** The status as PVE reports it: `running`, `stopped`, `paused`, `unknown`, ... */
   readonly status: string;
   readonly template: boolean;
   readonly lock: string | undefined;
   readonly tags: readonly string[];
   readonly pool: string | undefined;
-  /** Undefined when HA does not manage it. */
+  /** The guest's HA state, or undefined if HA does not manage the guest. */
   readonly ha: HaService | undefined;
-  /** Where its replication jobs copy it; undefined when it has none. */
+  /** The target nodes of the guest's replication jobs, or undefined if it has no such jobs. */
   readonly replicationTargets: readonly string[] | undefined;
-  /** The UPID type of a task (backup, migration, ...) that runs on it. */
+  /** The UPID type of a running task on the guest, such as a backup or a migration. */
   readonly activeTask: string | undefined;
-  /** Busy share of its own CPUs; may exceed 1 a little. */
+  /** The utilisation of the guest's own CPUs. It may slightly exceed 1. */
   readonly cpuUsedShare: number;
-  /** Its own CPUs. The CPU limit of a container need not be a whole number. */
+  /** The number of configured CPUs. A container's CPU limit may be fractional. */
   readonly cpuCount: number;
   readonly memoryBytes: number;
-  /** The memory that it takes from its node. Only PVE 9.x reports this, for running VMs; 0 when unknown. */
+  /** The host memory that the guest uses, or 0 if unknown. Only PVE 9.x reports it, for running VMs. */
   readonly memoryHostBytes: number;
   readonly memoryMaxBytes: number;
-  /** As that of its node. Whether it fits anywhere is decided by its present figures. */
+  /** The average load, which Optimize balances. Capacity checks use the current stats instead. */
   readonly average?: Load;
   readonly uptimeSeconds: number;
   /** Set if a VM's uptime counts from a recent live migration, not from its boot. */
   readonly arrivedLive?: true;
-  /** It has just been migrated or started, and its statistics do not show that yet (docs/proxmox-api.md §4.3, Staleness). */
+  /**
+   * Whether the guest migrated or started so recently that its statistics are stale (docs/proxmox-api.md
+   * §4.3, Staleness).
+   */
   readonly settling: boolean;
-  /** RFC 3339. Until then the policy does not move it, because a recent migration succeeded or failed. */
+  /** The end of the guest's cooldown after a successful or failed migration, in RFC 3339 format. */
   readonly restsUntil?: string;
-  /** Nodes that it has left lately. Optimize brings it back only for a rule, a drain or a full node. */
+  /**
+   * The nodes that the guest left recently. Only a rule, a drain or a full node makes Optimize move it back.
+   */
   readonly leftNodes?: readonly string[];
-  /** Until when the VM moves only as a last resort (`last-resort.ts`), as messages print it. */
+  /** The time until which the VM moves only as a last resort (`last-resort.ts`), formatted for messages. */
   readonly hardToMigrateUntil?: string;
-  /** Undefined for a guest that is no node of a Kubernetes cluster, as far as the operator knows. */
+  /** The Kubernetes node that runs in this guest, if the operator knows of one. */
   readonly kubernetesNode?: KubernetesNodeRole;
-  /** Only for a guest that does not exist yet, and so has no node that tells it. */
+  /**
+   * The CPU architecture of a guest that does not exist yet. An existing guest has its node's architecture.
+   */
   readonly architecture?: string;
-  /** Undefined when it was not examined. Planning then assumes that an examination would find no obstacle. */
+  /** The result of the guest's examination. Planning assumes that an unexamined guest has no obstacles. */
   readonly examination: GuestExamination | undefined;
 }
 
 export interface KubernetesNodeRole {
   /** The name of the Node. */
   readonly name: string;
-  /** The name of its Kubernetes cluster; '' for that in which the operator runs. */
+  /** The name of the Kubernetes cluster, or '' for the cluster in which the operator runs. */
   readonly cluster: string;
   readonly isControlPlane: boolean;
-  /** Its groups of nodes that should not all fail at once: API servers, etcd members, a pool's workers. */
+  /**
+   * The groups that the node belongs to and that must not fail together: API servers, etcd, a worker pool.
+   */
   readonly groups: readonly string[];
-  /** Why it must not migrate now, as the end of a sentence that begins with its name. */
+  /** Why the node must not migrate now, as a phrase that follows its name. */
   readonly unfit?: string | undefined;
 }
 
-/** A storage as the operator's user sees it. */
+/** A storage that is visible to the operator's Proxmox user. */
 export interface ClusterStorage {
   readonly name: string;
-  /** Every node that has it sees the same content. */
+  /** Whether all nodes with this storage see the same content. */
   readonly shared: boolean;
-  /** The nodes on which it is enabled and available. */
+  /** The nodes on which the storage is enabled and available. */
   readonly nodes: readonly string[];
-  /** How full it is on each node. Only for storage that is not shared, and only where Proxmox reports it. */
+  /** The usage of a local storage on each node for which Proxmox reports it. */
   readonly fills?: readonly StorageFill[];
 }
 
@@ -176,17 +202,17 @@ export interface Cluster {
   readonly guests: readonly Guest[];
   /** Guests that exist but could not be read. They never move, and the condition `DataComplete` names them. */
   readonly unreadable: readonly UnreadableGuest[];
-  /** The memory of all running migrations, also those that others started. It counts as used on the target. */
+  /** The memory of all in-flight migrations, including untracked ones. It counts as used on the target. */
   readonly incoming: readonly IncomingMemory[];
   readonly ha: ClusterHa;
   readonly storages: readonly ClusterStorage[];
-  /** Whether Proxmox tells tags apart that differ only in upper and lower case. By default it does not. */
+  /** Whether Proxmox treats tags as case-sensitive. By default it does not. */
   readonly caseSensitiveTags: boolean;
-  /** Why loads are not evened out yet, as a sentence without its period. Full nodes are relieved all the same. */
+  /** Why load balancing has to wait, as a message without a final period. Full nodes are still relieved. */
   readonly unsettledLoad?: string;
-  /** Without a CPU history, Optimize evens out the loads as they are given. */
+  /** The CPU usage of the last day. If it is absent, Optimize treats the given loads as steady. */
   readonly cpuHistory?: CpuHistory;
-  /** Only read for the failover check, which cannot say yes without them. */
+  /** The data that is read only for the failover check. The check cannot pass without it. */
   readonly failoverFacts?: FailoverFacts | undefined;
 }
 
@@ -211,20 +237,20 @@ export function onlineNodes({ nodes }: Pick<Cluster, 'nodes'>): readonly OnlineN
   return nodes.filter((node) => node.availability === 'Online');
 }
 
-/** What a closer look at the guest has shown; undefined when it was not examined, or could not be. */
+/** Returns the guest's examination, or undefined if there was none or it did not succeed. */
 export function examined({ examination }: Guest): ExaminedGuest | undefined {
   return examination?.kind === 'Examined' ? examination : undefined;
 }
 
-/** How much memory a guest needs on a target. */
+/** Returns how much free memory the guest needs on a target. */
 export function guestRoomBytes(guest: Guest): number {
   const { memoryBytes, memoryHostBytes, memoryMaxBytes } = guest;
   return Math.max(memoryBytes, memoryHostBytes, hasHugepages(guest) ? memoryMaxBytes : 0);
 }
 
 /**
- * Whether a VM takes all the memory that it is configured with, in hugepages. Proxmox leaves these out of what the VM takes from its
- * node. So before an examination, it shows in a VM that uses much more itself.
+ * Whether a VM allocates all of its configured memory as hugepages. Proxmox omits hugepages from a VM's host
+ * memory, so an unexamined VM is assumed to have them if its own usage far exceeds its host memory.
  */
 export function hasHugepages(guest: Guest): boolean {
   const { type, memoryBytes, memoryHostBytes, memoryMaxBytes, examination } = guest;
@@ -233,12 +259,15 @@ export function hasHugepages(guest: Guest): boolean {
   return type === 'qemu' && isHidden && memoryBytes <= memoryMaxBytes;
 }
 
-/** Even an idle system uses more than this share of its memory. */
+/** Even an idle system uses more than this fraction of its memory. */
 const LEAST_USED_SHARE = 0.04;
-/** What QEMU uses itself is a large part of less. */
+/** Below this VM size, QEMU's own overhead is too large a part of the usage to draw conclusions. */
 const LARGE_BYTES = 8 * 2 ** 30;
 
-/** Whether only an examination can tell if a VM has hugepages: without a balloon driver, Proxmox does not know what it uses. */
+/**
+ * Whether a VM might have hugepages that only an examination can reveal. Without a balloon driver, Proxmox
+ * does not know the VM's own memory usage.
+ */
 export function mayHideHugepages(guest: Guest): boolean {
   const { type, status, memoryBytes, memoryHostBytes, memoryMaxBytes, examination } = guest;
   return (
@@ -250,7 +279,7 @@ export function mayHideHugepages(guest: Guest): boolean {
   );
 }
 
-/** The cluster with other figures of its online nodes. */
+/** Returns the cluster with some stats of its online nodes overridden. */
 export function withFigures(
   cluster: Cluster,
   figuresOf: (node: OnlineNode) => Partial<NodeFigures>,

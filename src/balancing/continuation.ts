@@ -1,11 +1,11 @@
 import type { Plan } from './plan.ts';
 
 /**
- * Whether the next plan continues to even out the load below the tolerance (`BalanceSettings.continues`). This begins
- * with the first plan that is carried out and goes only a part of the way. It ends with a plan that goes the rest of the way, or
- * when no plan gains enough. If it went on until the aim is reached, it would follow loads that change meanwhile.
+ * Whether the next plan keeps balancing below the tolerance (`BalanceSettings.continues`). Continuation
+ * starts when a partial plan is executed. It ends when a complete plan is executed or no plan gains enough.
+ * Continuing until the target spread is actually measured would chase changing loads.
  *
- * @param situation Whether the plan is carried out, and whether guests could migrate if they did not rest from an earlier migration.
+ * @param situation Whether the plan is executed, and whether cooldowns are holding back movable guests.
  */
 export function continuesAfter(
   { balanced, evensOut }: Pick<Plan, 'balanced' | 'evensOut'>,
@@ -18,12 +18,15 @@ export function continuesAfter(
     case 'Wholly':
       return before && !acts;
     case 'No':
-      // An evaluation that could not judge the cluster does not end this.
+      // An inconclusive evaluation does not end the continuation.
       return before && (resting || balanced === undefined);
   }
 }
 
-/** Whether the plan must not wait until an imbalance has lasted: it relieves a full node, drains one or repairs a rule. */
+/**
+ * Whether the plan relieves a full node, drains a node or repairs a rule. Such a plan does not wait for the
+ * imbalance to persist.
+ */
 export function isNecessary({ fullNodes, unmet }: Pick<Plan, 'fullNodes' | 'unmet'>): boolean {
   return fullNodes.length > 0 || unmet.after < unmet.before;
 }

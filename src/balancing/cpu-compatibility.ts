@@ -3,21 +3,23 @@ import type { NodeFigures } from './cluster.ts';
 import { cpuTypeFeatures } from './cpu-types.ts';
 import type { GuestCpu } from './guest-examination.ts';
 
-/** The part of a node's figures that tells its CPU. */
+/** The node stats that describe the CPU. */
 export type NodeCpu = Pick<NodeFigures, 'architecture' | 'cpuModel' | 'cpuFlags'>;
 
 /**
- * Why a VM might not start or crash on the CPU of another node, as part of a sentence; undefined when it will not. PVE does not
- * check this before a migration (docs/proxmox-api.md §6.6). A VM that sees its node's own CPU needs the same CPU model with at least
- * the same features. Any other needs those features of its CPU type that its present node has. A type that we do
- * not know may use all of them.
+ * Returns why a VM might crash or fail to start on the target's CPU, or undefined if the CPU is compatible.
+ * PVE does not check this before a migration (docs/proxmox-api.md §6.6).
+ *
+ * - A VM that uses the host CPU needs the same model, with at least the same features.
+ * - A VM with a named CPU type needs the features of that type which the source has.
+ * - A VM with an unrecognised type needs all features of the source.
  */
 export function cpuIncompatibility(
   cpu: GuestCpu | undefined,
   source: NodeCpu,
   target: NodeCpu,
 ): string | undefined {
-  // Nodes report it since PVE 8.1.
+  // Nodes report their architecture since PVE 8.1.
   const known = source.architecture !== '' && target.architecture !== '';
   if (known && source.architecture !== target.architecture) {
     return `its architecture is ${target.architecture}, and the guest needs ${source.architecture}`;
@@ -28,7 +30,7 @@ export function cpuIncompatibility(
   const isNamed = cpu.kind === 'Named' || (cpu.kind === 'Default' && !isArm);
   if (!isNamed) {
     if (source.cpuModel !== target.cpuModel) return `${what}, and it is another model than that of its node`;
-    // ARM nodes report no flags. There QEMU itself refuses a different CPU, and the VM keeps running where it is.
+    // ARM nodes report no flags. On ARM, QEMU rejects a different CPU and the VM keeps running on its source.
     if (isArm && target.architecture === 'aarch64') return undefined;
     if (source.cpuModel === '' || source.cpuFlags.length === 0)
       return `${what}, and the CPU of its node is not known`;
@@ -45,7 +47,7 @@ type Flags = readonly string[];
 
 const differences = new WeakMap<Flags, WeakMap<Flags, Flags>>();
 
-/** The source's flags that the target lacks. Memoised, because every guest of the source asks for them. */
+/** Returns the source's flags that the target lacks. The result is memoised, because every guest needs it. */
 function lackingFlags(source: Flags, target: Flags): Flags {
   const byTarget = differences.get(source) ?? new WeakMap<Flags, Flags>();
   const known = byTarget.get(target);

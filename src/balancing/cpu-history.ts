@@ -3,7 +3,7 @@ export const INTERVAL_MS = 300_000;
 export const HOUR_INTERVALS = 3_600_000 / INTERVAL_MS;
 export const DAY_INTERVALS = 24 * HOUR_INTERVALS;
 
-/** A CPU imbalance is evened out after this many intervals, which leaves 20 minutes of the hour to migrate. */
+/** How many intervals a CPU imbalance must last. This leaves 20 minutes to resolve it within an hour. */
 export const LASTING_INTERVALS = 8;
 
 /** The average number of busy CPUs in each interval, newest first. NaN stands for an unknown interval. */
@@ -11,7 +11,7 @@ export type CpuSeries = Float32Array;
 
 /** The CPU use of the last day, by which Optimize distinguishes bursts from lasting load. */
 export interface CpuHistory {
-  /** The series of each guest by VMID, and of each node without its guests by name. */
+  /** One series for each guest, keyed by VMID, and one for each node's own usage, keyed by node name. */
   readonly series: ReadonlyMap<number | string, CpuSeries>;
   /** The guests whose history has not been read from Proxmox yet, so that their bursts are unknown. */
   readonly unread: ReadonlySet<number>;
@@ -23,8 +23,8 @@ export function knownIntervals(series: CpuSeries): number {
 }
 
 /**
- * Adds a series, multiplied by `factor`, to `sum`. A gap repeats the value before it. The time before the
- * oldest value counts with `initial`.
+ * Adds `series * factor` to `sum`. Gaps are filled with the preceding value, and the intervals before the
+ * oldest value with `initial`.
  */
 export function addSeries(sum: Float64Array, series: CpuSeries, factor: number, initial: number): void {
   let value = series.subarray(sum.length).find((each) => !Number.isNaN(each)) ?? initial;
@@ -38,9 +38,11 @@ export function addSeries(sum: Float64Array, series: CpuSeries, factor: number, 
 export interface SeriesSummary {
   /** The mean of the known values, or undefined if there are none. */
   readonly mean: number | undefined;
-  /** By how many CPUs the load has both risen and fallen. A load that changed for good has no burst. */
+  /**
+   * The size of the largest burst in CPUs: a rise with a matching fall. A permanent change is not a burst.
+   */
   readonly burst: number;
-  /** By how many CPUs the load has been above its lowest value throughout the last `LASTING_INTERVALS`. */
+  /** How far the load has stayed above its minimum during the last `LASTING_INTERVALS`, in CPUs. */
   readonly surge: number;
 }
 

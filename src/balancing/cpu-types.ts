@@ -1,6 +1,6 @@
 /**
- * The CPU features that Proxmox VE demands of a node for a CPU type, named as `/proc/cpuinfo` names them (docs/proxmox-api.md §6.6). The
- * list is not complete: it has what differs between the processors that run today.
+ * The host CPU features that each Proxmox VE CPU type requires, with their `/proc/cpuinfo` names
+ * (docs/proxmox-api.md §6.6). Only features that differ between current processors are listed.
  */
 
 const V2 = 'pni ssse3 sse4_1 sse4_2 popcnt';
@@ -25,11 +25,11 @@ const EPYC_ROME = `${EPYC} clwb rdpid wbnoinvd`;
 const EPYC_MILAN = `${EPYC_ROME} erms fsrm invpcid pcid pku`;
 const EPYC_GENOA = `${EPYC_MILAN} ${AVX512} ${NEWER_AVX512} avx512_bf16 la57`;
 
-/** Types that demand nothing in which today's processors differ. */
+/** The CPU types that every current processor supports. */
 const BASELINE_TYPES =
   '486 athlon coreduo kvm32 kvm64 Opteron_G1 Opteron_G2 pentium pentium2 pentium3 qemu32 qemu64';
 
-/** Without the suffixes for versions and variants. */
+/** The required features by CPU type, without version and variant suffixes. */
 const FEATURES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(BASELINE_TYPES.split(' ').map((type) => [type, ''])),
   core2duo: 'pni ssse3 cx16',
@@ -51,7 +51,7 @@ const FEATURES: Readonly<Record<string, string>> = {
   'Cascadelake-Server': `${SKYLAKE_SERVER} avx512_vnni`,
   Cooperlake: `${SKYLAKE_SERVER} ${TSX} avx512_vnni avx512_bf16`,
   KnightsMill: 'avx512f avx512cd avx512er avx512pf avx512_4vnniw avx512_4fmaps',
-  // Proxmox VE takes the server for it.
+  // Proxmox VE treats this type as an alias of Icelake-Server.
   'Icelake-Client': ICELAKE_SERVER,
   'Icelake-Server': ICELAKE_SERVER,
   SapphireRapids: SAPPHIRE_RAPIDS,
@@ -68,7 +68,7 @@ const FEATURES: Readonly<Record<string, string>> = {
   'EPYC-Turin': `${EPYC_GENOA} avx_vnni movdiri movdir64b avx512_vp2intersect`,
 };
 
-/** What only some versions and variants demand. A type without a suffix is its first version. */
+/** The features that only some versions and variants require. A type without a suffix means version 1. */
 const OF_VERSIONS: readonly (readonly [RegExp, string])[] = [
   [/^(?:Haswell|Broadwell)(?:-IBRS|-v[13])?$/, TSX],
   [/^(?:(?:Skylake|Cascadelake)-\w+(?:-IBRS|-v[12])?|Icelake-\w+(?:-v[17])?)$/, TSX],
@@ -77,7 +77,10 @@ const OF_VERSIONS: readonly (readonly [RegExp, string])[] = [
   [/^EPYC-(?:v[3-5]|Rome(?:-v[1-3])?)$/, 'xsaves'],
 ];
 
-/** What QEMU calls otherwise. `nested-virt` stands for that of the node. */
+/**
+ * Maps QEMU's flag names to `/proc/cpuinfo` names. `nested-virt` means `vmx` or `svm`, whichever the node
+ * has.
+ */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   'spec-ctrl': 'ibrs',
   'amd-ssbd': 'ssbd',
@@ -88,10 +91,10 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * The features of a type. Undefined for a type that is not listed here: each QEMU release brings new ones.
+ * Returns the features of a CPU type, or undefined for an unlisted type. Each QEMU release adds types.
  *
- * @param type A type of QEMU or Proxmox VE, such as `x86-64-v3` or `Skylake-Server-noTSX-IBRS`.
- * @param flags Features that the configuration adds or removes: `+aes`, `-pcid`.
+ * @param type A QEMU or Proxmox VE CPU type, such as `x86-64-v3` or `Skylake-Server-noTSX-IBRS`.
+ * @param flags The features that the configuration adds or removes: `+aes`, `-pcid`.
  */
 export function cpuTypeFeatures(
   type: string,

@@ -13,17 +13,20 @@ export interface CslbMove {
   readonly target: Participant;
 }
 
-/** What CSLB chooses moves by. */
+/** The inputs from which CSLB chooses moves. */
 export interface CslbSituation {
   readonly settings: BalanceSettings;
   readonly shares: WeightShares;
   readonly participants: readonly Participant[];
   readonly imbalance: WeightImbalance;
-  /** Nodes that should give guests, the heaviest first. */
+  /** The nodes that guests should leave, heaviest first. */
   readonly sources: readonly Participant[];
-  /** Nodes below the mean that may receive guests now, the lightest first. */
+  /** The nodes below the mean weight that accept guests, lightest first. */
   readonly targets: readonly Participant[];
-  /** Why a guest may not go to a target after the given moves. CSLB's own conditions are checked separately. */
+  /**
+   * Returns why a guest may not go to a target after the given moves. CSLB checks its own conditions
+   * separately.
+   */
   readonly blockOf: (
     guest: Guest,
     target: Participant,
@@ -32,9 +35,9 @@ export interface CslbSituation {
 }
 
 /**
- * Whether guests should leave a node, because it weighs more than mean + deviation or is overloaded. Several overloaded
- * nodes can raise the mean so far that none of them is above the limit. Between two nodes CSLB never moves anything, not
- * even from an overloaded one.
+ * Whether guests should leave a node, because it weighs more than mean + deviation or is overloaded. Overload
+ * is checked separately because several overloaded nodes can raise the limit above their own weights. With
+ * only two nodes, CSLB never moves a guest.
  */
 export function isAboveLimit(node: Participant, imbalance: WeightImbalance, participants: number): boolean {
   return node.weight > limitOf(imbalance) || (node.overloaded && participants > 2);
@@ -45,10 +48,12 @@ export function limitOf(imbalance: WeightImbalance): number {
 }
 
 /**
- * Sorted by weight, the heaviest first. CSLB takes guests only from nodes on which more than one guest may move.
+ * Returns the source nodes, heaviest first. CSLB takes guests only from nodes with at least two movable
+ * guests.
  *
- * @param heldOn A node's guests that only their examination holds back. One that is heavier than the guest to
- * move counts too. A command never reads such a guest, and must make the same plan as the operator, which has.
+ * @param heldOn Returns a node's guests that are blocked only by their examination. Such a guest counts as
+ *   the second guest if it is the heavier one. The CLI never examines that guest, and must still make the
+ *   same plan as the operator.
  */
 export function findSources(
   participants: readonly Participant[],
@@ -73,7 +78,7 @@ export function findSources(
     );
 }
 
-/** Nodes below the mean, the lightest first. */
+/** Returns the nodes below the mean weight, lightest first. */
 export function findLighter(
   participants: readonly Participant[],
   { mean }: WeightImbalance,
@@ -106,7 +111,9 @@ export function chooseMoves({
   return moves;
 }
 
-/** Guests that none of the targets may take, however much room it has. The reason is that of the first target. */
+/**
+ * Returns the guests that every target rejects regardless of its capacity, with the first target's reason.
+ */
 export function findStranded(
   guests: readonly Guest[],
   targets: readonly Participant[],
@@ -123,7 +130,7 @@ export function findStranded(
   });
 }
 
-/** Guests that would move if one of the targets had memory for them. */
+/** Returns the guests that would move if a target had enough memory. */
 export function findRoomless({ sources, targets, shares, blockOf }: CslbSituation): readonly SkippedGuest[] {
   return sources.flatMap((source) => {
     const guest = lightestGuest(source, shares);
@@ -155,7 +162,7 @@ function lightestGuest(source: Participant, shares: WeightShares): Guest | undef
   return lightest?.guest;
 }
 
-/** CSLB's own two conditions: enough free memory and enough free CPU. */
+/** Checks CSLB's own two conditions: enough free memory and enough free CPU. */
 function hasCapacity(target: Participant, guest: Guest, source: Participant): boolean {
   return (
     hasMemory(target, guest) && freeOf(target.load.cpu) > guestCpuMhz(guest, cpuMhz(source.node.figures))

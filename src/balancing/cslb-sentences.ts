@@ -32,7 +32,7 @@ function describeLimit({ mean, deviation }: WeightImbalance): string {
   return `mean ${Math.round(mean)} + deviation ${Math.round(deviation)}`;
 }
 
-/** Why CSLB moves nothing in an unbalanced cluster. The last period is missing. */
+/** Explains why CSLB moves nothing in an unbalanced cluster. The message has no final period. */
 export function describeStandstill(
   { participants, sources, targets, imbalance, settings }: CslbSituation,
   { slight, setbacks }: CslbChoice,

@@ -51,7 +51,8 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     targets.length === 0 ? lighter : targets,
     blockOf,
   );
-  // Without them, CSLB picks the next lightest guest. If there is no target at all, they only tell why.
+  // Ignoring stranded guests makes CSLB pick the next lightest one. If there is no target, they are only
+  // reported.
   const ignored = new Set(targets.length === 0 ? [] : stranded.map(({ vmid }) => vmid));
   const participants = all.map((node) =>
     heavy.includes(node) ? { ...node, movable: node.movable.filter(({ vmid }) => !ignored.has(vmid)) } : node,
@@ -102,8 +103,8 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
 }
 
 /**
- * The cluster after some moves. Rules that are about several guests need to know it: two moves may break one together that
- * each of them alone keeps.
+ * Returns the index of the cluster after the given moves. Rules that relate several guests need it, because
+ * two moves that are each allowed may break such a rule together.
  */
 function indexAfter(
   moves: readonly CslbMove[],

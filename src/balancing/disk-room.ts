@@ -2,12 +2,15 @@ import type { Guest } from './cluster.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 import { localDisks } from './volumes.ts';
 
-/** Copied disks leave this share of their storage free. A thin pool that runs full breaks every guest on it. */
+/**
+ * The fraction of a storage that must stay free after disks are copied. A full thin pool breaks all its
+ * guests.
+ */
 const FREE_SHARE = 0.1;
 
 /**
- * By storage: the bytes of disks that a migration of the guests copies. Replicated disks are already there, because a
- * replicated guest goes to its replication targets only.
+ * Returns the disk bytes that migrating the guests would copy, by storage. Replicated disks do not count,
+ * because a replicated guest only moves to its replication targets.
  */
 export function copiedBytes(guests: readonly Guest[], index: ClusterIndex): ReadonlyMap<string, number> {
   const copied = new Map<string, number>();
@@ -21,14 +24,16 @@ export function copiedBytes(guests: readonly Guest[], index: ClusterIndex): Read
   return copied;
 }
 
-/** How many bytes may be copied to a storage of the node; infinite when Proxmox does not report how full it is. */
+/**
+ * Returns how many bytes may be copied to a node's storage, or Infinity if Proxmox does not report its usage.
+ */
 export function diskRoomBytes(storage: string, node: string, index: ClusterIndex): number {
   const fill = index.storage(storage)?.fills?.find((each) => each.node === node);
   if (fill === undefined) return Number.POSITIVE_INFINITY;
   return fill.totalBytes * (1 - FREE_SHARE) - fill.usedBytes;
 }
 
-/** The first storage of the node without room for the disks of these guests; undefined when there is room for all. */
+/** Returns the node's first storage that lacks space for the guests' disks, or undefined if all disks fit. */
 export function fullStorage(guests: readonly Guest[], node: string, index: ClusterIndex): string | undefined {
   const copied = [...copiedBytes(guests, index)];
   return copied.find(([storage, bytes]) => bytes > diskRoomBytes(storage, node, index))?.[0];

@@ -1,4 +1,4 @@
-/** Guests that go from one domain to another. A place that is in no domain is -1. */
+/** A move of some guests between two domains, given by index. The index -1 means outside of all domains. */
 export interface CountMove {
   readonly guests: number;
   readonly source: number;
@@ -6,16 +6,16 @@ export interface CountMove {
 }
 
 /**
- * How many guests of a `Spread` must go to another domain until no domain has `maxSkew` more than another; 0 when none has.
+ * Returns how many guests must change domains to bring the skew down to `maxSkew`.
  *
- * @param counts By domain: how many of the guests are there.
+ * @param counts The number of guests in each domain.
  */
 export function countUneven(counts: Int16Array, maxSkew: number): number {
   if (isEven(counts, maxSkew)) return 0;
   let total = 0;
   for (const count of counts) total += count;
   let least = total;
-  // Tries the ranges into which the counts could be brought, from the highest down.
+  // Try each range [lowest, lowest + maxSkew] that the counts could end in, starting with the highest.
   for (let lowest = Math.floor(total / Math.max(1, counts.length)); lowest >= 0; lowest -= 1) {
     let [above, below] = [0, 0];
     for (const count of counts) {
@@ -38,21 +38,25 @@ function isEven(counts: Int16Array, maxSkew: number): boolean {
   return highest - lowest <= maxSkew;
 }
 
-/** By how much `countUneven` grows with the move. */
+/** Returns the change in `countUneven` that the move causes. */
 export function unevenChange(counts: Int16Array, maxSkew: number, move: CountMove): number {
   return countUnevenAfter(counts, maxSkew, move) - countUneven(counts, maxSkew);
 }
 
 /**
- * Whether the move keeps a `Spread`, or makes a broken one no worse: the target then has no more of the guests than the source
- * had, or than any domain had if they come from elsewhere.
+ * Whether the move satisfies a `Spread`, or at least does not make it worse. A move is no worse if the target
+ * ends up with at most as many guests as the source had. If the source is in no domain, the fullest domain is
+ * the limit.
  */
 export function staysEven(counts: Int16Array, maxSkew: number, move: CountMove): boolean {
   const most = counts[move.source] ?? Math.max(...counts);
   return (counts[move.target] ?? 0) + move.guests <= most || countUnevenAfter(counts, maxSkew, move) === 0;
 }
 
-/** Changes the counts for a moment: the search asks millions of times, and a copy each time would take long. */
+/**
+ * Returns `countUneven` after the move. It applies and reverts the move in place, because copying is too slow
+ * for the millions of calls that the search makes.
+ */
 function countUnevenAfter(counts: Int16Array, maxSkew: number, move: CountMove): number {
   moveCount(counts, move);
   const uneven = countUneven(counts, maxSkew);

@@ -3,11 +3,11 @@ import type { Cluster, Guest } from './cluster.ts';
 import type { Placement } from './placement.ts';
 import type { BalanceSettings, Exclusions, PlacementSettings } from './plan.ts';
 
-/** A guest with this tag is excluded, whatever the policy says. */
+/** A guest with this tag is excluded, regardless of the policy. */
 export const IGNORE_TAG = 'pve-cslb-ignore';
-/** The same, but such a guest leaves a drained node. */
+/** A guest with this tag is excluded unless its node is drained. */
 export const STAY_TAG = 'pve-cslb-stay';
-/** With `placement.proxlbTags`, a guest with a tag that starts like this is excluded. */
+/** With `placement.proxlbTags`, a guest is excluded if one of its tags has this prefix. */
 export const PROXLB_IGNORE_PREFIX = 'plb_ignore';
 
 export function isExcludedNode(name: string, exclusions: Pick<Exclusions, 'nodes'>): boolean {
@@ -19,12 +19,12 @@ export function isDrained(name: string, { drainNodes }: Placement): boolean {
   return matchesAnyGlob(drainNodes, name);
 }
 
-/** Whether the policy sends guests to the node. HA does so in any case. */
+/** Whether the policy may send guests to the node. HA ignores this. */
 export function isOpen(name: string, { exclusions, placement }: PlacementSettings): boolean {
   return !isExcludedNode(name, exclusions) && !isDrained(name, placement);
 }
 
-/** The setting of the policy or the tag that excludes the guest, for people; undefined when none does. */
+/** Describes the setting or tag that excludes the guest. Returns undefined if the guest is not excluded. */
 export function exclusionOf(
   guest: Guest,
   { exclusions, placement }: Pick<BalanceSettings, 'exclusions' | 'placement'>,
@@ -54,7 +54,7 @@ export function matchesAnyName(globs: readonly string[], name: string): boolean 
 
 export type TagStyle = Pick<Cluster, 'caseSensitiveTags'>;
 
-/** Whether a tag matches one of the globs. Upper and lower case differ only where they do for Proxmox. */
+/** Whether a tag matches one of the globs, respecting the cluster's setting for case sensitivity. */
 export function matchesAnyTag(
   globs: readonly string[],
   tag: string,

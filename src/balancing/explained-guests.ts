@@ -17,59 +17,59 @@ import { targetProfile } from './target-profile.ts';
 
 /** Why each guest of a cluster stays, and where it could go. */
 export interface ExplainedGuests {
-  /** By name. */
+  /** The nodes, sorted by name. */
   readonly nodes: readonly ExplainedNode[];
-  /** By VMID. */
+  /** The guests, sorted by VMID. */
   readonly guests: readonly ExplainedGuest[];
 }
 
 export interface ExplainedNode {
   readonly name: string;
-  /** Why it receives no guest at all, as part of a sentence that follows its name. */
+  /** Why the node accepts no guests, as a phrase that follows its name. */
   readonly closed?: string;
 }
 
 export interface ExplainedGuest {
   readonly vmid: number;
-  /** Neither type nor name is known of a guest that cannot be read. */
+  /** The type and the name are absent for an unreadable guest. */
   readonly type?: GuestType;
   readonly name?: string;
   readonly node: string;
   readonly tags: readonly string[];
-  /** The name of the Kubernetes node that it is. */
+  /** The name of the Kubernetes node that runs in the guest. */
   readonly kubernetesNode?: string;
   /**
-   * What blocks the guest, one that a newer operator knows, or
+   * A `BlockKind` (possibly one from a newer operator version), or one of these:
    *
-   * - `NotNeeded`: nothing keeps the guest, but the plan does not need to migrate it, or would gain nothing;
+   * - `NotNeeded`: the guest can move, but the plan does not need that or would gain nothing;
    * - `Stopped`: only a drain migrates stopped guests;
-   * - `Planned`: it does not stay, because the plan migrates it.
+   * - `Planned`: the plan migrates the guest.
    */
   readonly reason: string;
-  /** The particulars of the reason, as part of a sentence. */
+  /** A phrase with the details of the reason. */
   readonly detail?: string;
-  /** Set until its configuration has been read. It may then have more obstacles than are listed. */
+  /** Set if the guest's configuration has not been read, so that `obstacles` may be incomplete. */
   readonly unexamined?: boolean;
-  /** Where the plan migrates it. */
+  /** The node to which the plan migrates the guest. */
   readonly target?: string;
-  /** The names of the policy's required rules that apply to it. */
+  /** The names of the required placement rules that apply to the guest. */
   readonly rules: readonly string[];
-  /** The names of HA's rules that apply to it. */
+  /** The names of the HA rules that apply to the guest. */
   readonly haRules: readonly string[];
-  /** Why it may not go to some nodes. Guests in the same situation share the list. */
+  /** Why the guest may not go to certain nodes. Guests in the same situation share one array. */
   readonly obstacles: readonly Obstacle[];
 }
 
-/** What keeps a guest from some nodes. */
+/** A reason why a guest may not go to certain nodes. */
 export interface Obstacle {
-  /** Part of a sentence that says "this node" for each of them. */
+  /** A phrase that refers to each of the nodes as "this node". */
   readonly detail: string;
   readonly nodes: readonly string[];
 }
 
 /**
- * Explains every guest by the plan for the cluster. The result changes only when something happens, and not with every load:
- * so room for memory is no obstacle in it.
+ * Explains what the plan does with each guest, and why. The result should not change with every load
+ * fluctuation, so a lack of free memory is not listed as an obstacle.
  */
 export function explainGuests(
   cluster: Cluster,
@@ -82,7 +82,7 @@ export function explainGuests(
   };
 }
 
-/** In words that stay the same while a node is in the same state. */
+/** Explains which nodes accept no guests. A node's message changes only when its state does. */
 export function explainNodes({ nodes }: Cluster, settings: BalanceSettings): readonly ExplainedNode[] {
   return nodes
     .map((node) => {
@@ -99,7 +99,7 @@ const ABSENT: Readonly<Record<AbsentNode['availability'], string>> = {
   Unknown: 'has an unknown load',
 };
 
-/** Gives the guests of `explainGuests` one after the other, so that a caller with thousands can do other work between them. */
+/** Yields the guests of `explainGuests` one at a time, so that the caller can do other work in between. */
 export function* explainOneByOne(
   cluster: Cluster,
   plan: Pick<Plan, 'migrations' | 'skipped'>,
@@ -139,7 +139,7 @@ export function* explainOneByOne(
   }
 }
 
-/** Why a running guest stays, if the plan was made without its examination. */
+/** Returns why a running guest stays, according to an examination that arrived after the plan was made. */
 function lateSkip(guest: Guest, index: ClusterIndex, settings: BalanceSettings) {
   const examination = examined(guest);
   if (examination === undefined || guest.status === 'stopped') return undefined;
@@ -153,23 +153,29 @@ function reasonOf(
   skip: Pick<SkippedGuest, 'block' | 'reason'> | undefined,
 ): Pick<ExplainedGuest, 'reason' | 'detail' | 'target'> {
   if (target !== undefined) return { reason: 'Planned', target };
-  // Only the load decides which guests the plan has looked at in vain, and that changes all the time.
+  // `NoGain` is not reported, because the guests that have it change constantly with the load.
   if (skip === undefined || skip.block === 'NoGain')
     return { reason: status === 'stopped' ? 'Stopped' : 'NotNeeded' };
-  // A text about a target names the one that suited best a moment ago. The obstacles of the guest say more, and change less.
+  // A target block names the currently best target, which changes often. The obstacles are more complete and
+  // stable.
   return { reason: skip.block, ...(!isAboutTarget(skip.block) && { detail: skip.reason }) };
 }
 
 const NONE: readonly Obstacle[] = [];
 
-/** What keeps a guest from every node. It names no volume, so that many guests share one obstacle. */
+/**
+ * Describes a block that applies to all targets. It names no volume, so that guests can share the obstacle.
+ */
 function describeBond({ kind }: GuestBlock): string {
   return kind === 'Passthrough'
     ? 'it uses devices of its own node'
     : 'it has volumes that only its own node has';
 }
 
-/** A large cluster has a million pairs of guests and nodes, so guests in the same situation are looked at once. */
+/**
+ * Returns a function that finds a guest's obstacles. It caches the result for guests in the same situation,
+ * because a large cluster has a million guest-node pairs.
+ */
 function obstacleFinder(
   cluster: Cluster,
   index: ClusterIndex,
@@ -195,7 +201,7 @@ function obstacleFinder(
       : [...groupPairs(blocked)].map(([detail, nodes]) => ({ detail, nodes }));
   }
 
-  /** All that decides where the guest may go; undefined where that depends on the places of other guests. */
+  /** Returns the guest's cache key, or undefined if its targets depend on where other guests are. */
   function situationOf(guest: Guest): string | undefined {
     const { vmid, type, node, ha, cpuCount, memoryMaxBytes, replicationTargets } = guest;
     const rules = index.requiredRulesOf(vmid);

@@ -11,10 +11,12 @@ import type { BalanceSettings } from './plan.ts';
 import { SPEC_TERMS } from './setting-terms.ts';
 import { isLocal, localDisks } from './volumes.ts';
 
-/** The record of a migration has room for this many. A larger group stays: every guest that moves is recorded. */
+/**
+ * The maximum number of companions in a migration record. Larger groups stay, as every move must be recorded.
+ */
 export const MOST_COMPANIONS = 16;
 
-/** The first reason why a guest may not leave its node now, whatever the target; undefined when it may. */
+/** Returns the first reason why a guest may not leave its node now, or undefined if it may. */
 export function guestBlock(
   guest: Guest,
   index: ClusterIndex,
@@ -63,7 +65,7 @@ function haBlock(ha: HaService, status: string, index: ClusterIndex): GuestBlock
   return undefined;
 }
 
-/** What the guest's examination holds against any migration. */
+/** Returns the block, if any, that the guest's examination reveals for all targets. */
 export function examinationBlock(
   examination: GuestExamination,
   { replicationTargets }: Guest,
@@ -88,10 +90,13 @@ export function examinationBlock(
 }
 
 /**
- * Why a guest may not leave because of others that Proxmox HA would move with it or after it. HA moves guests that it keeps
- * together by one migration. CSLB never moves such a group. Optimize moves those that are on one node, if all of them may
- * leave it. If some are on another node, the rest may only join them. If Proxmox was asked which guests would move along, it
- * must have named the same ones.
+ * Returns the block, if any, caused by guests that Proxmox HA would move with or after this guest. HA moves
+ * all guests of a positive affinity in one migration.
+ *
+ * - CSLB never moves such a group.
+ * - Optimize moves the members that share a node, if all of them may leave it.
+ * - If the group is split across nodes, one part may only move to join the other.
+ * - If Proxmox has reported which guests would move along, its list must match the group.
  */
 function companionBlock(
   guest: Guest,
@@ -117,7 +122,7 @@ function companionBlock(
     : together;
 }
 
-/** The guests that Proxmox HA moves along with this one, as far as they could be read. */
+/** Returns the readable guests that Proxmox HA moves along with this guest. */
 export function companionsOf({ vmid, ha }: Guest, index: ClusterIndex): readonly Guest[] {
   return ha === undefined ? [] : guestsOf(index.movesWith(vmid), index);
 }
@@ -127,8 +132,9 @@ function guestsOf(vmids: readonly number[], index: ClusterIndex): readonly Guest
 }
 
 /**
- * Whether these guests should join the others of their group, not the others them. A drained node decides, then the size of
- * each part. A group on three or more nodes stays: HA would gather all its guests at once, from nodes that no plan looked at.
+ * Whether this part of a split group is the one that should move. The part on a drained node moves, and
+ * otherwise the smaller part. A group on three or more nodes stays, because HA would also move guests from
+ * nodes that the plan has not checked.
  */
 function isPartToMove(
   part: readonly Guest[],
@@ -143,7 +149,7 @@ function isPartToMove(
   return part.length === others.length && there < here;
 }
 
-/** Whether Proxmox would move exactly the others of the group along with the guest. True when Proxmox was not asked. */
+/** Whether Proxmox would move exactly the rest of the group with the guest. True if Proxmox was not asked. */
 function takesAlong(guest: Guest, group: readonly Guest[]): boolean {
   const dependents = examined(guest)?.dependents;
   if (dependents === undefined) return true;

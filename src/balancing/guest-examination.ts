@@ -1,22 +1,27 @@
 /**
- * The result of examining one guest: facts from its configuration, and PVE's answer to whether it can migrate. Each
- * examination costs requests, so the operator caches them, and a command reads only the guests that it needs.
+ * The result of examining one guest: its configuration and PVE's migration precondition check. Each
+ * examination costs requests, so the operator caches the results and the CLI examines only the guests it
+ * needs.
  */
 export type GuestExamination =
   | ExaminedGuest
-  /** PVE would not migrate it to any node now. `detail` is PVE's message. */
+  /** PVE would not migrate the guest to any node now. `detail` is PVE's message. */
   | { readonly kind: 'Refused'; readonly detail: string }
   /** The examination itself failed. */
   | { readonly kind: 'Unread'; readonly detail: string };
 
 export interface ExaminedGuest {
   readonly kind: 'Examined';
-  /** Undefined when PVE does not report them: before 8.4 for running VMs, before 9 for containers. */
+  /**
+   * The targets that PVE allows. Undefined before PVE 8.4 for running VMs, and before PVE 9 for containers.
+   */
   readonly allowedNodes: readonly string[] | undefined;
   readonly refusals: readonly NodeRefusal[];
-  /** HA resources (`vm:101`) that HA would move along. Undefined before PVE 9, and for guests that HA does not manage. */
+  /**
+   * The HA resources (`vm:101`) that HA would move along. Undefined before PVE 9 and for guests without HA.
+   */
   readonly dependents: readonly string[] | undefined;
-  /** Configuration keys of passed-through devices that cannot migrate live, so that the guest must stay on its node. */
+  /** The configuration keys of passed-through devices that prevent live migration. */
   readonly devices: readonly string[];
   /** The devices that come from resource mappings. Absent if there are none. */
   readonly mappedDevices?: {
@@ -24,16 +29,16 @@ export interface ExaminedGuest {
     /** The nodes that have all of these mappings. Undefined if PVE does not report them. */
     readonly nodes: readonly string[] | undefined;
   };
-  /** The nodes of which it is unknown whether they have the guest's networks. */
+  /** The nodes on which the guest's networks could not be verified. */
   readonly unverifiedNodes?: readonly string[];
   readonly volumes: readonly GuestVolume[];
-  /** Undefined for a container. */
+  /** The VM's CPU type. Undefined for a container. */
   readonly cpu: GuestCpu | undefined;
-  /** Undefined for a container. */
+  /** The VM's hardware requirements. Undefined for a container. */
   readonly needs: HardwareNeeds | undefined;
-  /** Things that nodes lack and that the guest cannot start without. */
+  /** The start requirements of the guest that individual nodes do not meet. */
   readonly lacks: readonly NodeLack[];
-  /** Absent if the guest has none. */
+  /** The guest's dependencies on its node. Absent if there are none. */
   readonly ties?: readonly NodeTie[];
   /** The key of a container's first bind mount with `shared=1`. Such a mount migrates, but cannot be cloned. */
   readonly sharedMount?: string;
@@ -45,84 +50,92 @@ export const TIE_KINDS = ['BackupJob', 'Snippet', 'LocalNetwork', 'HostResource'
 export interface NodeTie {
   readonly kind: (typeof TIE_KINDS)[number];
   /**
+   * The consequence of migrating despite the tie:
+   *
    * - `Outage`: a running guest would certainly be down or cut off on the target;
    * - `Later`: the guest keeps running, but its next start or backup fails;
    * - `Possible`: the API cannot show whether the target suits the guest;
-   * - `Unread`: the request that would show it has failed.
+   * - `Unread`: the request that checks the target has failed.
    */
   readonly harm: 'Outage' | 'Later' | 'Possible' | 'Unread';
-  /** Set by `tiesAtRestart` for an outage that is only possible. */
+  /** Set by `tiesAtRestart` if the outage is possible but not certain. */
   readonly isUncertain?: boolean;
   /** What would happen to the guest and why, as part of a sentence. */
   readonly detail: string;
-  /** The targets on which that would happen. */
+  /** The targets to which the tie applies. */
   readonly nodes: readonly string[];
 }
 
 /** The hardware that a VM needs on its node, as configured. */
 export interface HardwareNeeds {
-  /** Includes vCPUs that are plugged in later. */
+  /** The maximum number of vCPUs, including hot-pluggable ones. */
   readonly vcpus: number;
   /** How many logical CPUs the node must have for the VM's CPU affinity; 0 when it has none. */
   readonly cpus: number;
   /** How many NUMA nodes the node must have; 0 when it does not matter. */
   readonly numaNodes: number;
-  /** With hugepages a VM takes all its memory when it starts. `Gigabyte`: it needs pages of 1 GiB. */
+  /**
+   * The VM's hugepage size. `Gigabyte` means 1 GiB. A VM with hugepages allocates all its memory at start.
+   */
   readonly hugepages: 'Any' | 'Gigabyte' | undefined;
-  /** Whether a VM that would take pages of 1 GiB uses smaller ones on a CPU that has none. */
+  /** Whether the VM falls back to smaller pages on a CPU without support for 1 GiB pages. */
   readonly acceptsSmallPages?: boolean;
 }
 
 export type NodeLack = { readonly node: string } /** A bridge or VNet. */ & (
   | { readonly kind: 'Network'; readonly network: string }
-  /** The VM's machine version is newer than the newest one that the node's QEMU knows: `10.1`, `9.2+pve1`. */
+  /** The VM's machine version, such as `10.1` or `9.2+pve1`, is newer than the node's QEMU supports. */
   | { readonly kind: 'Machine'; readonly machine: string; readonly newest: string }
 );
 
-/** Why PVE does not allow a node; sentence parts. */
+/** A node that PVE rejects as a target, with a phrase for each reason. */
 export interface NodeRefusal {
   readonly node: string;
   readonly reasons: readonly string[];
 }
 
 export interface GuestVolume {
-  /** Its key in the configuration: `scsi0`, `rootfs`, `mp1`. When it has none any more, the same as `volume`. */
+  /**
+   * The configuration key, such as `scsi0`, `rootfs` or `mp1`. It equals `volume` if the volume has no key.
+   */
   readonly key: string;
-  /** `ceph-vm:vm-100-disk-0`, or a path of the node. */
+  /** The volume ID, such as `ceph-vm:vm-100-disk-0`, or a host path. */
   readonly volume: string;
-  /** Undefined for a path of the node. */
+  /** The name of the storage. Undefined for a host path. */
   readonly storage: string | undefined;
-  /** 0 when unknown. */
+  /** The size, or 0 if unknown. */
   readonly bytes: number;
   /**
-   * - `Disk`: everything that is none of the others, including TPM state and unused disks;
-   * - `CloudInit`: PVE copies it by itself;
+   * - `CloudInit`: a cloud-init drive, which PVE copies automatically;
    * - `Image`: a CD image;
-   * - `NodePath`: a directory or device of the node.
+   * - `NodePath`: a directory or device of the node;
+   * - `Disk`: anything else, including TPM state and unused disks.
    */
   readonly kind: 'Disk' | 'CloudInit' | 'Image' | 'NodePath';
-  /** PVE reports it as local to this node. It may be local even when PVE does not report it: see `isLocal`. */
+  /** Whether PVE reports the volume as local. PVE does not report every local volume: see `isLocal`. */
   readonly local: boolean;
-  /** A snapshot refers to it, or it holds the memory of a snapshot. */
+  /** Whether a snapshot refers to the volume or stores its memory state in it. */
   readonly inSnapshot: boolean;
-  /** Replication of the guest, if there is any, includes it. */
+  /** Whether the guest's replication jobs, if any, include the volume. */
   readonly replicated: boolean;
-  /** Why Proxmox refuses to copy it to another node, even if the policy allows that. Undefined when it does not refuse. */
+  /** Why Proxmox cannot copy the volume to another node, or undefined if it can. */
   readonly fixed: 'OtherOwner' | 'LinkedClone' | undefined;
 }
 
 /**
- * - `Default`: its configuration names no CPU type. On ARM it then has the features of its node's CPU;
- * - `Named`: it has the same features on every node that can run it;
- * - `Host`: it has the features of its node's CPU;
- * - `Unknown`: custom arguments decide its features, or a custom model that Proxmox does not show.
+ * A VM's CPU configuration. The kinds are:
+ *
+ * - `Default`: no CPU type is configured. On ARM, the VM then has the host CPU's features;
+ * - `Named`: the VM has the same features on every node that can run it;
+ * - `Host`: the VM has the host CPU's features;
+ * - `Unknown`: the features depend on custom arguments, or on a custom model that Proxmox does not expose.
  */
 export interface GuestCpu {
   readonly kind: 'Default' | 'Named' | 'Host' | 'Unknown';
-  /** As configured, for people. */
+  /** The configured CPU type, for messages. */
   readonly type: string;
-  /** Of a custom type: the type that it is based on. */
+  /** The base model of a custom CPU type. */
   readonly model?: string;
-  /** Features beside those of the type: `+aes`, `-pcid`. */
+  /** The features that the configuration adds or removes: `+aes`, `-pcid`. */
   readonly flags?: readonly string[];
 }

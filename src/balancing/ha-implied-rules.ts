@@ -1,11 +1,13 @@
 import type { HaRule } from './high-availability.ts';
 
-/** Gives the guests that rules keep together with this one, directly or through others. */
+/** Returns the guests that HA rules keep together with the given guest, directly or transitively. */
 export type Partners = (vmid: number) => readonly number[];
 
 const NO_GUESTS: readonly number[] = [];
 
-/** Follows every positive resource affinity, even through guests that no longer exist: HA does so too. */
+/**
+ * Builds the partner lookup from the positive resource affinities. Like HA, it also follows deleted guests.
+ */
 export function partnersByRules(rules: readonly HaRule[]): Partners {
   const groups = new Map<number, ReadonlySet<number>>();
   for (const rule of rules) {
@@ -18,8 +20,8 @@ export function partnersByRules(rules: readonly HaRule[]): Partners {
 }
 
 /**
- * Adds to HA's rules what follows from them (docs/proxmox-api.md §10.2). If HA keeps guests together, the node affinity of
- * one applies to all. If it keeps one of them apart from another guest, it keeps all of them apart from that guest.
+ * Adds the rules that HA infers (docs/proxmox-api.md §10.2). Guests that HA keeps together inherit each
+ * other's node affinities and negative resource affinities.
  */
 export function withImpliedRules(rules: readonly HaRule[], partners: Partners): readonly HaRule[] {
   return rules.flatMap((rule): readonly HaRule[] => {

@@ -4,8 +4,8 @@ import type { ClusterIndex } from './cluster-index.ts';
 import type { HaRule, NodeAffinity } from './high-availability.ts';
 
 /**
- * The HA rule that forbids the target, or that would make HA move the guest away from it again (docs/proxmox-api.md §10.2,
- * §10.3). HA rules apply only to guests that HA manages.
+ * Returns a block if an HA rule forbids the target, or would make HA move the guest away again
+ * (docs/proxmox-api.md §10.2, §10.3). HA rules apply only to guests that HA manages.
  */
 export function haTargetBlock(guest: Guest, target: string, index: ClusterIndex): TargetBlock | undefined {
   if (!guest.ha) return undefined;
@@ -24,7 +24,7 @@ export function haTargetBlock(guest: Guest, target: string, index: ClusterIndex)
   return undefined;
 }
 
-/** Names the guests that HA would move to the target as well, from other nodes, because it keeps them with this one. */
+/** Returns a block if HA would also move the guest's partners from other nodes to the target. */
 export function haGroupBlock(guest: Guest, target: string, index: ClusterIndex): TargetBlock | undefined {
   if (!guest.ha) return undefined;
   const beside = index.movesWith(guest.vmid);
@@ -34,7 +34,7 @@ export function haGroupBlock(guest: Guest, target: string, index: ClusterIndex):
   return others.length === 0 ? undefined : { kind: 'MovesWithOthers', others };
 }
 
-/** The rule about nodes that forbids the target, or that would make HA move the guest away from it again. */
+/** Returns the node affinity that forbids the target, or that would make HA move the guest away again. */
 export function haNodeBlock(guest: Guest, target: string, index: ClusterIndex): HaRule | undefined {
   return (
     guest.ha &&
@@ -45,8 +45,8 @@ export function haNodeBlock(guest: Guest, target: string, index: ClusterIndex): 
 }
 
 /**
- * Names the guests that HA would move to the node that these leave. Such a guest has a rule or partners that want it there, and a rule
- * that keeps it apart from one of these.
+ * Returns a block if HA would move other guests onto the source node after a migration. This happens if a
+ * guest prefers that node, and only a negative affinity with a migrating guest keeps it away.
  *
  * @param moved All guests of one migration.
  */
@@ -64,7 +64,7 @@ export function followerBlock(moved: readonly Guest[], index: ClusterIndex): Gue
   return followers.length === 0 ? undefined : { kind: 'OthersFollow', others: followers };
 }
 
-/** Whether HA would bring the guest to its partners on the node, once these guests no longer keep it off. */
+/** Whether HA would move the guest to its partners on the node once the `leaving` guests are gone. */
 function joinsPartners(
   { vmid, node: current }: Guest,
   node: string | undefined,
@@ -80,7 +80,7 @@ function joinsPartners(
   );
 }
 
-/** What holds for a guest without node affinity. */
+/** Returns the implicit rule of a guest without node affinity: all nodes, with equal priority. */
 function anyNode(index: ClusterIndex): NodeAffinity {
   const nodes = index.nodes.map(({ name }) => ({ name, priority: 0 }));
   return { kind: 'NodeAffinity', name: '', vmids: [], nodes, strict: false, affinity: 'Positive' };
@@ -88,7 +88,7 @@ function anyNode(index: ClusterIndex): NodeAffinity {
 
 const NO_GUESTS: ReadonlySet<number> = new Set();
 
-/** Whether HA would leave the guest on the node. It does not count the guests in `leaving`, which are about to leave theirs. */
+/** Whether HA would let the guest stay on the node, ignoring the `leaving` guests. */
 function suits(
   rule: NodeAffinity,
   { vmid, ha, node: current }: Guest,
@@ -100,16 +100,17 @@ function suits(
   const isAllowed = !rule.strict || isListed === (rule.affinity === 'Positive');
   if (!ha?.failback && isAllowed && !isKeptOff(vmid, node, index, leaving)) return true;
   if (rule.affinity === 'Negative') return !isListed;
-  // HA looks for a node only when it starts the guest. Until then a guest may leave the one that it is to run on.
+  // HA picks a node only when it starts the guest, so a stopped guest may leave its preferred node.
   const choice =
     ha?.state === 'stopped' ? { ...rule, nodes: rule.nodes.filter(({ name }) => name !== current) } : rule;
-  // HA wants it on an online node of the highest priority. If other guests keep it off all of these, HA leaves it anywhere.
+  // HA wants the guest on an online node of the highest priority. If negative affinities rule out all of
+  // those, any node will do.
   const preferred = index.preferredNodesOf(choice);
   const isFree = (name: string) => !isKeptOff(vmid, name, index, leaving);
   return (preferred.includes(node) && isFree(node)) || !preferred.some(isFree);
 }
 
-/** Whether HA runs a guest there that it keeps apart from this one. Those that do not run do not count. */
+/** Whether the node has a guest that HA keeps apart from this guest. Stopped guests do not count. */
 function isKeptOff(vmid: number, node: string, index: ClusterIndex, leaving = NO_GUESTS): boolean {
   const isInTheWay = (other: number) => {
     if (other === vmid || leaving.has(other)) return false;

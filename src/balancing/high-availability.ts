@@ -1,25 +1,29 @@
-/** What PVE's HA manager knows and wants, as far as migrations must respect it (docs/proxmox-api.md §4.11, §10). */
+/** The state and rules of PVE's HA manager that migrations must respect (docs/proxmox-api.md §4.11, §10). */
 
-/** What HA knows of a guest that it manages. It does not manage resources whose state is `ignored`. */
+/** The HA state of a managed guest. Resources in the state `ignored` do not count as managed. */
 export interface HaService {
-  /** Normally `started`; undefined until HA's manager has noticed the guest. */
+  /** The service state, normally `started`. Undefined until the HA manager has noticed the guest. */
   readonly state: string | undefined;
-  /** Whether HA moves it back to a node that its rules prefer. */
+  /** Whether HA moves the guest back to a node that its rules prefer. */
   readonly failback: boolean;
-  /** Whether it takes part in PVE's own rebalancing, where that is on. */
+  /** Whether the guest takes part in PVE's own rebalancing, if that is enabled. */
   readonly autoRebalance: boolean;
   /** How many other nodes HA tries if the guest does not start; 1 if absent. */
   readonly maxRelocate?: number;
-  /** Which part of its HA configuration could not be read, as part of a sentence. Its allowed nodes are then unknown. */
+  /**
+   * A phrase that names the unreadable part of the HA configuration. If set, the allowed nodes are unknown.
+   */
   readonly fault: string | undefined;
 }
 
-/** What HA calls a guest: `vm:101`, `ct:102`. */
+/** Returns the guest's HA service ID, such as `vm:101` or `ct:102`. */
 export function serviceId({ type, vmid }: { readonly type: 'qemu' | 'lxc'; readonly vmid: number }): string {
   return `${type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
 }
 
-/** The states in which HA does nothing with a guest; undefined is that of one that HA does not manage. */
+/**
+ * The states in which HA is not acting on a guest. `undefined` stands for a guest that HA does not manage.
+ */
 export const HA_AT_REST: readonly (string | undefined)[] = [
   'started',
   'stopped',
@@ -33,17 +37,17 @@ export interface ClusterHa {
   readonly hold: string | undefined;
   /** The guests that HA would restart if it were not disarmed. Absent while it is armed. */
   readonly disarmedVmids?: readonly number[];
-  /** PVE 9.2 and later moves HA guests itself. */
+  /** Whether PVE rebalances HA guests itself, which is possible since PVE 9.2. */
   readonly nativeRebalancing: boolean;
-  /** How it chooses the node where a guest starts; `basic` when absent. */
+  /** The scheduler with which HA chooses the node to start a guest on. The default is `basic`. */
   readonly scheduler?: HaSchedulerName;
-  /** Only rules in force: neither disabled nor refused by PVE. Groups of PVE 8 appear as node affinities. */
+  /** The active rules, without disabled or rejected ones. PVE 8 groups appear as node affinities. */
   readonly rules: readonly HaRule[];
-  /** Where HA runs its services, including guests that the operator's user may not see. */
+  /** The node of each HA service, including guests that the Proxmox user may not see. */
   readonly services: readonly { readonly vmid: number; readonly node: string }[];
 }
 
-/** `crs` of the datacenter options. */
+/** The scheduler in the datacenter option `crs`. */
 export type HaSchedulerName = 'basic' | 'static' | 'dynamic';
 
 export type HaRule = NodeAffinity | ResourceAffinity;
@@ -55,7 +59,7 @@ export interface NodeAffinity {
   readonly nodes: readonly { readonly name: string; readonly priority: number }[];
   /** Whether other nodes are forbidden. If not, HA only prefers these nodes. */
   readonly strict: boolean;
-  /** Negative: the guests should stay off these nodes. */
+  /** `Negative` means that the guests should avoid the listed nodes. */
   readonly affinity: 'Positive' | 'Negative';
 }
 

@@ -8,7 +8,7 @@ export interface WeightImbalance extends Imbalance {
   readonly deviation: number;
 }
 
-/** How unevenly the nodes are loaded. */
+/** Returns the imbalance of the node weights. */
 export function imbalanceOf(
   nodes: readonly Pick<NodeWeight, 'weight'>[],
   tolerance: number,
@@ -25,7 +25,7 @@ export function imbalanceOf(
   };
 }
 
-/** CSLB's test. Fewer than two nodes are always balanced. */
+/** Whether CSLB considers the cluster balanced. Fewer than two nodes are always balanced. */
 export function isBalanced(imbalance: WeightImbalance): boolean {
   return imbalance.value === undefined || imbalance.mean * imbalance.tolerance > imbalance.deviation;
 }

@@ -1,26 +1,26 @@
 import type { Load } from './cluster.ts';
 
 /**
- * A guest by its VMID, or a node's own use by the node's name. The own use is the node's load without its guests; it
- * is below 0 where guests share memory.
+ * The VMID of a guest, or the name of a node. A node's entry is its overhead: its load minus the load of its
+ * guests. The overhead can be negative if guests share memory.
  */
 export type LoadParty = number | string;
 
 export type Loads = ReadonlyMap<LoadParty, Load>;
 
 /**
- * The loads of a cluster at one moment. An operator keeps an hour of them for each cluster, so they are packed:
- * samples with the same parties share one list of them, and have 8 bytes for each party.
+ * The loads of a cluster at one moment. The operator keeps an hour of samples for each cluster, so the format
+ * is compact: samples with the same keys share one key list, and each load takes 8 bytes.
  */
 export interface LoadSample {
-  /** Proxmox time, milliseconds since the epoch. */
+  /** The sample's time, in epoch milliseconds on the Proxmox clock. */
   readonly time: number;
   readonly parties: readonly LoadParty[];
-  /** Of each party its busy CPUs and its memory. */
+  /** Two values for each key: the busy CPUs and the memory in bytes. */
   readonly figures: Float32Array;
 }
 
-/** @param before An earlier sample. */
+/** Packs loads into a sample. It reuses the key list of the earlier sample `before` if possible. */
 export function packLoads(time: number, loads: Loads, before?: LoadSample): LoadSample {
   const isSame = before?.parties.length === loads.size && before.parties.every((party) => loads.has(party));
   const parties = isSame ? before.parties : [...loads.keys()];
@@ -33,7 +33,7 @@ export function packLoads(time: number, loads: Loads, before?: LoadSample): Load
   return { time, parties, figures };
 }
 
-/** The average of each party over the samples that have it. */
+/** Returns the average load of each key, over the samples that contain the key. */
 export function averageLoads(samples: readonly LoadSample[]): Loads {
   const sums = new Map<LoadParty, { busyCpus: number; memoryBytes: number; count: number }>();
   for (const { parties, figures } of samples) {
@@ -58,13 +58,13 @@ export interface LoadingGuest {
   readonly vmid: number;
   readonly node: string;
   readonly load: Load;
-  /** Whether it came or started a moment ago, so that neither its own figures nor its node's show it yet. */
+  /** Whether the guest arrived or started so recently that its stats and its node's stats are stale. */
   readonly settling: boolean;
 }
 
 /**
- * Splits the loads of nodes into those of their guests and their own use. Leaves out figures that cannot be right at
- * the moment: those of guests that settle, and the own use of their nodes.
+ * Splits each node's load into the loads of its guests and its own overhead. It omits values that are stale:
+ * the loads of settling guests, and the overhead of their nodes.
  */
 export function partLoads(
   nodes: ReadonlyMap<string, Load>,

@@ -4,7 +4,10 @@ import type { FullNode, Resource } from './plan.ts';
 
 export const RESOURCE_NAMES: Readonly<Record<Resource, string>> = { cpu: 'CPU', memory: 'memory' };
 
-/** `pve1 uses 99.4% of its memory (relieveAbove is 90.0%)`, or `pve1 waits for memory 14.0% of the time (memoryPressure is 10.0%)`. */
+/**
+ * Describes full nodes: `pve1 uses 99.4% of its memory (relieveAbove is 90.0%)`, or `pve1 waits for memory
+ * 14.0% of the time (memoryPressure is 10.0%)`.
+ */
 export function describeFullNodes(nodes: readonly FullNode[]): string {
   return someOf(nodes.map(describeFullNode));
 }
@@ -25,12 +28,12 @@ function describeFullNode({
   return `${name} uses ${amount} (relieveAbove is ${formatPercent(relieveAbove)})`;
 }
 
-/** Follows the name of the node. */
+/** Describes a node's pressure, as a phrase that follows the node's name. */
 export function describePressure(resource: Resource, share: number): string {
   return `waits for ${RESOURCE_NAMES[resource]} ${formatPercent(share)} of the time`;
 }
 
-/** Why the load is not evened out. */
+/** Explains why an idle cluster is not balanced further. */
 export function describeIdleness(idleBelow: number): string {
   return `every node is below ignoreBelow (${formatPercent(idleBelow)})`;
 }

@@ -9,7 +9,7 @@ import {
 import { memoryDemandBytes } from './optimize/unit.ts';
 
 const NO_LOAD: Load = { busyCpus: 0, memoryBytes: 0 };
-/** Beyond any machine; keeps sums finite whatever a cluster says. */
+/** A cap far above any real machine, which keeps sums finite whatever Proxmox reports. */
 const MOST_CPUS = 1e9;
 
 export function presentLoad(guest: Guest): Load {
@@ -20,7 +20,7 @@ export function presentLoad(guest: Guest): Load {
   };
 }
 
-/** The load by which nodes are balanced. */
+/** Returns the guest's load for balancing: its average if known, and otherwise its current load. */
 export function comparedLoad(guest: Guest): Load {
   if (guest.status === 'stopped') return NO_LOAD;
   const { average } = guest;
@@ -28,7 +28,7 @@ export function comparedLoad(guest: Guest): Load {
   return hasHugepages(guest) ? { ...average, memoryBytes: memoryDemandBytes(guest) } : average;
 }
 
-/** With everything on the node. */
+/** Returns the node's current load, including its guests. */
 export function presentNodeLoad({ figures }: OnlineNode): Load {
   return { busyCpus: figures.cpuUsedShare * figures.cpuThreads, memoryBytes: figures.memoryUsedBytes };
 }
@@ -48,8 +48,8 @@ export function sumOfLoads(loads: readonly Load[]): Load {
 }
 
 /**
- * The cluster with swapped memory counted as used, on nodes that are busy swapping. Such a node needs more memory than it has, although its
- * figures look as if some were free.
+ * Counts swapped memory as used on nodes that are actively swapping. Such a node is short of memory even if
+ * its stats show some as free.
  */
 export function withSwappedMemory(cluster: Cluster): Cluster {
   return withFigures(cluster, ({ figures: { memoryUsedBytes, swappedBytes = 0 } }) => ({

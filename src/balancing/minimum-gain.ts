@@ -8,7 +8,7 @@ export function isSlightGain(before: Imbalance, after: Imbalance, minimumGain: n
   return minimumGain > 0 && (before.value ?? 0) - (after.value ?? 0) < minimumGain - ROUNDING;
 }
 
-/** Explains that the best plan gains too little; a sentence without its full stop. */
+/** Explains that the best plan gains too little. The message has no final period. */
 export function describeSlightGain(before: Imbalance, after: Imbalance, minimumGain: number): string {
   return `The best plan would bring the imbalance from ${formatPercent(before.value)} to ${formatPercent(after.value)}, which gains less than stabilization.minimumGain (${formatPercent(minimumGain)})`;
 }

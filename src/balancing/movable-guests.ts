@@ -6,16 +6,16 @@ import { companionsOf, guestBlock } from './guest-block.ts';
 import type { BalanceSettings, SkippedGuest } from './plan.ts';
 
 export interface SortedGuests {
-  /** By the name of their node. */
+  /** The movable guests by node name. */
   readonly movable: ReadonlyMap<string, readonly Guest[]>;
   readonly skipped: readonly SkippedGuest[];
 }
 
 /**
- * Separates the guests that may move from those that may not, such as templates. Stopped guests are in neither group, unless
- * they should leave a drained node.
+ * Partitions the guests into movable and skipped ones. Stopped guests are omitted, unless they should leave a
+ * drained node.
  *
- * @param whyNotDrained Why the guests of drained nodes stay for now.
+ * @param whyNotDrained If set, the guests of drained nodes are skipped with this reason.
  */
 export function sortGuests(
   cluster: Cluster,

@@ -4,33 +4,35 @@ import type { ExaminedGuest } from './guest-examination.ts';
 import { compareGuests, compareNames } from './order.ts';
 import type { BalanceSettings } from './plan.ts';
 
-/** What is known of a guest that does not exist yet. Everything else comes from `like`, if that is given. */
+/**
+ * The description of a guest that does not exist yet. Unset fields default to the values of the `like` guest.
+ */
 export interface GuestRequest {
   readonly memoryBytes: number | undefined;
   readonly cpuCount: number | undefined;
-  /** One disk in place of those of `like`. Without a size it is as large as all of these. */
+  /** A single disk that replaces the disks of the `like` guest. Its size defaults to their total size. */
   readonly disk: { readonly storage: string; readonly bytes: number | undefined } | undefined;
   readonly tags: readonly string[] | undefined;
   readonly name?: string | undefined;
   readonly pool: string | undefined;
-  /** An existing guest, examined if possible. The new one has the same HA rules. */
+  /** An existing guest to use as a model, examined if possible. The new guest inherits its HA rules. */
   readonly like: Guest | undefined;
-  /** Whether Proxmox VE is to clone `like`, which it cannot do on every node. */
+  /** Whether the new guest is a clone of the `like` guest. Proxmox VE cannot clone to every node. */
   readonly isClone?: boolean;
 }
 
-/** A guest that is on no node yet, and the cluster whose HA rules apply to it. */
+/** A guest that has no node yet, and the cluster with that guest added to its HA rules. */
 export interface ExpectedGuest {
   readonly cluster: Cluster;
   readonly guest: Guest;
 }
 
-/** Its node until one is chosen. No node has this name. */
+/** The placeholder node name of a guest that has not been placed yet. */
 const NOWHERE = '';
 
 /**
- * Describes the guest as it will be once it runs. It takes all the memory that it is configured with. Its CPUs are as busy as
- * those of `like`, or else as those of all running guests on average.
+ * Models the requested guest as running, with all of its configured memory in use. Its CPU utilisation is
+ * copied from a running `like` guest, or else is the average of all running guests.
  */
 export function expectGuest(
   cluster: Cluster,
@@ -66,7 +68,7 @@ export function expectGuest(
   return { cluster: like === undefined ? cluster : withHaRulesOf(like.vmid, vmid, cluster), guest };
 }
 
-/** One more guest like this one, which then runs on the node. */
+/** Places the expected guest on the named node, and returns an identical guest to place next. */
 export function expectAnother(expected: ExpectedGuest, name: string): ExpectedGuest {
   const { guest } = expected;
   const vmid = guest.vmid + 1;
@@ -83,7 +85,7 @@ function withHaRulesOf(like: number, vmid: number, cluster: Cluster): Cluster {
   return { ...cluster, ha: { ...cluster.ha, rules } };
 }
 
-/** The cluster once the guest runs on the node. */
+/** Returns the cluster with the guest running on the named node. */
 export function withGuestOn({ cluster, guest }: ExpectedGuest, name: string): Cluster {
   const placed = { ...guest, node: name };
   const volumes = examined(guest)?.volumes ?? [];
@@ -103,14 +105,14 @@ export function withGuestOn({ cluster, guest }: ExpectedGuest, name: string): Cl
   };
 }
 
-/** The cluster once one such guest runs on each of these nodes. Their VMIDs count up from the guest's. */
+/** Returns the cluster with one copy of the guest on each named node. The copies have consecutive VMIDs. */
 export function withGuestsOn({ cluster, guest }: ExpectedGuest, names: readonly string[]): Cluster {
-  // The existing guests are left out meanwhile, because each step copies the list.
+  // The existing guests are added last, because each step copies the guest list.
   const added = names.reduce(expectAnother, { cluster: { ...cluster, guests: [] }, guest }).cluster;
   return { ...added, guests: [...cluster.guests, ...added.guests] };
 }
 
-/** The same once all stopped guests run, such as those that were just created. */
+/** Adds the load of all stopped guests to their nodes, since recently created guests will probably start. */
 export function withStoppedRunning(expected: ExpectedGuest): ExpectedGuest {
   const { cluster } = expected;
   const cpuUsedShare = averageCpuUse(cluster);
@@ -120,7 +122,7 @@ export function withStoppedRunning(expected: ExpectedGuest): ExpectedGuest {
   return { ...expected, cluster: { ...cluster, nodes: nodesWith(stopped, cluster.nodes) } };
 }
 
-/** The nodes once these guests run on them as well. */
+/** Returns the nodes with the load of the given guests added. */
 export function nodesWith(guests: readonly Guest[], nodes: readonly ClusterNode[]): readonly ClusterNode[] {
   const byNode = Map.groupBy(guests, ({ node }) => node);
   return nodes.map((node) =>
@@ -128,7 +130,7 @@ export function nodesWith(guests: readonly Guest[], nodes: readonly ClusterNode[
   );
 }
 
-/** The node once the guest runs on it. */
+/** Returns the node with the guest's load added. */
 export function loadedWith(guest: Guest, node: ClusterNode): ClusterNode {
   if (node.availability !== 'Online') return node;
   const { cpuUsedShare, cpuThreads, memoryUsedBytes } = node.figures;
@@ -140,7 +142,7 @@ export function loadedWith(guest: Guest, node: ClusterNode): ClusterNode {
   return { ...node, figures };
 }
 
-/** No guest has it, and no rule or exclusion names it. */
+/** Returns a VMID that no guest, rule or exclusion uses. */
 function unusedVmid(
   { guests, unreadable, incoming, ha }: Cluster,
   { exclusions, placement }: Pick<BalanceSettings, 'exclusions' | 'placement'>,
@@ -154,7 +156,7 @@ function unusedVmid(
   return known.reduce((most, vmid) => Math.max(most, vmid), 99) + 1;
 }
 
-/** That of the node of `like`, or else of the nodes that most guests are on; '' when unknown. */
+/** Returns the architecture of the `like` guest, or else the most common one among guests; '' if unknown. */
 function architectureFor(cluster: Cluster, like: Guest | undefined): string {
   const known = new Map(onlineNodes(cluster).map(({ name, figures }) => [name, figures.architecture]));
   const [most] = [
@@ -164,7 +166,7 @@ function architectureFor(cluster: Cluster, like: Guest | undefined): string {
 }
 
 function averageCpuUse({ guests }: Cluster): number {
-  // Sorted, because the rounding of a sum depends on the order.
+  // The guests are sorted because floating-point sums depend on the order.
   const running = guests.filter(({ status }) => status === 'running').sort(compareGuests);
   const cpus = running.reduce((sum, { cpuCount }) => sum + cpuCount, 0);
   const busy = running.reduce((sum, { cpuCount, cpuUsedShare }) => sum + cpuCount * cpuUsedShare, 0);
@@ -178,11 +180,11 @@ function examinationOf(
   const known = like && examined(like);
   const disks = (known?.volumes ?? []).filter(({ kind }) => kind === 'Disk');
   const diskBytes = disks.reduce((sum, { bytes }) => sum + bytes, 0);
-  // It shares its disks with the template.
+  // A linked clone shares its disks with the template.
   const isLinked = isClone && like?.template === true && disk === undefined;
   return {
     kind: 'Examined',
-    // Proxmox says these about a migration of `like`, not about a new guest.
+    // Proxmox's migration preconditions for the `like` guest do not apply to a new guest.
     allowedNodes: undefined,
     refusals: isClone && like !== undefined ? cloneRefusals(cluster, like, disk?.storage) : [],
     dependents: undefined,
@@ -201,9 +203,9 @@ function examinationOf(
         fixed: undefined,
       },
     })),
-    // With the CPU of its node, it may start anywhere.
+    // A new VM that uses the host CPU can start on any node.
     cpu: known?.cpu?.kind === 'Named' ? known.cpu : undefined,
-    // Only the node of `like` is known to have its NUMA nodes: Proxmox does not report them.
+    // The NUMA requirement is dropped, because Proxmox does not report the NUMA nodes of a host.
     needs: known?.needs && { ...known.needs, vcpus: cpuCount ?? known.needs.vcpus, numaNodes: 0 },
     lacks: known?.lacks ?? [],
   };

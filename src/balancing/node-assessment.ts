@@ -5,14 +5,14 @@ import { compareNames } from './order.ts';
 import type { BalanceSettings, NodeAssessment, UsedShares } from './plan.ts';
 import { averagePressure } from './pressure.ts';
 
-/** The part that a node plays in a plan. */
+/** A node's role, weight and predicted load in a plan. */
 export type NodePart = Pick<NodeAssessment, 'role' | 'weight' | 'planned'>;
 
-/** Describes every node of the cluster, also those that take no part in the plan. Sorted by name. */
+/** Describes every node of the cluster, sorted by name, including nodes that take no part in the plan. */
 export function assessNodes(
   cluster: Cluster,
   settings: Pick<BalanceSettings, 'exclusions' | 'pressureWindowMs'>,
-  /** By name; only nodes that take part in the plan. */
+  /** The nodes that take part in the plan, by name. */
   parts: ReadonlyMap<string, NodePart>,
 ): NodeAssessment[] {
   const running = Map.groupBy(
@@ -37,7 +37,10 @@ export function assessNodes(
     });
 }
 
-/** The shares by which the node is compared, and the present ones beside averages. Undefined where the figures are not known. */
+/**
+ * Returns the node's utilisation as the strategy sees it. If that is an average, `present` holds the current
+ * values. The values are undefined for a node without stats.
+ */
 export function usedShares(
   node: ClusterNode,
 ): Pick<NodeAssessment, 'cpuUsedShare' | 'memoryUsedShare' | 'present'> {

@@ -5,13 +5,13 @@ import { compareNames } from './order.ts';
 import type { PlacementProblem, PlacementSettings } from './plan.ts';
 import { listProblem, missingNodes, unmatched } from './unmatched-exclusions.ts';
 
-/** Finds what is wrong with the nodes of `domains` and `drainNodes`. */
+/** Finds configuration problems in `domains` and `drainNodes`. */
 export function findNodeProblems(cluster: Cluster, settings: PlacementSettings): readonly PlacementProblem[] {
   const names = cluster.nodes.map(({ name }) => name).sort(compareNames);
   return [...findDomainProblems(names, settings), ...findDrainProblems(names, cluster, settings)];
 }
 
-/** A rule across domains does not protect its guests when a node is in the wrong one. */
+/** Finds unknown, shared and unassigned nodes in `domains`. They undermine rules across domains. */
 function findDomainProblems(
   names: readonly string[],
   { exclusions, placement: { domains = [], rules } }: PlacementSettings,
@@ -40,7 +40,10 @@ function findDomainProblems(
   ];
 }
 
-/** A person may switch a drained node off, so a name that the cluster does not have is a conflict. A pattern may well match nothing. */
+/**
+ * Finds problems in `drainNodes`. An unknown node name is a conflict, because a user might power off the node
+ * that they meant to drain. A pattern that matches nothing is only a warning.
+ */
 function findDrainProblems(
   names: readonly string[],
   { guests, unreadable }: Cluster,
@@ -66,7 +69,7 @@ function findDrainProblems(
   ];
 }
 
-/** Why the nodes of `drainNodes` do not count as empty, whatever else was found; a sentence without its period. */
+/** Returns the conflict in `drainNodes` that prevents a drain from completing, without a final period. */
 export function whyDrainImpossible(problems: readonly PlacementProblem[]): string | undefined {
   const found = problems.find(({ subject, kind }) => subject === 'drainNodes' && kind === 'Conflict');
   return found && `${found.subject} ${found.reason}`;

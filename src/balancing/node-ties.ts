@@ -6,8 +6,8 @@ import type { BalanceSettings, Plan, PlannedMigration } from './plan.ts';
 import { SPEC_TERMS } from './setting-terms.ts';
 
 /**
- * The tie that forbids a guest's migration to a node. Balancing respects every tie that the policy does not
- * ignore. A drain or a Pin overrides those that would not cause an outage (docs/development/decisions/node-ties.md).
+ * Returns a block if a tie forbids the guest's migration to the target. Balancing respects every tie that the
+ * policy does not ignore. A drain or a Pin overrides ties that cause no outage (docs/development/decisions/node-ties.md).
  */
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   const { ignoredTies, terms = SPEC_TERMS } = index.settings;
@@ -27,7 +27,7 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   );
 }
 
-/** The first tie of a guest whose ties rule out every other online node. */
+/** Returns the first block if the guest's ties rule out every other online node. */
 export function tieBlockEverywhere(guest: Guest, index: ClusterIndex) {
   if (examined(guest)?.ties === undefined) return undefined;
   const blocks = onlineNodes(index)
@@ -36,7 +36,7 @@ export function tieBlockEverywhere(guest: Guest, index: ClusterIndex) {
   return blocks.includes(undefined) ? undefined : blocks[0];
 }
 
-/** The ties that matter if a guest restarts after the loss of its node. No drain or Pin overrides them. */
+/** Returns the ties that matter if a guest restarts after a node failure. No drain or Pin overrides them. */
 export function tiesAtRestart(ties: readonly NodeTie[] = []): readonly NodeTie[] {
   return ties
     .filter(({ kind }) => kind !== 'BackupJob')
@@ -56,7 +56,9 @@ function tiesAgainst(
   return ties.filter(({ kind, nodes }) => nodes.includes(target) && !ignored?.includes(kind));
 }
 
-/** Whether the policy orders this move. A Pin also brings guests back after their node's reboot. */
+/**
+ * Whether a drain or a Pin demands this move. Maintenances also use a Pin to return guests after a reboot.
+ */
 function isOrdered({ vmid, node }: Guest, target: string, index: ClusterIndex): boolean {
   return (
     isDrained(node, index.settings.placement) ||
@@ -67,7 +69,7 @@ function isOrdered({ vmid, node }: Guest, target: string, index: ClusterIndex): 
   );
 }
 
-/** One sentence for each guest of a migration that moves despite ties. */
+/** Returns a warning for each guest that the migration moves despite ties. */
 export function tieWarnings(
   { vmid, companions, target }: PlannedMigration,
   { guests }: Pick<Cluster, 'guests'>,
@@ -85,7 +87,9 @@ export function tieWarnings(
     });
 }
 
-/** Adds the warnings to the reasons of a plan's migrations, where a user sees them before approving it. */
+/**
+ * Adds the tie warnings to the reasons of a plan's migrations, so that users see them before they approve.
+ */
 export function withTieWarnings(plan: Plan, cluster: Cluster, settings: BalanceSettings): Plan {
   const guests = cluster.guests.filter((guest) => examined(guest)?.ties !== undefined);
   if (guests.length === 0) return plan;

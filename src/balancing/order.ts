@@ -1,18 +1,18 @@
 import type { Cluster, Guest } from './cluster.ts';
 
-/** By code units, so that the order does not depend on a locale. */
+/** Compares by code unit, so that the order does not depend on the locale. */
 export function compareNames(left: string, right: string): number {
   if (left === right) return 0;
   return left < right ? -1 : 1;
 }
 
-/** CSLB's order among equals: VMs before containers, then by VMID. */
+/** Compares guests by CSLB's tie-break order: VMs before containers, then by VMID. */
 export function compareGuests(left: Guest, right: Guest): number {
   if (left.type !== right.type) return left.type === 'qemu' ? -1 : 1;
   return left.vmid - right.vmid;
 }
 
-/** The cluster with its lists in a fixed order. Proxmox has none, and neither a plan nor its messages may depend on it. */
+/** Sorts the cluster's lists. Proxmox returns them in arbitrary order, which must not affect a plan. */
 export function inOrder(cluster: Cluster): Cluster {
   return {
     ...cluster,
@@ -22,7 +22,7 @@ export function inOrder(cluster: Cluster): Cluster {
   };
 }
 
-/** By the first of each pair: the others, in their order. */
+/** Groups key-value pairs by key, preserving the order of the values. */
 export function groupPairs<Key, Value>(
   pairs: Iterable<readonly [Key, Value]>,
 ): ReadonlyMap<Key, readonly Value[]> {

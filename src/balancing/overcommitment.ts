@@ -6,33 +6,36 @@ import { memoryDemandBytes } from './optimize/unit.ts';
 import type { BalanceSettings, PlacementSettings } from './plan.ts';
 
 /**
- * Guests that have just started use little of their memory, and will use more. So migrations made for balance look at how much
- * memory running guests may claim, too.
+ * The memory and CPUs that are committed to running guests, and the limits for them. Balancing checks these
+ * in addition to usage, because a guest that has just started will use more memory later.
  */
 export interface Overcommitment {
-  /** The memory that the running guest may grow to. A stopped guest has none. */
+  /** Returns the memory that the guest may grow to, or 0 if it is stopped. */
   claimBytes(guest: Guest): number;
-  /** The same of all guests on the node, and on their way there. */
+  /** Returns the memory committed to all guests that are on the node or migrating to it. */
   claimedBytes(node: string): number;
-  /** Whether guests count with more memory than they would without `keepsConfigured`. */
+  /** Whether the strict mode of `measureOvercommitment` makes a difference in this cluster. */
   readonly isStrict: boolean;
-  /** How much that may be after a migration for balance; infinite when there is no limit. */
+  /** Returns the node's limit of committed memory for balancing migrations, or Infinity. */
   limitBytes(node: OnlineNode): number;
-  /** The CPUs that the running guest is configured with. */
+  /** Returns the guest's configured CPUs, or 0 if it is stopped. */
   claimCpus(guest: Guest): number;
-  /** How many more of them migrations for balance may bring to the node; infinite when there is no limit. */
+  /** Returns how many more configured CPUs balancing may move to the node, or Infinity. */
   leftCpus(node: OnlineNode): number;
 }
 
-/** Less is a rounding error: the CPU limit of a container need not be a whole number. */
+/** The rounding tolerance for CPU counts. A container's CPU limit may be fractional. */
 export const LEAST_CPUS = 1e-6;
 
-/** A guest that has run for a day uses what it needs at all hours. */
+/** The uptime after which a guest's memory usage is assumed to have stopped growing: one full day. */
 const GROWN_SECONDS = 86_400;
 
 /**
- * @param keepsConfigured Whether no node may have guests with more configured memory than the fullest one has now, also where people
- *   overcommit. What guests are configured with shows how much they use at their busiest, so that keeps plans good for longer.
+ * Measures the committed resources of each node.
+ *
+ * @param keepsConfigured Selects the strict mode: guests count with their configured memory even in an
+ *   overcommitted cluster, and the currently highest ratio is the limit. Configured memory predicts peak
+ *   usage, so strict plans stay valid for longer.
  */
 export function measureOvercommitment(
   cluster: Cluster,
@@ -43,8 +46,8 @@ export function measureOvercommitment(
   const { memoryOvercommitShare: wanted = Number.POSITIVE_INFINITY } = settings.placement;
   const configured = measureMemory(cluster, index, settings, configuredMemoryBytes);
   const isExceeded = configured.share > wanted;
-  // People overcommit this cluster, and no arrangement of its guests may be within the limit. Guests that have not grown until
-  // now will hardly do so at once, so only young ones count in full.
+  // In a cluster that is already overcommitted, the limit may be unreachable. Long-running guests are
+  // unlikely to grow suddenly, so only recently started guests count with their full size.
   const { share, ...claims } =
     isExceeded && !keepsConfigured
       ? measureMemory(cluster, index, settings, expectedMemoryBytes)
@@ -57,7 +60,7 @@ export function measureOvercommitment(
   };
 }
 
-/** A node that has more than the limit already may have as many as now, but no more. */
+/** Measures committed CPUs. A node that already exceeds the limit may keep its count, but not raise it. */
 function measureCpus(
   { guests, incoming }: Cluster,
   index: Pick<ClusterIndex, 'guest'>,
@@ -70,7 +73,7 @@ function measureCpus(
     counts.set(node, (counts.get(node) ?? 0) + cpus);
   for (const guest of guests) {
     add(claimed, guest.node, claimCpus(guest));
-    // One that does not exist yet raises no limit.
+    // A guest that does not exist yet must not raise the limit.
     if (guest.architecture === undefined) add(present, guest.node, claimCpus(guest));
   }
   for (const { node, vmid } of incoming) {
@@ -84,7 +87,7 @@ function measureCpus(
   return { claimCpus, leftCpus };
 }
 
-/** Its `share` is that of the node where the guests claim most, of its memory. */
+/** Measures committed memory, and the highest ratio of committed to total memory on any open node. */
 function measureMemory(
   cluster: Cluster,
   index: Pick<ClusterIndex, 'guest'>,
@@ -114,7 +117,7 @@ function expectedMemoryBytes(guest: Guest): number {
   return guest.uptimeSeconds < GROWN_SECONDS ? bytes : Math.min(bytes, memoryDemandBytes(guest));
 }
 
-/** What forbids that these guests go to the target together for the sake of balance; undefined when nothing does. */
+/** Returns a block if moving these guests to the target for balance would exceed an overcommit limit. */
 export function overcommitmentBlock(
   moved: readonly Guest[],
   target: OnlineNode,

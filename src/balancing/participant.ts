@@ -4,15 +4,15 @@ import { compareNames } from './order.ts';
 import type { BalanceSettings } from './plan.ts';
 import { type NodeLoad, type NodeWeight, nodeLoad, type WeightShares, weighNodes } from './weight.ts';
 
-/** A node that takes part in balancing: online, with known figures, not excluded. */
+/** A node that takes part in balancing: it is online, has stats and is not excluded. */
 export interface Participant extends NodeWeight {
   readonly node: OnlineNode;
   readonly load: NodeLoad;
-  /** The running guests on it that may move. */
+  /** The node's running guests that may move. */
   readonly movable: readonly Guest[];
 }
 
-/** Sorted by name. */
+/** Returns the participating nodes with their weights, sorted by name. */
 export function findParticipants(
   cluster: Cluster,
   { exclusions }: BalanceSettings,

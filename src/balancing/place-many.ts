@@ -6,7 +6,7 @@ import type { TimeCheck } from './optimize/search.ts';
 import { memoryDemandBytes } from './optimize/unit.ts';
 import type { BalanceSettings } from './plan.ts';
 
-/** Each choice plans the whole cluster. Above this product of new and existing guests, that takes seconds. */
+/** The maximum of new guests × existing guests for the exact method, which plans once for each new guest. */
 const MAX_EXACT_WORK = 50_000;
 
 /**
@@ -24,9 +24,7 @@ export function placeMany(
     : chooseNodes(condense(expected, settings), count, settings, () => true);
 }
 
-/**
- * Merges the guests of each node that share no rule with the new guest, because only their sum matters to it.
- */
+/** Merges each node's guests that share no rule with the new guest, because only their total load matters. */
 function condense({ cluster, guest }: ExpectedGuest, settings: BalanceSettings): ExpectedGuest {
   const index = indexCluster({ ...cluster, guests: [...cluster.guests, guest] }, settings);
   const shared = [

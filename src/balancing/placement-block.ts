@@ -5,10 +5,7 @@ import type { ClusterIndex } from './cluster-index.ts';
 import { staysEven } from './even-counts.ts';
 import { haNodeBlock } from './ha-placement.ts';
 
-/**
- * The required rule that a guest would break by leaving its node. Guests migrate one by one, so moving the guests of a
- * satisfied `Affinity` would break it for a while. They stay where they are.
- */
+/** Returns a block if the guest would break a required rule by leaving its node, whatever the target. */
 export function keptTogether(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const isBeside = (vmid: number) => index.isOrGoesTo(vmid, guest.node);
   const rule = index
@@ -18,9 +15,9 @@ export function keptTogether(guest: Guest, index: ClusterIndex): GuestBlock | un
 }
 
 /**
- * The required rule that the guest's move to the target would break or make worse.
+ * Returns a block if the guest's move to the target would break a required rule or make a violation worse.
  *
- * @param moved All guests that the same migration moves, including this one.
+ * @param moved All guests that the same migration moves, including `guest`.
  */
 export function placementTargetBlock(
   guest: Guest,
@@ -94,7 +91,7 @@ function bringsTogether(
   return on(target) >= left || index.nodes.some(({ name }) => on(name) >= left + count);
 }
 
-/** The required Pin or the rule of HA that keeps the guest off the node, for people; undefined where none does. */
+/** Names the required placement rule or the HA rule that forbids the node for the guest, if there is one. */
 export function ruleAgainstNode(vmid: number, node: string, index: ClusterIndex): string | undefined {
   const pin = index.requiredRulesOf(vmid).find(({ type, nodes }) => type === 'Pin' && !nodes.includes(node));
   if (pin) return `rule '${pin.name}'`;

@@ -12,8 +12,8 @@ import { findUnhonouredTags } from './unhonoured-tags.ts';
 import { findUnmatchedExclusions, listProblem, missingNodes } from './unmatched-exclusions.ts';
 
 /**
- * Finds the exclusions of a policy that match nothing, and the rules and drained nodes that cannot be satisfied as they are
- * written. The exclusions come first; the rest is sorted by subject.
+ * Finds exclusions that match nothing, and rules and drains that cannot be satisfied. Problems with
+ * exclusions come first, and the others are sorted by subject.
  */
 export function findPlacementProblems(
   cluster: Cluster,
@@ -38,7 +38,7 @@ export function findPlacementProblems(
     const subject = `rule '${rule.name}'`;
     if (rule.vmids.length === 0)
       return [{ subject, kind: 'NoGuests', reason: 'matches no guest of the cluster now' }];
-    // Guests that are on a misspelled node now would have to leave it, even if the rule has others.
+    // One misspelled node is already a conflict, because the rule would evict guests from the intended node.
     const missing = rule.type === 'Pin' ? missingNodes(globsOf.get(rule.name) ?? [], names) : [];
     if (missing.length > 0) return listProblem(subject, 'has nodes that are not in the cluster', missing);
     const reason = contradiction(rule, context);
@@ -129,7 +129,10 @@ function noAllowedNode({ vmids, nodes }: BoundRule, { usable, index }: Context):
     : `pins guest ${someOf(stuck.map(String))} to ${someOf(nodes)}, where drainNodes, exclusions, HA or other rules do not allow it`;
 }
 
-/** The guests that must be on one node. Rules of the policy and of HA that share a guest make one group, named after one of them. */
+/**
+ * Maps each guest that must share a node with others to the name of its group. Placement rules and HA rules
+ * with a common guest form one group, which is named after one of the rules.
+ */
 function groupsTogether(index: ClusterIndex): ReadonlyMap<number, string> {
   const ofPolicy = index.placementRules.filter(
     ({ type, enforcement }) => type === 'Affinity' && enforcement === 'Required',

@@ -1,9 +1,9 @@
-/** Where a policy wants guests to be, apart from balance. */
+/** A policy's placement constraints. */
 export interface Placement {
   readonly rules: readonly PlacementRule[];
-  /** For rules across domains. A node belongs to the first that matches it. */
+  /** The failure domains for rules across domains. A node belongs to the first domain that matches it. */
   readonly domains?: readonly PlacementDomain[] | undefined;
-  /** Whether guests of one group of Kubernetes nodes are spread evenly, as far as no other rule says where they are. */
+  /** Whether each group of Kubernetes nodes is spread evenly, unless another rule covers the group. */
   readonly spreadsKubernetesNodes?: boolean;
   /** Whether ProxLB's tags count as rules and exclusions. If this is absent, plans warn about such tags. */
   readonly proxlbTags?: boolean;
@@ -11,58 +11,53 @@ export interface Placement {
   readonly movesProxlbGroups?: boolean;
   /** Globs of the nodes that all guests should leave. */
   readonly drainNodes: readonly string[];
-  /** Whether drained nodes keep their guests while these would fill others above `relieveAbove`. */
+  /** Whether a drain waits if it would push other nodes above `relieveAbove`. */
   readonly waitsForRoom?: boolean;
-  /** The share of a target's memory that must stay free, 0.1 for `10%`. */
+  /** The fraction of a target's memory that must stay free, 0.1 for `10%`. */
   readonly memoryReserveShare: number;
   /**
-   * How much memory the running guests of a target may be configured with, as a share of its own: 1 for `100%`. There is no limit
-   * when it is absent.
+   * The maximum ratio of the running guests' configured memory to a target's memory, 1 for `100%`. There is
+   * no limit if this is absent.
    */
   readonly memoryOvercommitShare?: number;
-  /** The same for its CPUs: 4 for `400%`. */
+  /** The maximum ratio of the running guests' configured CPUs to a target's CPUs, 4 for `400%`. */
   readonly cpuOvercommitShare?: number;
-  /** How many nodes may fail at once before running guests have no place. Not checked when it is absent. */
+  /** How many simultaneous node failures the cluster must survive. Nothing is checked if this is absent. */
   readonly failures?: 1 | 2;
 }
 
-/** Nodes that fail together, such as those of a room. */
+/** A failure domain: nodes that can fail together, such as those in one server room. */
 export interface PlacementDomain {
   readonly name: string;
-  /** Globs. */
+  /** Globs for node names. */
   readonly nodes: readonly string[];
 }
 
 export interface PlacementRule {
   readonly name: string;
-  /**
-   * - `Affinity`: all guests should be on the same node;
-   * - `AntiAffinity`: all guests should be on different nodes, or in different domains;
-   * - `Spread`: no node or domain should have many more of the guests than another;
-   * - `Pin`: each guest should be on one of `nodes`.
-   */
+  /** The behaviour of each type is defined in `RULE_TYPES`. */
   readonly type: 'Affinity' | 'AntiAffinity' | 'Spread' | 'Pin';
   readonly guests: RuleGuests;
-  /** A glob. Instead of one rule for `guests`, there is one for the guests with each tag that it matches. */
+  /** A tag glob that replaces `guests`. The rule applies separately to the guests of each matching tag. */
   readonly perTag?: string | undefined;
-  /** Whether an `AntiAffinity` or a `Spread` counts guests by domain. Otherwise it does so by node. */
+  /** Whether an `AntiAffinity` or a `Spread` counts guests by failure domain instead of by node. */
   readonly acrossDomains?: boolean | undefined;
-  /** For a `Spread`: how many more guests one node or domain may have than another; 1 when absent. */
+  /** The maximum difference between the guest counts of two nodes or domains of a `Spread`; 1 by default. */
   readonly maxSkew?: number | undefined;
-  /** Globs; only for a `Pin`. */
+  /** Globs for the nodes of a `Pin`. */
   readonly nodes: readonly string[];
-  /** A `Preferred` rule gives way to balance and to required rules. */
+  /** A `Preferred` rule has a lower priority than balance and required rules. */
   readonly enforcement: 'Required' | 'Preferred';
 }
 
 /** A rule or an exclusion applies to every guest that `vmids`, `names`, `tags` or `pools` match. */
 export interface RuleGuests {
   readonly vmids: readonly number[];
-  /** Globs. */
+  /** Globs for guest names. */
   readonly names?: readonly string[];
-  /** Globs. */
+  /** Globs for tags. */
   readonly tags: readonly string[];
-  /** Globs. */
+  /** Globs for pool names. */
   readonly pools: readonly string[];
 }
 

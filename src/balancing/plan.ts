@@ -10,16 +10,16 @@ export type StrategyName = 'Cslb' | 'Optimize';
 /** The settings of a policy, in the units that planning uses. */
 export interface BalanceSettings {
   readonly strategy: StrategyName;
-  /** 0.2 for `20%`. */
+  /** The highest acceptable imbalance, 0.2 for `20%`. */
   readonly tolerance: number;
-  /** Relative; at least one is above zero. */
+  /** The relative weights of the resources. At least one is above zero. */
   readonly weights: { readonly cpu: number; readonly memory: number };
   readonly exclusions: Exclusions;
   readonly maxMigrations: number;
   readonly containers: 'Never' | 'Restart';
   /** Whether a migration may copy disks that are on local storage. */
   readonly localDisks: boolean;
-  /** Whether guests may migrate whose local disks are all replicated to the target, also without `localDisks`. */
+  /** Whether a guest may migrate without `localDisks` if all its local disks are replicated to the target. */
   readonly replicatedDisks?: boolean | undefined;
   /** The kinds of ties that neither keep a guest on its node nor cause a warning. */
   readonly ignoredTies?: readonly NodeTie['kind'][] | undefined;
@@ -27,51 +27,55 @@ export interface BalanceSettings {
   /** A plan must lower the imbalance by at least this much, 0.05 for `5%`. 0 accepts every plan. */
   readonly minimumGain: number;
   /**
-   * The spread that a plan of Optimize aims at. It is clearly below the tolerance, which says when to begin: so a small rise in
-   * load needs no new plan.
+   * The target spread of Optimize. It is well below the tolerance, which triggers balancing, so that a small
+   * rise in load does not cause another plan.
    */
   readonly aim: number;
-  /** Whether earlier plans have begun to even out the load. Then Optimize continues below the tolerance. */
+  /**
+   * Whether earlier plans have started to balance the load. If so, Optimize continues below the tolerance.
+   */
   readonly continues: boolean;
-  /** By resource: the used share above which Optimize relieves a node however even the load is. 1 relieves none. */
+  /**
+   * The utilisation of each resource above which Optimize relieves a node, even if balanced. 1 disables it.
+   */
   readonly relieveAbove: Readonly<Record<Resource, number>>;
-  /** The resources for which that only limits where guests go, and relieves no node. */
+  /** The resources for which `relieveAbove` only restricts targets and triggers no relief. */
   readonly relievesNone?: readonly Resource[];
   /** The CPU load of the last five minutes above which a node is relieved, if a migration pays off. */
   readonly contentionThreshold?: number;
   /** How many migrations may still even out the load today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
-  /** By resource: for which share of the time a node may wait for it. Optimize relieves a node above that, too. */
+  /** The maximum fraction of time that a node may wait for each resource before Optimize relieves it. */
   readonly pressureAbove?: Partial<Pressure>;
-  /** Whether that only limits where guests go. */
+  /** Whether `pressureAbove` only restricts targets and triggers no relief. */
   readonly relievesNoPressure?: boolean;
-  /** For how long the pressure is averaged; a quarter of an hour when absent. */
+  /** The averaging window for pressure; 15 minutes by default. */
   readonly pressureWindowMs?: number;
-  /** While every node uses less than this share of each resource, Optimize does not even out the load. */
+  /** Optimize does not balance while every node's utilisation of every resource is below this fraction. */
   readonly ignoreBelow: number;
-  /** What ZFS caches on each node that does not tell; nothing when absent. */
+  /** The assumed ZFS ARC size of nodes that do not report one; 0 by default. */
   readonly zfsCacheBytes?: number;
-  /** What a CPU of some nodes does compared with others. The first entry that matches a node counts; 1 without one. */
+  /** The relative CPU speeds of nodes. The first matching entry applies, and the default speed is 1. */
   readonly cpuSpeeds?: readonly CpuSpeed[];
-  /** For the sentences of the plan; default: those of a BalancePolicy. */
+  /** The names of settings in the plan's messages. They default to the BalancePolicy's field names. */
   readonly terms?: SettingTerms | undefined;
 }
 
 export interface CpuSpeed {
-  /** Globs. */
+  /** Globs for node names. */
   readonly nodes: readonly string[];
-  /** 0.3 for `30%`. */
+  /** The relative speed, 0.3 for `30%`. */
   readonly speed: number;
 }
 
-/** What decides where guests may be, whatever the balance. */
+/** The settings that decide where guests may run, regardless of balance. */
 export interface PlacementSettings extends Pick<BalanceSettings, 'placement' | 'ignoredTies' | 'terms'> {
   readonly strategy?: StrategyName;
   readonly exclusions: Pick<Exclusions, 'nodes'>;
 }
 
 export interface Exclusions extends RuleGuests {
-  /** Globs. */
+  /** Globs for node names. */
   readonly nodes: readonly string[];
   readonly types: readonly GuestType[];
 }
@@ -84,7 +88,7 @@ export type NodeRole =
   | 'Excluded'
   | AbsentNode['availability'];
 
-/** 0 to 1; undefined where unknown. */
+/** A node's utilisation, from 0 to 1. A value is undefined if it is unknown. */
 export interface UsedShares {
   readonly cpuUsedShare: number | undefined;
   readonly memoryUsedShare: number | undefined;
@@ -94,19 +98,19 @@ export interface PlannedLoad extends UsedShares {
   readonly weight: number | undefined;
 }
 
-/** Its shares are those by which the strategy compares it. */
+/** A node as a plan reports it, with the utilisation that the strategy compared. */
 export interface NodeAssessment extends UsedShares {
   readonly name: string;
   readonly role: NodeRole;
   /** Cslb's weight of the node, always finite. Undefined for nodes that take no part, and under other strategies. */
   readonly weight: number | undefined;
-  /** Only beside averages. */
+  /** The current utilisation. It is set only if the main values are averages. */
   readonly present?: UsedShares;
-  /** On average; undefined where the node does not report it. */
+  /** The average pressure, or undefined if the node does not report it. */
   readonly pressure?: Pressure;
-  /** What the plan makes of its load. Only where it migrates guests from or to the node. */
+  /** The predicted load after the plan. It is set only for sources and targets. */
   readonly planned?: PlannedLoad;
-  /** Running guests on it. */
+  /** The number of running guests. */
   readonly guests: number;
 }
 
@@ -117,13 +121,13 @@ export interface PlannedMigration {
   readonly source: string;
   readonly target: string;
   readonly memoryBytes: number;
-  /** Guests that Proxmox HA moves along with it, by VMID; their memory is not in `memoryBytes`. */
+  /** The guests that Proxmox HA moves along, sorted by VMID. `memoryBytes` does not include them. */
   readonly companions: readonly Companion[];
-  /** A sentence that explains the choice of guest and target. */
+  /** A message that explains the choice of guest and target. */
   readonly reason: string;
 }
 
-/** By VMID: where the migrations bring each guest, companions included. */
+/** Returns the final target of each migrated guest by VMID, including companions. */
 export function targetsOf(migrations: readonly PlannedMigration[]): ReadonlyMap<number, string> {
   return new Map(
     migrations.flatMap(({ target, ...moved }) =>
@@ -139,21 +143,21 @@ export interface SkippedGuest {
   readonly name: string;
   readonly node: string;
   readonly block: BlockKind;
-  /** Part of a sentence. */
+  /** A phrase that describes the block. */
   readonly reason: string;
 }
 
 export interface Imbalance {
   /**
-   * The value that the tolerance limits. Under Cslb it is deviation / mean of the weights, under Optimize the largest spread
-   * of any resource that counts. Undefined with fewer than two nodes.
+   * The value that is compared with the tolerance. Under Cslb it is deviation / mean of the node weights.
+   * Under Optimize it is the largest spread of any weighted resource. Undefined with fewer than two nodes.
    */
   readonly value: number | undefined;
   readonly tolerance: number;
   /** Mean and deviation of the nodes' weights; undefined when the strategy has no weights. */
   readonly mean: number | undefined;
   readonly deviation: number | undefined;
-  /** One for each resource that counts; empty when the strategy does not judge resources one by one. */
+  /** The spread of each weighted resource. Empty if the strategy does not evaluate resources separately. */
   readonly resources: readonly ResourceSpread[];
 }
 
@@ -161,35 +165,41 @@ export type Resource = 'cpu' | 'memory';
 
 export interface ResourceSpread {
   readonly name: Resource;
-  /** The difference between the highest and the lowest used share of any node, 0 to 1. */
+  /** The difference between the highest and the lowest node utilisation, 0 to 1. */
   readonly spread: number;
 }
 
-/** A node above `relieveAbove`, by its load or by its pressure. */
+/** A node whose load or pressure is above `relieveAbove`. */
 export interface FullNode {
   readonly name: string;
   readonly resource: Resource;
   readonly usedShare: number;
-  /** The used share down to which guests should leave it. */
+  /** The utilisation to which the node should be brought down. */
   readonly relieveAbove: number;
-  /** Whether the two fractions are the load of the last five minutes and `contentionThreshold`. */
+  /**
+   * Whether the node has CPU contention. If so, the utilisation covers the last five minutes, and
+   * `relieveAbove` is the `contentionThreshold`.
+   */
   readonly isContended?: boolean;
-  /** Set where the node is relieved because it waits for the resource. */
+  /** The measured pressure and its limit, if pressure is the reason for the relief. */
   readonly pressure?: { readonly share: number; readonly limit: number };
 }
 
 /** A rule or setting that cannot be satisfied as it is written. */
 export interface PlacementProblem {
-  /** `rule 'db'`, `domain 'room-a'`, `domains` or `drainNodes`; for an exclusion the name of its list, such as `tags`. */
+  /**
+   * The setting with the problem: `rule 'db'`, `domain 'room-a'`, `domains`, `drainNodes`, or an exclusion
+   * list such as `tags`.
+   */
   readonly subject: string;
   /**
-   * - `Conflict`: it contradicts itself, another rule, HA or the cluster;
-   * - `NoGuests`: it applies to nothing in the cluster now, or leaves out some of it;
-   * - `Unmatched`: an exclusion that matches nothing in the cluster now;
-   * - `Unhonoured`: tags of ProxLB that plans do not follow;
-   * - `Overfill`: it fills nodes with more memory than `relieveAbove` allows;
-   * - `Overload`: it does so only with their CPU, which slows guests and ends none;
-   * - `Unreported`: a limit of `relieveAbove` for figures that some nodes do not report.
+   * - `Conflict`: the setting contradicts itself, another rule, HA or the cluster;
+   * - `NoGuests`: the setting currently matches nothing, or omits part of the cluster;
+   * - `Unmatched`: an exclusion currently matches nothing;
+   * - `Unhonoured`: guests have ProxLB tags that plans do not follow;
+   * - `Overfill`: a drain pushes the memory of other nodes above `relieveAbove`;
+   * - `Overload`: a drain pushes only their CPU above it, which slows guests down but does not kill them;
+   * - `Unreported`: `relieveAbove` limits a metric that some nodes do not report.
    */
   readonly kind:
     | 'Conflict'
@@ -199,33 +209,33 @@ export interface PlacementProblem {
     | 'Overfill'
     | 'Overload'
     | 'Unreported';
-  /** Part of a sentence; follows the subject. */
+  /** A phrase that follows the subject. */
   readonly reason: string;
 }
 
 /** A requirement of the policy that the current placement does not meet. */
 export type Violation = Pick<PlacementProblem, 'subject' | 'reason'>;
 
-/** What the loss of `Placement.failures` nodes would mean for running guests, at worst. */
+/** The worst-case effect on running guests if `Placement.failures` nodes fail. */
 export interface NodeLoss {
   readonly survives: Answer;
-  /** Undefined if the answer is yes. */
+  /** Why the check did not pass, or undefined if it did. */
   readonly cause: FailoverProblem['cause'] | undefined;
   readonly message: string;
-  /** Whether more time might have changed the answer. */
+  /** Whether the check timed out, so that more time might have changed the result. */
   readonly isCutShort: boolean;
 }
 
 export interface Plan {
   readonly strategy: StrategyName;
-  /** Undefined exactly when `undecided` is set. */
+  /** Whether the cluster is balanced. Undefined if and only if `undecided` is set. */
   readonly balanced: boolean | undefined;
   readonly imbalance: Imbalance;
-  /** By name. */
+  /** All nodes, sorted by name. */
   readonly nodes: readonly NodeAssessment[];
-  /** Whether Optimize evens out the load with it. If its migrations go only a part of the way, the next plan `continues`. */
+  /** How far Optimize balances the load with this plan. After `InPart`, the next plan `continues`. */
   readonly evensOut: 'No' | 'InPart' | 'Wholly';
-  /** Whether the load was well within the tolerance some minutes ago, so that the imbalance may pass. */
+  /** Whether the load was well within the tolerance a few minutes ago, so the imbalance may be transient. */
   readonly imbalanceIsNew: boolean;
   /** Why a CPU spread above the tolerance is left alone: it is a burst, or its history is not known yet. */
   readonly cpuSpread?: 'Burst' | 'Unknown';
@@ -233,23 +243,23 @@ export interface Plan {
   readonly unrelievedNodes?: readonly string[];
   /** Whether the migrations count towards `remainingDailyMigrations`. This is absent without that limit. */
   readonly countsTowardsDailyLimit?: boolean;
-  /** In the order in which they are carried out. */
+  /** The migrations in execution order. */
   readonly migrations: readonly PlannedMigration[];
   /** The imbalance expected after all migrations; equals `imbalance` when there are none. */
   readonly predicted: Imbalance;
   /** Guests that may not move, each with the first reason found. Sorted by VMID. */
   readonly skipped: readonly SkippedGuest[];
-  /** Set when the cluster is out of tolerance and the strategy finds nothing to move. Says why and what to do. */
+  /** Why the strategy finds nothing to move in an unbalanced cluster, and what the user can do. */
   readonly exhausted: string | undefined;
-  /** Whether the time for planning ran out. Then there may be a better plan, or one at all. */
+  /** Whether planning timed out. If so, a better plan may exist. */
   readonly cutShort: boolean;
-  /** Set when too few online nodes have known figures to judge the cluster. Nothing moves then. Says why. */
+  /** Why the cluster cannot be evaluated, such as too few nodes with stats. If set, nothing moves. */
   readonly undecided: string | undefined;
-  /** Those of exclusions first, the others by subject. */
+  /** The configuration problems. Those of exclusions come first, and the others are sorted by subject. */
   readonly problems: readonly PlacementProblem[];
-  /** By name. While there are any, the cluster is not balanced. Always empty under Cslb. */
+  /** The full nodes, sorted by name. Any entry makes the cluster unbalanced. Always empty under Cslb. */
   readonly fullNodes: readonly FullNode[];
-  /** `ignoreBelow`, where every node is below it, so that the cluster is balanced however uneven it is. */
+  /** The value of `ignoreBelow` if every node is below it. The cluster then counts as balanced. */
   readonly idleBelow: number | undefined;
   /**
    * The number of violated required rules plus the number of guests on drained nodes, before and after the plan. Always 0
@@ -258,9 +268,9 @@ export interface Plan {
   readonly unmet: { readonly before: number; readonly after: number };
   /** The required rules that are broken now and the drained nodes that have guests. Only Cslb lists them. */
   readonly violations?: readonly Violation[];
-  /** What Optimize would do where Cslb is stuck, in whole sentences (`optimize-advice.ts`). */
+  /** What Optimize would do if Cslb is stuck, in whole sentences (`optimize-advice.ts`). */
   readonly advice?: string | undefined;
-  /** Before the plan. Only with `Placement.failures`. */
+  /** The result of the failover check before any migration. It is set only with `Placement.failures`. */
   readonly nodeLoss?: NodeLoss;
 }
 

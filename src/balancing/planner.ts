@@ -12,15 +12,19 @@ import { inOrder } from './order.ts';
 import type { BalanceSettings, Plan } from './plan.ts';
 import { withoutZfsCache } from './zfs-cache.ts';
 
-/** How much of the time for a plan a look at the loss of nodes may take. */
+/** The fraction of the planning timeout that the failover check may use. */
 const NODE_LOSS_SHARE = 0.1;
-/** The overtime for checking a plan that has used all its time. An unchecked plan would have to be dropped. */
+/**
+ * The extra time for checking a plan's failover capacity, as a fraction of the planning timeout. An unchecked
+ * plan would have to be dropped.
+ */
 const RECHECK_SHARE = 0.25;
 
 /**
- * Plans with the strategy that the settings name.
+ * Makes a plan with the configured strategy.
  *
- * @param options `shouldStop` is called now and then while a plan is made. When it returns true, the plan is the best one so far.
+ * @param options `shouldStop` is polled during planning. Once it returns true, the best plan so far is
+ *   returned.
  */
 export function makePlan(
   cluster: Cluster,
@@ -30,7 +34,7 @@ export function makePlan(
   const replan = (given: Cluster, wanted: BalanceSettings): Plan =>
     planWithinDailyLimit(given, wanted, (each, limited) => planByStrategy(each, limited, shouldStop));
   if (settings.placement.failures === undefined) return replan(cluster, settings);
-  // First, because the plan may take all the time that is left.
+  // The failover check runs first, because planning may use all the remaining time.
   const { nodeLoss, capacity } = judgeNodeLoss(cluster, settings, (share = 1) =>
     shouldStop(share * NODE_LOSS_SHARE),
   );

@@ -6,21 +6,22 @@ import type { Participant } from './participant.ts';
 import type { PlannedLoad, Resource } from './plan.ts';
 import { cpuMhz, guestCpuMhz, type NodeLoad, weighNodes } from './weight.ts';
 
-/** Moves, with the imbalance after them. */
+/** A list of moves and the imbalance that they would leave. */
 export interface Outlook {
   readonly moves: readonly CslbMove[];
   readonly predicted: WeightImbalance;
 }
 
 /**
- * When the next plan would take guests from a target again, the target must weigh less than this share of what the source
- * weighed. Loads vary between evaluations. With a larger share, one guest would travel between equal nodes for ever.
+ * If a move turns its target into a source for the next plan, the target's new weight must be below this
+ * fraction of the source's old weight. Loads vary between evaluations, so a larger fraction would let a guest
+ * bounce between equal nodes forever.
  */
 const RELIEF_SHARE = 0.5;
 
 /**
- * Removes moves that only shift the load to another node, and all moves if they would not lower the imbalance. So the next
- * plan does not take this one back.
+ * Removes moves that only shift the load to another node, or all moves if they would not lower the imbalance.
+ * This prevents the next plan from reverting them.
  */
 export function withoutSetbacks(moves: readonly CslbMove[], situation: CslbSituation): Outlook {
   const { imbalance } = situation;
@@ -38,7 +39,7 @@ export function withoutSetbacks(moves: readonly CslbMove[], situation: CslbSitua
   return falls ? { moves, predicted } : { moves: [], predicted: imbalance };
 }
 
-/** By node, for those that moves change. */
+/** Returns the predicted load of each source and target, by node name. */
 export function plannedLoads(
   moves: readonly CslbMove[],
   situation: CslbSituation,
@@ -63,9 +64,9 @@ export function plannedLoads(
 }
 
 /**
- * The nodes after the moves, if nothing else changes. Each move shifts the guest's memory (`guestRoomBytes`) and all its busy
- * CPUs, at the clock of its present node, from the source to the target. CSLB itself counts every guest as one CPU. It is
- * unknown which pages the guest shares through KSM, so the figures for shared pages stay as they are.
+ * Predicts the nodes after the moves. Each move shifts the guest's memory and all its busy CPUs, at the
+ * source's clock speed, although CSLB's own formula counts every guest as one CPU. The KSM stats stay
+ * unchanged, because it is unknown which pages the guest shares.
  */
 function predictNodes(
   moves: readonly CslbMove[],
@@ -86,7 +87,7 @@ function predictNodes(
   );
 }
 
-// The load of a node and that of its guests are measured differently, so a subtraction could give a negative rest.
+// The result is clamped at 0, because node and guest loads are measured differently.
 function changed({ cpu, memory }: NodeLoad, more: Readonly<Record<Resource, number>>): NodeLoad {
   return {
     cpu: { ...cpu, used: Math.max(0, cpu.used + more.cpu) },

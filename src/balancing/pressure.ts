@@ -4,20 +4,20 @@ import { isExcludedNode } from './exclusions.ts';
 import type { BalanceSettings, PlacementProblem, Resource } from './plan.ts';
 
 /**
- * How long something on a node waits for a resource (Linux PSI). Fullness does not show that: a node that swaps may have free memory. So
- * `relieveAbove` can limit this as well.
+ * Pressure is the time that tasks on a node wait for a resource (Linux PSI). `relieveAbove` can limit it,
+ * because utilisation does not reveal every shortage: a swapping node may have free memory.
  */
 
 const DEFAULT_WINDOW_MS = 900_000;
 const MINUTE_MS = 60_000;
-/** Minutes of the window that may be missing. A node that has just booted lacks more. */
+/** The maximum number of minutes missing from a window. A node that has just booted exceeds it. */
 const MOST_MISSING = 2;
 
 type WindowSettings = Pick<BalanceSettings, 'pressureWindowMs'>;
 
 /**
- * The average over the window; undefined where the node does not report that long. The window ends with the newest minute, which may be ten
- * minutes old: the operator reads them no more often.
+ * Returns the average pressure over the window, or undefined if the node has too few samples. The window ends
+ * at the newest sample, which may be ten minutes old because of the operator's polling interval.
  */
 export function averagePressure(
   { pressures = [] }: OnlineNode,
@@ -31,12 +31,15 @@ export function averagePressure(
   return { cpu: average('cpu'), memory: average('memory') };
 }
 
-/** That a node waits for a resource longer than `relieveAbove` allows, or did so within the hour that it remembers. */
+/** The pressure of a node that exceeds its `relieveAbove` limit, or exceeded it within the last hour. */
 export interface ExcessPressure {
-  /** The present average. */
+  /** The current average pressure. */
   readonly share: number;
   readonly limit: number;
-  /** Whether guests should leave now. If some left within the window, the average does not show yet whether that was enough. */
+  /**
+   * Whether guests should leave now. This is false if a guest left within the window, because the average
+   * does not show the effect yet.
+   */
   readonly needsRelief: boolean;
 }
 
@@ -57,18 +60,20 @@ export function excessPressure(
   return { share, limit, needsRelief: isSettled && !relievesNoPressure };
 }
 
-/** Without this, guests would come back as soon as others have left. */
+/**
+ * Whether the average exceeded the limit within the last hour. This keeps guests off a just relieved node.
+ */
 function wasAbove(limit: number, node: OnlineNode, resource: Resource, settings: WindowSettings): boolean {
   const { pressures = [] } = node;
   return pressures.some(({ [resource]: share }, position) => {
-    // No average is above the limit unless one of its last minutes is.
+    // Only windows that end with a sample above the limit need to be checked.
     if (share <= limit) return false;
     const then = averagePressure({ ...node, pressures: pressures.slice(0, position + 1) }, settings);
     return then !== undefined && then[resource] > limit;
   });
 }
 
-/** The nodes to which the limits do not apply, because they report no pressure. */
+/** Reports the nodes to which pressure limits cannot apply, because they report no pressure. */
 export function findUnreportedPressure(
   cluster: Cluster,
   { pressureAbove = {}, exclusions }: Pick<BalanceSettings, 'pressureAbove' | 'exclusions'>,

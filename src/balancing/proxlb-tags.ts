@@ -20,7 +20,7 @@ const PREFIXES = [
   { prefix: 'plb_antiaffinity_', meaning: 'AntiAffinity' },
 ] as const;
 
-/** Keeps a rule's name within the bound of a GuestReport. */
+/** The maximum length of a rule name, which has to fit into a GuestReport. */
 const MAX_NAME_LENGTH = 200;
 
 export interface TagGroup {
@@ -29,7 +29,7 @@ export interface TagGroup {
   readonly guests: readonly Guest[];
 }
 
-/** Returns undefined for a tag that means nothing to ProxLB. */
+/** Returns the prefix and meaning of a ProxLB tag, or undefined for any other tag. */
 export function parseProxlbTag(tag: string) {
   return tag.startsWith('plb_') ? PREFIXES.find(({ prefix }) => tag.startsWith(prefix)) : undefined;
 }

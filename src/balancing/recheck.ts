@@ -9,8 +9,8 @@ import { ownTargetBlock, targetBlock } from './target-block.ts';
 import { withoutZfsCache } from './zfs-cache.ts';
 
 /**
- * Why a migration that was planned earlier must not start now; undefined when it may. This checks only safety, not whether
- * the migration still improves the balance.
+ * Returns why a planned migration must not start now, or undefined if it may. This checks only safety, not
+ * whether the migration still improves the balance.
  */
 export function whyNoLongerPossible(
   migration: PlannedMigration,
@@ -42,14 +42,14 @@ function isSameGroup(companions: readonly Guest[], migration: PlannedMigration):
   return companions.length === planned.length && companions.every(isPlanned);
 }
 
-/** The name may be shortened in a plan that waited for approval. */
+/** Compares type and name. The name may be truncated in a plan that was stored for approval. */
 function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
   return planned.type === type && standsFor(planned.name, name);
 }
 
 /**
- * Whether a plan stays as it is after these guests of it were examined. It was made as if that would show no obstacle, no disks to copy
- * and no hugepages. An obstacle on a node to which the plan sends no guest does not matter.
+ * Whether a plan is still valid after the given guests were examined. Planning assumed that they have no
+ * obstacles, no disks to copy and no hidden hugepages. Only obstacles on the planned targets matter.
  */
 export function isConfirmed(
   { migrations }: Plan,

@@ -16,11 +16,11 @@ import { inOrder } from './order.ts';
 import type { BalanceSettings, Resource, UsedShares } from './plan.ts';
 import { withoutZfsCache } from './zfs-cache.ts';
 
-/** Migrations after which a node has room for a new guest. */
+/** The migrations that free enough capacity on a node for a new guest. */
 export interface RoomForGuest extends UsedShares {
-  /** The node. Its shares are those with the new guest. */
+  /** The chosen node. The utilisation fields describe this node with the new guest. */
   readonly node: string;
-  /** In their order. Each leaves every node with enough memory. */
+  /** The migrations in execution order. No step leaves a node short of memory. */
   readonly migrations: readonly RoomMigration[];
 }
 
@@ -29,12 +29,13 @@ export interface RoomMigration extends Unit {
   readonly target: string;
 }
 
-/** Where the guest waits. No node has this name, because of its blank. */
+/** The name of the placeholder node that holds the new guest. Real node names cannot contain spaces. */
 const WAITING = 'new guest';
 
 /**
- * Finds the migrations that make room for a guest which fits nowhere now, as if the guest had to leave a drained node. Undefined when the
- * search finds none that keep every node below `relieveAbove`. It exceeds `placement.overcommit` only if there is no other way.
+ * Finds migrations that free capacity for a guest that currently fits nowhere, by draining a placeholder node
+ * that holds the guest. Returns undefined if no solution is found that keeps every node below `relieveAbove`.
+ * The result exceeds `placement.overcommit` only if there is no other way.
  */
 export function findRoomForGuest(
   { cluster, guest }: ExpectedGuest,
@@ -79,7 +80,8 @@ function poseProblem(cluster: Cluster, guest: Guest, settings: BalanceSettings):
   const figures = { ...like.figures, cpuUsedShare: 0, memoryUsedBytes: 0 };
   const place = loadedWith(guest, { name: WAITING, availability: 'Online', uptimeSeconds: 0, figures });
   const all = { ...cluster, guests: [...cluster.guests, guest] };
-  // It does not know the place. So no rule counts guests there, and the guest may start on any CPU that it suits.
+  // The index omits the placeholder node, so that rules do not count it and its CPU does not restrict the
+  // targets.
   const index = indexCluster(all, settings);
   const movable = [...sortGuests(cluster, index, settings).movable.values()].flat();
   const units = [...formUnits(movable, index), { guest, companions: [] }];
@@ -88,7 +90,7 @@ function poseProblem(cluster: Cluster, guest: Guest, settings: BalanceSettings):
   return withoutRepairs(withoutAffinities({ ...problem, misplaced }));
 }
 
-/** Guests of a broken Affinity stay where they are, unless the new guest belongs to it. */
+/** Holds the guests of broken Affinities in place, unless the new guest belongs to an Affinity. */
 function withoutAffinities(problem: Problem): Problem {
   const { ofUnit } = problem.rules.affinities;
   if (ofUnit.some((rules, unit) => rules.length > 0 && at(problem.misplaced, unit) > 0)) return problem;
@@ -97,7 +99,7 @@ function withoutAffinities(problem: Problem): Problem {
   return { ...problem, held, rules: { ...problem.rules, affinities } };
 }
 
-/** Leaves out what the search does for other purposes, such as to restore a rule. */
+/** Removes the migrations that the new guest does not need, such as those that repair a rule. */
 function withoutNeedless(
   problem: Problem,
   before: readonly Migration[],
@@ -109,7 +111,7 @@ function withoutNeedless(
   }, before);
 }
 
-/** How far nodes are then above `relieveAbove`; infinite where a migration is not possible in its turn. */
+/** Returns how far nodes exceed `relieveAbove` after the migrations, or Infinity if a step is impossible. */
 function fullnessAfter(problem: Problem, migrations: readonly Migration[]): number {
   const reached = reachedIfPossible(problem, migrations);
   return reached === undefined ? Number.POSITIVE_INFINITY : overfullOf(reached);

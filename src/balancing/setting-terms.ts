@@ -1,26 +1,29 @@
-/** What users call the settings and the records of a policy. Sentences name them, and `cslb balance` has no BalancePolicy in Kubernetes. */
+/**
+ * The phrases with which messages refer to a policy's settings and status. They differ between the operator
+ * and `cslb balance`, which has no BalancePolicy.
+ */
 export interface SettingTerms {
-  /** How to get the strategy Optimize; a request. */
+  /** An instruction to select the Optimize strategy. */
   readonly chooseOptimize: string;
   /** How to turn a dry run into real migrations; follows "To migrate guests,". */
   readonly enableMigrations: string;
   /** How to switch `placement.proxlbTags` on. */
   readonly honourProxlbTags: string;
-  /** What keeps running containers where they are. */
+  /** The setting that forbids migrating running containers. */
   readonly containersNever: string;
-  /** What lets guests move despite a tie. `KIND` stands for the kind of the tie. */
+  /** The setting that lets guests move despite a tie. `KIND` is a placeholder for the kind of tie. */
   readonly ignoreTie: string;
-  /** Follows "In". */
+  /** Where exclusions are configured; follows "In". */
   readonly exclusions: string;
-  /** Where the outcomes of earlier migrations are. */
+  /** Where the outcomes of earlier migrations are listed. */
   readonly history: string;
-  /** Where the guests are that rest. */
+  /** Where the guests in cooldown are listed. */
   readonly cooldowns: string;
-  /** How to say that failing nodes work again; follows "you can also". */
+  /** How to mark failing nodes as working again; follows "you can also". */
   readonly retryNodes: string;
 }
 
-/** As a BalancePolicy has them. */
+/** The phrases for a BalancePolicy. */
 export const SPEC_TERMS: SettingTerms = {
   chooseOptimize: 'set spec.strategy: Optimize',
   enableMigrations: 'set spec.mode to Automatic or Approve',

@@ -4,8 +4,9 @@ export function mean(values: readonly number[]): number {
 }
 
 /**
- * The sample standard deviation (divided by n − 1) of whole numbers, correctly rounded; 0 for fewer than two.
- * Python's `statistics.stdev` is exact as well: anything less can decide a tie with the tolerance differently.
+ * Returns the correctly rounded sample standard deviation (divided by n − 1) of integers, or 0 for fewer than
+ * two. It must be as exact as Python's `statistics.stdev`, or results at the tolerance could differ from
+ * pve-cslb's.
  */
 export function sampleDeviation(values: readonly number[]): number {
   if (values.length < 2) return 0;
@@ -20,22 +21,21 @@ export function sampleDeviation(values: readonly number[]): number {
   return squareRootOfFraction(count * squares - sum * sum, count * (count - 1n));
 }
 
-// Fraction bits of the root: a double has 53, the rest shows which way it rounds.
+// The precision of the square root. A double has 53 bits, and the extra bits decide the rounding.
 const FRACTION_BITS = 128n;
 
-/** The double nearest to √(numerator / denominator). */
+/** Returns the double nearest to √(numerator / denominator). */
 function squareRootOfFraction(numerator: bigint, denominator: bigint): number {
   const scaled = (numerator << (2n * FRACTION_BITS)) / denominator;
   const root = integerSquareRoot(scaled);
-  // The digits cut off matter only when the root looks like an exact half. Setting its last bit makes it larger than the
-  // half.
+  // A truncated root could look exactly halfway between two doubles. Setting its last bit makes it round up.
   const isExact = root * root * denominator === numerator << (2n * FRACTION_BITS);
   return Number(isExact ? root : root | 1n) / 2 ** Number(FRACTION_BITS);
 }
 
 function integerSquareRoot(value: bigint): bigint {
   if (value < 2n) return value;
-  // Newton's method from above: decreases until it reaches the root.
+  // Newton's method starts above the root and decreases until it reaches it.
   let root = 1n << BigInt(Math.ceil(value.toString(2).length / 2));
   for (;;) {
     const next = (root + value / root) >> 1n;

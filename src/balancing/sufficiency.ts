@@ -5,9 +5,9 @@ import { compareNames } from './order.ts';
 import type { Exclusions } from './plan.ts';
 
 /**
- * Why the cluster cannot be judged; undefined when it can. It needs the figures of at least two online nodes, and of at
- * least half of them. When the figures of all online nodes are known, that is always enough, even for a single node.
- * Excluded nodes do not count.
+ * Returns why there are too few node stats to evaluate the cluster, or undefined if there are enough. Stats
+ * are needed either for all online nodes, or for at least two and at least half of them. Excluded nodes do
+ * not count.
  */
 export function whatIsUndecided(cluster: Cluster, exclusions: Exclusions): string | undefined {
   const nodes = cluster.nodes.filter((node) => !isExcludedNode(node.name, exclusions));

@@ -20,16 +20,17 @@ import { placementTargetBlock } from './placement-block.ts';
 import type { BalanceSettings } from './plan.ts';
 import { isLocal } from './volumes.ts';
 
-/** A node must be up for this long before it receives guests. Until then its figures still show its start. */
+/** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
 export const TARGET_UPTIME_SECONDS = 300;
 
 const GIGABYTE_PAGES = 'hugepages of 1 GiB';
 
 /**
- * The first reason why a guest may not go to this node now; undefined when it may. `guestBlock` decides whether it may leave
- * its own node. The check for room comes last, because room changes most often.
+ * Returns the first reason why a guest may not go to the target now, or undefined if it may. `guestBlock`
+ * decides whether it may leave its own node. Capacity is checked last, because it changes most often.
  *
- * @param companions Guests that Proxmox HA moves along with it. Each of them must be allowed on the node, and all need room.
+ * @param companions The guests that Proxmox HA moves along. All of them must be allowed on the target and fit
+ *   there.
  */
 export function targetBlock(
   guest: Guest,
@@ -53,7 +54,7 @@ export function targetBlock(
   return storage === undefined ? undefined : { kind: 'StorageFull', storage };
 }
 
-/** The same, but whether or not the node receives guests now, and however full it is. */
+/** Like `targetBlock`, but ignores the target's free capacity and whether it currently accepts guests. */
 export function lastingTargetBlock(
   guest: Guest,
   target: OnlineNode,
@@ -71,7 +72,7 @@ export function lastingTargetBlock(
   return undefined;
 }
 
-/** Considers only the guest itself: not where other guests are, nor how full the node is. */
+/** Checks only the guest's own requirements, ignoring other guests and the target's free capacity. */
 export function ownTargetBlock(
   guest: Guest,
   target: OnlineNode,
@@ -91,7 +92,7 @@ export function ownTargetBlock(
   return why === undefined ? tieBlock(guest, target.name, index) : { kind: 'CpuIncompatible', why };
 }
 
-/** Why an online node may receive no guest at all, as part of a sentence that follows the node's name. */
+/** Returns why an online node accepts no guests, as a phrase that follows the node's name. */
 export function whyNotATarget(
   node: OnlineNode,
   { exclusions, placement }: BalanceSettings,
@@ -114,7 +115,7 @@ function hasRoom(
   return demanding.length === 0 || memoryRoomBytes(target, index, placement) >= demand;
 }
 
-/** The free memory of a node, less its reserve and less what migrating guests will need. May be negative. */
+/** Returns a node's free memory minus its reserve and incoming migrations. The result may be negative. */
 export function memoryRoomBytes(
   target: OnlineNode,
   index: ClusterIndex,
@@ -157,7 +158,7 @@ function examinedBlock(
 /** The CPU flags of all online nodes, cached because every target needs them. */
 const clusterCpuFlags = new WeakMap<ClusterIndex, readonly string[]>();
 
-/** The best CPU that the cluster could offer a guest without a node. */
+/** Returns a stand-in source CPU for a new guest, with every feature that any online node has. */
 function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | undefined {
   if (architecture === undefined) return undefined;
   const cpuFlags = clusterCpuFlags.get(index) ?? [
@@ -168,10 +169,11 @@ function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | unde
 }
 
 /**
- * Why the guest could not start on the target, or could outgrow it. Proxmox checks none of this before a migration
- * (docs/proxmox-api.md §6.6). A VM that fails to start there keeps running on its node, but a container is down.
+ * Returns why the guest could not start on the target, or could outgrow it. Proxmox checks none of this
+ * before a migration (docs/proxmox-api.md §6.6). If the start fails, a VM keeps running on its source, but a
+ * container stays down.
  *
- * @param source The guest's present node; undefined when its figures are not known.
+ * @param source The stats of the guest's current node, or undefined if they are unknown.
  */
 function startBlock(
   guest: Guest,
@@ -181,14 +183,14 @@ function startBlock(
   index: ClusterIndex,
 ): TargetBlock | undefined {
   const vcpus = Math.max(guest.cpuCount, examined?.needs?.vcpus ?? 0);
-  // A container starts with fewer CPUs than configured.
+  // A container can start on a node with fewer CPUs than it is configured with.
   if (guest.type === 'qemu' && vcpus > figures.cpuThreads) return { kind: 'TooFewCpus' };
-  // One that has more than its own node is limited by that node. Its use decides then whether there is room.
+  // If a guest is configured with more memory than even its current node has, only its usage is checked.
   const fitsNow = source === undefined || guest.memoryMaxBytes <= source.memoryTotalBytes;
   if (fitsNow && guest.memoryMaxBytes > figures.memoryTotalBytes) return { kind: 'TooLittleMemory' };
   const missing = examined?.needs && missingHardware(examined.needs, source, figures);
   if (missing !== undefined) return { kind: 'HardwareMissing', what: missing };
-  // No API tells which nodes have reserved such pages when they booted. People who pin the guest know it.
+  // No API reports which nodes reserved 1 GiB pages at boot. A Pin counts as the user's confirmation.
   const isPinned = () =>
     index.placementRules.some(
       ({ type, vmids, nodes }) => type === 'Pin' && nodes.includes(name) && vmids.includes(guest.vmid),
@@ -210,7 +212,7 @@ function missingHardware(
 ): string | undefined {
   const { cpus, numaNodes } = needs;
   if (cpus > target.cpuThreads) return `CPU ${cpus - 1}`;
-  // PVE does not report NUMA nodes. Each socket has at least one, and equal hardware has equally many.
+  // PVE does not report NUMA nodes. Each socket has at least one, and identical hardware has the same number.
   if (numaNodes > target.cpuSockets && !isSameHardware(source, target)) return `NUMA node ${numaNodes - 1}`;
   return needsGigabytePages(needs, source, target) && lacksGigabytePages(target) ? GIGABYTE_PAGES : undefined;
 }

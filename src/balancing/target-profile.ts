@@ -4,15 +4,16 @@ import type { ExaminedGuest } from './guest-examination.ts';
 const profiles = new WeakMap<ExaminedGuest, string>();
 
 /**
- * A key for everything in a guest's examination that decides its targets. Guests with the same key, node and
- * size get the same result from `ownTargetBlock`, so a large cluster need not check a million pairs.
+ * Returns a cache key for the parts of a guest's examination that decide its targets. Guests with the same
+ * key, node and size get the same result from `ownTargetBlock`, so a large cluster need not check a million
+ * pairs.
  */
 export function targetProfile(guest: Guest): string {
   const examination = examined(guest);
   if (examination === undefined) return '';
   const profile = profiles.get(examination) ?? profileOf(examination);
   profiles.set(examination, profile);
-  // A Pin of this very guest decides where such a guest may go.
+  // The targets of these guests depend on their own Pins, so they cannot share a key.
   const isIndividual = examination.needs?.hugepages === 'Gigabyte' || examination.ties !== undefined;
   return `${isIndividual ? guest.vmid : guest.type} ${guest.status} ${profile}`;
 }

@@ -6,7 +6,9 @@ import { findTagGroups, pinnedNodes, type TagGroup } from './proxlb-tags.ts';
 import { SPEC_TERMS } from './setting-terms.ts';
 import { listProblem } from './unmatched-exclusions.ts';
 
-/** Reports the ProxLB tags that a plan could break. `proxlbTags: false` says that the user knows. */
+/**
+ * Reports the ProxLB tags that a plan could violate. An explicit `proxlbTags: false` silences the warning.
+ */
 export function findUnhonouredTags(cluster: Cluster, settings: BalanceSettings): readonly PlacementProblem[] {
   const {
     placement: { proxlbTags },

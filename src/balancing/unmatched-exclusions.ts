@@ -9,13 +9,13 @@ import type { Exclusions, PlacementProblem } from './plan.ts';
 /** An entry of a list that matches nothing in the cluster. */
 interface Unmatched {
   readonly entry: string;
-  /** What was probably meant. */
+  /** An existing name that the user probably meant. */
   readonly similar: string | undefined;
 }
 
 /**
- * Finds the exclusions that match nothing in the cluster, with one problem for each list that has some. People rely on their
- * exclusions, so a misspelled one must not go unnoticed.
+ * Reports one problem for each exclusion list with entries that match nothing. Users rely on exclusions, so a
+ * misspelled one must not go unnoticed.
  */
 export function findUnmatchedExclusions(
   cluster: Cluster,
@@ -26,7 +26,7 @@ export function findUnmatchedExclusions(
   );
 }
 
-/** One problem that names the entries of a list; none where there are none. */
+/** Returns one problem that lists the entries, or no problem if there are no entries. */
 export function listProblem(
   subject: string,
   reason: string,
@@ -36,7 +36,7 @@ export function listProblem(
   return entries.length === 0 ? [] : [{ subject, kind, reason: `${reason}: ${someOf(entries)}` }];
 }
 
-/** The exclusions that match nothing, but resemble something that exists: `PVE1 (did you mean pve1?)`. */
+/** Returns the unmatched exclusions that resemble an existing name: `PVE1 (did you mean pve1?)`. */
 export function misspelledExclusions(cluster: Cluster, exclusions: Exclusions): readonly string[] {
   return unmatchedByList(cluster, exclusions).flatMap(([, entries]) =>
     entries.filter(({ similar }) => similar !== undefined).map(inWords),
@@ -73,12 +73,12 @@ function unmatchedByList(
   ];
 }
 
-/** The globs that match none of the names, each with the name that was probably meant, if there is one. */
+/** Returns the globs that match none of the names, each with a suggestion if a similar name exists. */
 export function unmatched(globs: readonly string[], names: readonly string[]): readonly string[] {
   return findUnmatched(globs, names).map(inWords);
 }
 
-/** The same for nodes that must exist. While a pattern matches some, only misspelled names are reported. */
+/** Returns the node globs that match nothing. If any glob matches a node, only literal names are reported. */
 export function missingNodes(globs: readonly string[], names: readonly string[]): readonly string[] {
   const isEmpty = !names.some((name) => matchesAnyGlob(globs, name));
   return unmatched(isEmpty ? globs : globs.filter(isLiteralGlob), names);

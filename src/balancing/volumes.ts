@@ -7,12 +7,12 @@ export function isLocal(volume: GuestVolume, index: Pick<ClusterIndex, 'storage'
   return index.storage(volume.storage)?.shared === false;
 }
 
-/** The disks that a migration of the guest would have to copy. */
+/** Returns the disks that a migration of the guest would have to copy. */
 export function localDisks({ volumes }: ExaminedGuest, index: ClusterIndex): readonly GuestVolume[] {
   return volumes.filter((volume) => volume.kind === 'Disk' && isLocal(volume, index));
 }
 
-/** Whether the guest has the volume now: neither as an unused disk nor only in a snapshot. */
+/** Whether the volume is attached to the guest, as opposed to unused or referenced only by a snapshot. */
 export function isInUse({ key, volume }: GuestVolume): boolean {
   return key !== volume && !key.startsWith('unused');
 }

@@ -4,17 +4,17 @@ import type { BalanceSettings, Resource } from './plan.ts';
 /** How much CPU and memory count in a weight. The two add up to 1. */
 export type WeightShares = Readonly<Record<Resource, number>>;
 
-/** A node's load as CSLB measures it: CPU in megahertz, and memory in bytes, as much as would be used if KSM did not share pages. */
+/** A node's load as CSLB measures it: CPU in megahertz, and memory in bytes before KSM deduplication. */
 export type NodeLoad = Readonly<Record<Resource, { readonly total: number; readonly used: number }>>;
 
 export interface NodeWeight {
-  /** A whole number, at most `Number.MAX_SAFE_INTEGER`. */
+  /** An integer of at most `Number.MAX_SAFE_INTEGER`. */
   readonly weight: number;
   readonly overloaded: boolean;
 }
 
 /**
- * A resource with nothing free counts as if 1 % of it were free: its capacity is then 100 times what is free
+ * The ratio of total to free capacity that is assumed for an exhausted resource, as if 1 % were free
  * (docs/development/decisions/overloaded-nodes.md).
  */
 const SATURATED_RATIO = 100;
@@ -25,7 +25,7 @@ export function weightShares(weights: BalanceSettings['weights']): WeightShares 
   return { cpu: weights.cpu / sum, memory: weights.memory / sum };
 }
 
-/** CSLB assumes 1 MHz when the clock is unknown. If it is unknown on all nodes, they still compare by their cores. */
+/** Returns the clock speed, or 1 MHz if unknown, as in CSLB. Nodes without a speed still compare by cores. */
 export function cpuMhz(figures: NodeFigures): number {
   return figures.cpuMhz > 0 ? figures.cpuMhz : 1;
 }
@@ -40,7 +40,10 @@ export function nodeLoad(figures: NodeFigures): NodeLoad {
   };
 }
 
-/** PVE counts cores by `physical id`. ARM has none, and no flags: PVE then reports 1 core, or fewer cores than sockets. */
+/**
+ * Whether PVE's core count is plausible. PVE counts cores by `physical id`, which ARM lacks. On ARM it
+ * reports 1 core and no flags, or fewer cores than sockets.
+ */
 function hasCountedCores({ cpuCores, cpuSockets, cpuFlags }: NodeFigures): boolean {
   return cpuCores >= Math.max(1, cpuSockets) && (cpuCores > 1 || cpuFlags.length > 0);
 }
@@ -50,9 +53,9 @@ export function freeOf({ total, used }: NodeLoad[Resource]): number {
 }
 
 /**
- * Adds its weight to each node. A node is overloaded when a resource that counts has nothing free. CSLB's formula would give
- * it a negative weight. Instead it weighs as much as with 1 % free, and at least as much as the heaviest node that is not
- * overloaded.
+ * Computes each node's weight. A node is overloaded if a weighted resource is exhausted, for which CSLB's
+ * formula would give a negative weight. Such a node is weighed as if 1 % were free, and is at least as heavy
+ * as every node that is not overloaded.
  */
 export function weighNodes<Node extends { readonly load: NodeLoad }>(
   nodes: readonly Node[],
@@ -60,7 +63,8 @@ export function weighNodes<Node extends { readonly load: NodeLoad }>(
 ): (Node & NodeWeight)[] {
   const weighed = nodes.map((node) => {
     const weight = nodeWeight(node.load, shares, Number.POSITIVE_INFINITY);
-    // A larger weight means that nothing is free within the precision of the figures. NaN also fails this comparison.
+    // A larger weight means that nothing is free within the precision of the stats. NaN also fails this
+    // comparison.
     return { ...node, weight, overloaded: !(weight <= Number.MAX_SAFE_INTEGER) };
   });
   const heaviest = weighed.reduce(
@@ -74,23 +78,30 @@ export function weighNodes<Node extends { readonly load: NodeLoad }>(
   );
 }
 
-/** @param most The highest ratio of a capacity to what is free of it. It also counts where nothing is free. */
+/**
+ * Returns a node's weight.
+ *
+ * @param most The cap on the ratio of total to free capacity. It is also used for an exhausted resource.
+ */
 function nodeWeight(load: NodeLoad, shares: WeightShares, most: number): number {
   const partOf = (resource: Resource) => {
     const free = freeOf(load[resource]);
     const ratio = load[resource].total / free;
-    // A share of 0 times an infinite ratio would be NaN.
+    // Multiplying 0 by an infinite ratio would give NaN.
     return shares[resource] === 0 ? 0 : shares[resource] * (free > 0 && ratio < most ? ratio : most) * 100;
   };
   return roundHalfEven(partOf('cpu') + partOf('memory'));
 }
 
-/** CSLB's estimate of the CPU that a guest uses on a node with this clock. */
+/** Returns CSLB's estimate of the guest's CPU usage on a node with the given clock speed. */
 export function guestCpuMhz(guest: Guest, nodeMhz: number): number {
   return nodeMhz * guest.cpuUsedShare;
 }
 
-/** CSLB's weight of a running guest: how much of its own CPUs and memory it uses, at most `Number.MAX_SAFE_INTEGER`. */
+/**
+ * Returns CSLB's weight of a running guest, based on the utilisation of its own CPUs and memory. The result
+ * is capped at `Number.MAX_SAFE_INTEGER`.
+ */
 export function guestWeight(guest: Guest, nodeMhz: number, shares: WeightShares): number {
   const cpu = usedShare(Math.max(guestCpuMhz(guest, nodeMhz), LEAST_CPU_MHZ), nodeMhz * guest.cpuCount);
   const memory = usedShare(guest.memoryBytes, guest.memoryMaxBytes);
@@ -105,10 +116,10 @@ function usedShare(used: number, size: number): number {
   return Math.min(share, Number.MAX_SAFE_INTEGER);
 }
 
-/** Rounds to a whole number, halves to the even one: 0.5 to 0, 1.5 to 2. CSLB's weights are rounded this way. */
+/** Rounds half to even, as CSLB does for weights: 0.5 becomes 0, and 1.5 becomes 2. */
 export function roundHalfEven(value: number): number {
   const below = Math.floor(value);
-  // Exact: doubles with a fraction are below 2^52, where subtracting the floor loses nothing.
+  // This subtraction is exact, because doubles with a fractional part are below 2^52.
   const fraction = value - below;
   if (fraction < 0.5) return below;
   if (fraction > 0.5) return below + 1;

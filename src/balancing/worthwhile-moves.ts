@@ -3,17 +3,17 @@ import type { WeightImbalance } from './imbalance.ts';
 import { isSlightGain } from './minimum-gain.ts';
 import { type Outlook, withoutSetbacks } from './prediction.ts';
 
-/** The moves of CSLB. When no move is worth it, this also says what CSLB would do. */
+/** The moves that CSLB makes. If there are none, the other fields describe the rejected moves. */
 export interface CslbChoice extends Outlook {
-  /** The imbalance after the best moves that gain less than `minimumGain`; undefined where there are none. */
+  /** The imbalance after the best moves that gained less than `minimumGain`, if there were any. */
   readonly slight?: WeightImbalance | undefined;
-  /** Moves of the first choice that would only shift the load to another node. */
+  /** The initially chosen moves, which would only shift the load to another node. */
   readonly setbacks: readonly CslbMove[];
 }
 
 /**
- * The moves that CSLB chooses. While these gain too little or only shift the load, it chooses again without their guests. So a
- * tiny guest does not keep heavier ones on their node.
+ * Chooses CSLB's moves. If they gain too little or only shift the load, it retries without their guests, so
+ * that a tiny guest does not prevent heavier ones from moving.
  */
 export function chooseWorthwhileMoves(situation: CslbSituation): CslbChoice {
   const { imbalance, settings } = situation;
@@ -23,7 +23,8 @@ export function chooseWorthwhileMoves(situation: CslbSituation): CslbChoice {
   for (let chosen = first; chosen.length > 0; chosen = chooseMoves({ ...situation, sources })) {
     const outlook = withoutSetbacks(chosen, situation);
     const { moves, predicted } = outlook;
-    // An overloaded node keeps its weight until it has something free again (docs/development/decisions/overloaded-nodes.md).
+    // Relief is exempt from `minimumGain`, because a node's weight does not drop while it is overloaded
+    // (docs/development/decisions/overloaded-nodes.md).
     const relieves = moves.some(({ source }) => source.overloaded);
     if (relieves || (moves.length > 0 && !isSlightGain(imbalance, predicted, settings.minimumGain))) {
       return { ...outlook, setbacks: [] };

@@ -2,12 +2,12 @@ import type { Cluster, Guest, Load, OnlineNode } from './cluster.ts';
 import { comparedLoad, presentLoad, presentNodeLoad, sumOfLoads } from './load.ts';
 import type { BalanceSettings } from './plan.ts';
 
-/** ZFS keeps this share of a node's memory for its cache, unless it is configured otherwise. */
+/** The default minimum size of the ZFS ARC, as a fraction of the node's memory. */
 const KEPT_SHARE = 1 / 32;
 
 /**
- * The cluster with ZFS cache counted as free memory, because ZFS gives it back when guests need it. What guests use is never taken for
- * cache: the size of the cache may be some minutes old, or stated by a person.
+ * Counts the ZFS ARC as free memory, because ZFS releases it when guests need it. The ARC size may be stale
+ * or configured by hand, so a node's usage is never lowered below the total usage of its guests.
  */
 export function withoutZfsCache(
   cluster: Cluster,

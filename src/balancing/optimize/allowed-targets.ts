@@ -7,21 +7,21 @@ import { targetProfile } from '../target-profile.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
 /**
- * Whether a unit may go to a node, wherever all others are. This depends on HA's node affinities, required Pins,
- * storages and hardware. A large cluster has a million pairs, so each is checked only when it is needed, and only
- * once.
+ * The nodes to which each unit may go, regardless of where other units are. This depends on HA node
+ * affinities, required Pins, storages and hardware. A large cluster has a million unit-node pairs, so results
+ * are computed lazily and cached.
  */
 export interface AllowedTargets {
-  /** From the node that it is on in the cluster. */
+  /** Whether the unit may move from its current node to `node`. */
   allows(unit: number, node: number): boolean;
-  /** From a node to which an earlier migration of the plan brings it: that node's CPU counts as well. */
+  /** Whether the unit may move on to `node` from an intermediate `source`, whose CPU also matters. */
   allowsFrom(unit: number, source: number, node: number): boolean;
 }
 
 const ALLOWED = 1;
 const FORBIDDEN = 2;
 
-/** @param mayReceive By node: whether it takes guests at all. */
+/** Creates the lookup. `mayReceive` specifies for each node whether it accepts guests. */
 export function findAllowedTargets(
   units: readonly Unit[],
   nodes: readonly OnlineNode[],
@@ -59,8 +59,8 @@ export function findAllowedTargets(
 }
 
 /**
- * By unit: a row with an answer for each node. Ordinary guests of one node share a row if their
- * examinations are alike.
+ * Returns a cache row for each unit, with one entry for each node. Ordinary guests on the same node share a
+ * row if they have the same `targetProfile`.
  */
 function rowsOf(
   units: readonly Unit[],

@@ -7,26 +7,26 @@ import { totalPenalty } from './relief.ts';
 import type { Search } from './search.ts';
 
 /**
- * How hot the runs begin, in mean costs of a migration. Hot runs find the region of the best assignment, and the cool
- * one finds the best assignment there. In a large cluster, there is only time for the cool one.
+ * The initial temperature of each run, as a multiple of the mean migration cost. Hot runs find a promising
+ * region, and the cool run refines the result. A large cluster only has time for the cool run.
  */
 const RUNS = [1, 1, 0.25];
 const COOL_RUN = [0.25];
-/** How hot each run ends. */
+/** The final temperature of each run. */
 const COLD = 0.05;
-/** Changes of all runs together: this many for each pair of unit and node, up to a maximum. */
+/** The budget of random changes for each unit-node pair, shared by all runs. */
 const CHANGES_OF_PAIR = 2_000;
 const MOST_CHANGES = 500_000;
-/** With fewer changes for each pair, there is only the cool run. */
+/** If the budget allows fewer changes per pair than this, only the cool run is made. */
 const FEW_CHANGES_OF_PAIR = 200;
-/** Temperature and pressure change after this many changes. */
+/** The number of changes between updates of the temperature and the penalty price. */
 const STRIDE = 100;
 
 /**
- * Improves an assignment in place by simulated annealing. It makes random changes and at first also accepts some that
- * make things worse, later fewer and fewer. So it does not get stuck where no single change helps.
+ * Improves an assignment in place by simulated annealing. It accepts some random changes for the worse, with
+ * decreasing probability, to escape local optima.
  *
- * @param held By unit: 1 where it stays as it is assigned.
+ * @param held 1 for each unit that must keep its assigned node.
  */
 export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, search: Search): void {
   const { problem } = best;
@@ -39,7 +39,7 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
   const pressure = 3 / Math.min(...goal.weight);
   const present = worthOf(currentAssignment(problem));
   let worth = worthOf(best);
-  // No plan costs less than to migrate what must leave its node.
+  // The cost of moving the units that must leave their nodes is a lower bound for any plan.
   const least = problem.misplaced.reduce(
     (sum, count, unit) => (count > 0 ? sum + at(problem.migrationCost, unit) : sum),
     0,
@@ -62,7 +62,7 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
       if (change % STRIDE === 0) {
         if (search.isStopped()) return;
         walk.temperature = meanCost * hot * (COLD / hot) ** (change / changes);
-        // Loads outside of the goal cost more and more, until there are none.
+        // The price of loads outside the goal rises until all loads are within it.
         walk.pressure =
           totalPenalty(walk) > 1e-9 ? walk.pressure * 1.05 : Math.max(pressure / 6, walk.pressure / 1.05);
       }
@@ -72,12 +72,12 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
       worth = found;
       copyAssignment(assignment, best);
     }
-    // Most likely nothing helps. The operator plans such clusters again every few minutes.
+    // Further runs are unlikely to help, and the operator plans such a cluster again every few minutes.
     if (!isWorthwhile(worth, present, problem)) return;
   }
 }
 
-/** A quick check, because most assignments are not better. */
+/** Cheaply rules out most assignments before their full score is computed. */
 function mayBeBetter({ unmet, cost }: Assignment, worth: Worth): boolean {
   return unmet < worth.unmet || (unmet === worth.unmet && (cost < worth.cost - 1 || !isSatisfied(worth)));
 }

@@ -11,28 +11,28 @@ import { at } from './figures.ts';
 import type { Problem } from './problem.ts';
 import type { Rule, Rules } from './rules.ts';
 
-/** Where every unit is, and what follows from that. Only `moveUnit` changes it, in place. */
+/** The node of every unit, and the resulting loads and rule counts. `moveUnit` updates it in place. */
 export interface Assignment {
   readonly problem: Problem;
-  /** By unit: its node. */
+  /** The node of each unit. */
   readonly place: Int16Array;
-  /** By node and resource, as `Problem.used`. */
+  /** The usage by node and resource, laid out like `Problem.used`. */
   readonly used: Float64Array;
-  /** By node: memory that guests may still take; negative where the node is fuller than its reserve allows. */
+  /** The memory available to guests on each node. It is negative if the node is using its reserve. */
   readonly free: Float64Array;
-  /** By node, as `Problem.claimedMemory.left`. */
+  /** The memory that each node may still commit to guests. */
   readonly claimable: Float64Array;
-  /** By node, as `Problem.claimedCpus.left`. */
+  /** The CPUs that each node may still commit to guests. */
   readonly claimableCpus: Float64Array;
-  /** As `Problem.rules`. */
+  /** The guest counts for `Problem.rules`. */
   readonly rules: Readonly<Record<keyof Rules, CountedRules>>;
-  /** What it costs to migrate every unit that is not at its origin, in bytes. */
+  /** The total migration cost of all units that are not at their origin, in bytes. */
   cost: number;
-  /** Guests that must still leave their node, and guests that break required rules. */
+  /** The number of guests that still must leave their node or that break required rules. */
   unmet: number;
 }
 
-/** The assignment before any move. */
+/** Returns the assignment before any move. */
 export function currentAssignment(problem: Problem): Assignment {
   const { origin, room, claimedMemory, claimedCpus, misplaced } = problem;
   const rules = {
@@ -110,7 +110,7 @@ function shift(figures: Float64Array, amount: number, to: number, from: number):
   figures[from] = at(figures, from) - amount;
 }
 
-/** By how much `unmet` grows when the unit goes to the target. */
+/** Returns the change in `unmet` if the unit moves to the target. */
 export function unmetChange({ problem, place, rules }: Assignment, unit: number, target: number): number {
   const source = at(place, unit);
   if (source === target) return 0;
@@ -122,7 +122,7 @@ export function unmetChange({ problem, place, rules }: Assignment, unit: number,
   );
 }
 
-/** By how much the number of guests that break preferred rules grows when the unit goes to the target. */
+/** Returns the change in the number of guests that break preferred rules if the unit moves to the target. */
 export function unpreferredChange({ place, rules }: Assignment, unit: number, target: number): number {
   return allBrokenChange(rules.preferred, unit, at(place, unit), target);
 }
@@ -137,7 +137,7 @@ export function mustLeave({ misplaced }: Problem, unit: number): boolean {
   return at(misplaced, unit) > 0;
 }
 
-/** The separation to restore that has too many guests where the unit is; undefined when there is none. */
+/** Returns a repairable separation rule that has too many guests in the unit's domain, if there is one. */
 export function brokenSeparation(assignment: Assignment, unit: number): Rule | undefined {
   const node = at(assignment.place, unit);
   return rulesOf(assignment.rules.separations, unit).find(

@@ -11,25 +11,25 @@ import { searchRound } from './search-round.ts';
 import { smallestSpread } from './smallest-spread.ts';
 import { withStoppedWherePlentiful } from './stopped-guests.ts';
 
-/** How often a new search may continue from the end of the last one, while something is left to improve. */
+/** The maximum number of search rounds. Each round starts from the result of the previous one. */
 const MOST_ROUNDS = 8;
 
 export interface FoundAssignment {
-  /** The migrations that lead there, or as many of them as `maxMigrations` allows. */
+  /** The migrations that lead to the best assignment, truncated to `maxMigrations`. */
   readonly migrations: readonly Migration[];
-  /** Where these lead. */
+  /** The assignment after `migrations`. */
   readonly reached: Assignment;
-  /** Whether these are all. */
+  /** Whether `migrations` is the complete list. */
   readonly isWhole: boolean;
   /** Whether the timeout ended the search before it had found all migrations that obviously help. */
   readonly isPartial: boolean;
-  /** Where all migrations lead. */
+  /** The assignment after the complete list of migrations. */
   readonly whole: Assignment;
 }
 
 /**
- * The best assignment found, and the migrations that lead there. Undefined when none is better than the present one.
- * After these migrations, the next planning should find nothing more to do.
+ * Searches for the best assignment and the migrations that lead to it. Returns undefined if it finds none
+ * better than the current one. After the migrations, the next plan should be empty.
  */
 export function findBestAssignment(
   problem: Problem,
@@ -49,8 +49,9 @@ export function findBestAssignment(
 type SearchResult = Pick<FoundAssignment, 'migrations' | 'reached' | 'isPartial'>;
 
 /**
- * Containers do not restart for the last points of evenness, so a result that counted on them misses its aim.
- * This searches again with only the restarts that the result kept, and then with none that may be avoided.
+ * Makes up for dropped container restarts with live migrations. Restarts for marginal gains are removed after
+ * the search, so the result may miss its target spread. This searches again, first with only the remaining
+ * restarts, then with only the unavoidable ones.
  */
 function withLiveMigrations(problem: Problem, first: SearchResult, isTimeUp: TimeCheck): SearchResult {
   let best = first;
@@ -94,8 +95,8 @@ function searchInRounds(problem: Problem, isTimeUp: TimeCheck): SearchResult | u
 }
 
 /**
- * The migrations that lead to the end of the second ones: directly if possible, else first the one list and then the
- * other.
+ * Combines the migrations of two rounds. Returns a direct route to the second round's result if there is one,
+ * and otherwise both lists in sequence.
  */
 function joined(
   problem: Problem,
@@ -108,7 +109,7 @@ function joined(
   return straight.complete ? straight.migrations : [...first, ...second.migrations];
 }
 
-/** The problem of a cluster in which this assignment is the present one. */
+/** Returns the problem with the given assignment as its starting point. */
 function startingFrom(
   problem: Problem,
   { place, used, free, claimable, claimableCpus }: Assignment,
@@ -125,8 +126,8 @@ function startingFrom(
 }
 
 /**
- * Some units may never leave their drained nodes. So this sets aims that can be reached even if the load of these
- * units does not come to the other nodes. Returns the same problem if that changes nothing.
+ * Recomputes the target spreads without the load of units that are still on drained nodes, since those units
+ * may be unable to leave. Returns the same object if nothing changes.
  */
 function withoutUndrained(problem: Problem): Problem {
   const { capacity, used, demand, resources, counts, mayReceive, origin } = problem;
@@ -148,14 +149,14 @@ function withoutUndrained(problem: Problem): Problem {
 }
 
 /**
- * The first migrations, as many as the policy allows, without those at the end that only prepare for later ones. If
- * all of them only prepare, the plan keeps them: the next plan then has fewer left to make. Otherwise none would ever
- * begin.
+ * Truncates the migrations to the policy's limit, and drops trailing ones that only prepare for later
+ * migrations. If all of them are preparatory, they are kept, because otherwise no plan would ever make
+ * progress.
  */
 function firstOf(problem: Problem, migrations: readonly Migration[], most: number): readonly Migration[] {
   const goal = findLoadGoal(problem);
   const assignment = currentAssignment(problem);
-  // Units that a detour has brought somewhere.
+  // The units that are in the middle of a detour.
   const halfway = new Set<number>();
   const measure = () => [
     assignment.unmet,

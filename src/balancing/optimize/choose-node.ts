@@ -26,15 +26,18 @@ import { formUnits } from './unit.ts';
 
 /** The best node for a new guest, and why the others are worse. */
 export interface NodeChoice {
-  /** Undefined when no node may take the guest. */
+  /** The chosen node, or undefined if no node can take the guest. */
   readonly best: ConsideredNode | undefined;
-  /** Whether Optimize would leave the guest there. It may move the guest when the cluster is uneven or nearly full. */
+  /**
+   * Whether Optimize would leave the guest on the chosen node. It may not in an uneven or nearly full
+   * cluster.
+   */
   readonly stays: boolean;
   /** The resources of the best node that the guest would fill above `relieveAbove`. */
   readonly overfilled: readonly Resource[];
-  /** The best node once its stopped guests run too, if they would fill it above `relieveAbove`. */
+  /** The best node's load with its stopped guests running, if they would push it above `relieveAbove`. */
   readonly crowded: ConsideredNode | undefined;
-  /** First the nodes that may take the guest, the best first. Then the others by name. */
+  /** The other nodes: the eligible ones from best to worst, then the blocked ones by name. */
   readonly others: readonly RejectedNode[];
 }
 
@@ -42,15 +45,16 @@ export interface NodeChoice {
 export type ConsideredNode = Pick<NodeAssessment, 'name' | 'cpuUsedShare' | 'memoryUsedShare'>;
 
 export interface RejectedNode extends ConsideredNode {
-  /** Part of a sentence. */
+  /** A phrase that explains why the node was not chosen. */
   readonly whyNot: string;
 }
 
 /**
- * Chooses by the objective of Optimize: no required rule is broken, loads are even, preferred rules are kept. Of equally good
- * nodes it takes the one that is emptiest afterwards. It passes over a node from which Optimize would migrate the guest again.
+ * Chooses a node by Optimize's objective: required rules, then balance, then preferred rules. Ties go to the
+ * node with the lowest resulting utilisation. Nodes from which Optimize would move the guest again are
+ * avoided.
  *
- * @param shouldStop Asked now and then; once it says so, the best node so far is taken.
+ * @param shouldStop Polled during the search. Once it returns true, the best node so far is chosen.
  */
 export function chooseNode(
   { cluster, guest }: ExpectedGuest,
@@ -89,9 +93,9 @@ export function chooseNode(
 }
 
 /**
- * Chooses a node for each of several guests like this one, one after the other. Ends with the first guest that no node may take.
+ * Chooses nodes for several identical guests in turn. Stops at the first guest that no node can take.
  *
- * @param count At least 1.
+ * @param count The number of guests, at least 1.
  */
 export function chooseNodes(
   first: ExpectedGuest,
@@ -156,13 +160,13 @@ function withoutCapacity(node: ClusterNode): TargetBlock | undefined {
 
 interface RankedNode {
   readonly node: OnlineNode;
-  /** Of the assignment with the guest on this node. */
+  /** The score of the assignment with the guest on this node. */
   readonly worth: Worth;
-  /** The used share of its fuller resource, with the guest. */
+  /** The node's highest utilisation of any resource, including the guest. */
   readonly fullness: number;
 }
 
-/** The best first. */
+/** Ranks the eligible nodes, best first. */
 function rank(
   expected: ExpectedGuest,
   free: readonly OnlineNode[],
@@ -178,7 +182,7 @@ function rank(
     movable.filter(({ vmid }) => vmid !== guest.vmid),
     index,
   );
-  // The new guest is a unit even if it could not migrate later: it has yet to come to its first node.
+  // The new guest is a unit even if it cannot migrate, because it still needs its initial placement.
   const problem = buildProblem(cluster, [...others, { guest, companions: [] }], index, settings);
   const assignment = currentAssignment(problem);
   const unit = problem.units.findIndex((each) => each.guest.vmid === guest.vmid);
@@ -201,7 +205,7 @@ function loadWith({ guest }: ExpectedGuest, node: ClusterNode): ConsideredNode {
   return { name: node.name, ...usedShares(loadedWith(guest, node)) };
 }
 
-/** Why a node is not the best one, although it may take the guest. */
+/** Explains why an eligible node was not chosen. */
 function whyWorse(
   ranked: RankedNode,
   best: RankedNode,

@@ -8,9 +8,9 @@ import { isTolerable, isWithinAims } from './objective.ts';
 import { reliefOf } from './relief.ts';
 
 /**
- * Completes an assignment by greedy moves. First guests leave nodes where they must not stay. Then it separates
- * guests that must be apart, and then it evens out loads. For the last points of evenness, it breaks no preferred
- * rule.
+ * Improves an assignment with greedy moves. It moves guests off forbidden nodes, separates guests that must
+ * be apart, follows preferred rules and then balances the load. It breaks a preferred rule only to get within
+ * the tolerance.
  */
 export function complete(completion: Completion): void {
   moveMisplaced(completion);
@@ -45,7 +45,10 @@ function followPreferences(completion: Completion): void {
   }
 }
 
-/** The largest first: they fit on the fewest nodes. If others cannot make room for one, it tries that only for clearly smaller ones. */
+/**
+ * Moves the units that must leave their nodes, largest first, because those fit on the fewest nodes. If
+ * freeing capacity fails for a unit, it is tried again only for units of at most half that size.
+ */
 function moveMisplaced(completion: Completion): void {
   const { assignment, held } = completion;
   const { demand } = assignment.problem.room;
@@ -90,7 +93,7 @@ function bestMoveOf(completion: Completion, units: readonly number[]): ScoredMov
   return best;
 }
 
-/** The node where the unit evens out loads most, or unbalances them least. */
+/** Returns the node on which the unit improves the balance most, or harms it least. */
 function bestTarget(
   completion: Completion,
   unit: number,
@@ -111,8 +114,8 @@ function bestTarget(
 }
 
 /**
- * The relief that is worth the cost: it equals moving that much memory from a node with too much to one with too
- * little.
+ * Converts a cost in bytes to relief: the gain of moving that much memory from a node above its goal to a
+ * node below its goal.
  */
 function costAsRelief({ assignment, goal }: Completion, cost: number): number {
   const memory = assignment.problem.resources.findIndex(({ name }) => name === 'memory');

@@ -6,11 +6,11 @@ import { type Unit, unitGuests } from './unit.ts';
 
 /** Disks on local storage, which migrations copy. */
 export interface CopiedDisks {
-  /** By unit, then by storage: the bytes to copy. Units without local disks are left out. */
+  /** The bytes to copy, by unit and storage. Units without local disks have no entry. */
   readonly bytes: ReadonlyMap<number, ReadonlyMap<string, number>>;
-  /** By unit: the node that its disks are on now, whatever assignment a round of the search starts from. */
+  /** The node that really holds each unit's disks. Unlike `Problem.origin`, it is the same in every round. */
   readonly home: Int16Array;
-  /** How many bytes may be copied to a storage of the node. */
+  /** Returns how many bytes may be copied to a storage of the node. */
   readonly room: (storage: string, node: number) => number;
 }
 
@@ -29,10 +29,10 @@ export function findCopiedDisks(
 }
 
 /**
- * Whether the target has room for the unit's disks, besides those of all other units that the plan brings there. Disks that
- * leave the target do not count as free space, so the order of the migrations does not matter.
+ * Whether the target has space for the disks of this unit and of all other arriving units. Disks that leave
+ * the target do not count as free space, so the order of the migrations does not matter.
  *
- * @param place By unit: the node that the plan puts it on.
+ * @param place The planned node of each unit.
  */
 export function hasDiskRoom(
   { bytes, home, room }: CopiedDisks,

@@ -2,18 +2,18 @@ import { type CountMove, countUneven, moveCount, staysEven, unevenChange } from 
 import { at } from './figures.ts';
 import type { Rule, RulesOfKind } from './rules.ts';
 
-/** Rules of one kind, and where an assignment has their guests. */
+/** A group of rules with their guest counts under an assignment. */
 export interface CountedRules extends Pick<RulesOfKind, 'ofUnit'> {
   readonly rules: readonly CountedRule[];
 }
 
 export interface CountedRule {
   readonly rule: Rule;
-  /** By domain: how many of the guests are there. */
+  /** The number of the rule's guests in each domain. */
   readonly counts: Int16Array;
 }
 
-/** @param place By unit: its node. */
+/** Counts each rule's guests by domain. `place` holds the node of each unit. */
 export function countRules({ rules, ofUnit }: RulesOfKind, place: Int16Array): CountedRules {
   const counted = rules.map((rule) => ({ rule, counts: Int16Array.from(rule.fixed) }));
   for (const { rule, counts } of counted) {
@@ -25,17 +25,17 @@ export function countRules({ rules, ofUnit }: RulesOfKind, place: Int16Array): C
   return { rules: counted, ofUnit };
 }
 
-/** Those that apply to the unit. The functions below that the search calls most do without this list. */
+/** Returns the rules that apply to the unit. Hot paths iterate over `ofUnit` instead, to avoid allocating. */
 export function rulesOf({ rules, ofUnit }: CountedRules, unit: number): readonly CountedRule[] {
   return rules.length === 0 ? [] : (ofUnit[unit] ?? []).flatMap((position) => rules[position] ?? []);
 }
 
-/** How many guests of the rule move with the unit. */
+/** Returns how many of the rule's guests belong to the unit. */
 export function guestsOf({ several }: Rule, unit: number): number {
   return several.size === 0 ? 1 : (several.get(unit) ?? 1);
 }
 
-/** Counts the guests of the unit at another node. */
+/** Updates the counts for a unit's move between two nodes. */
 export function moveGuests({ rules, ofUnit }: CountedRules, unit: number, from: number, to: number): void {
   if (rules.length === 0) return;
   for (const position of ofUnit[unit] ?? []) {
@@ -47,7 +47,7 @@ export function moveGuests({ rules, ofUnit }: CountedRules, unit: number, from: 
   }
 }
 
-/** How many guests would have to go elsewhere for the rule to hold. */
+/** Returns how many guests would have to move to satisfy the rule. */
 export function countBroken({ rule, counts }: CountedRule): number {
   switch (rule.type) {
     case 'Affinity':
@@ -71,7 +71,7 @@ function countScattered(counts: Int16Array): number {
   return sum - most;
 }
 
-/** By how much `countBroken` grows, over all rules to restore, when the unit goes from one node to another. */
+/** Returns the change in `countBroken` over all repairable rules if the unit moves between two nodes. */
 export function allBrokenChange(
   { rules, ofUnit }: CountedRules,
   unit: number,
@@ -87,7 +87,7 @@ export function allBrokenChange(
   return change;
 }
 
-/** The same for one rule. It counts only what changes, because the search asks millions of times. */
+/** Returns the change in `countBroken` for one rule if the unit moves between two nodes. */
 export function brokenChange({ rule, counts }: CountedRule, unit: number, from: number, to: number): number {
   const [source, target] = [at(rule.domainOf, from), at(rule.domainOf, to)];
   if (source === target) return 0;
@@ -109,7 +109,7 @@ function scatteredChange(counts: Int16Array, { guests, source, target }: CountMo
   return before - after;
 }
 
-/** Whether rules that separate guests allow the unit the target. It may return to a node where it is not counted. */
+/** Whether the separation rules allow the unit's move. A unit may return to a node outside of all domains. */
 export function keepsApart({ rules, ofUnit }: CountedRules, unit: number, from: number, to: number): boolean {
   for (const position of ofUnit[unit] ?? []) {
     const counted = rules[position];
@@ -126,7 +126,7 @@ export function keepsApart({ rules, ofUnit }: CountedRules, unit: number, from: 
   return true;
 }
 
-/** Whether the node's domain has more of the guests than a rule that separates them allows. */
+/** Whether the node's domain has more guests than the separation rule allows. */
 export function hasTooMany({ rule, counts }: CountedRule, node: number): boolean {
   const most = rule.type === 'AntiAffinity' ? 1 : Math.min(...counts) + rule.maxSkew;
   return at(counts, at(rule.domainOf, node)) > most;

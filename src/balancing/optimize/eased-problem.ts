@@ -5,15 +5,15 @@ import { worthOf } from './objective.ts';
 import type { Problem } from './problem.ts';
 import { ROUNDING, spreadOf } from './spread.ts';
 
-/** Problems that ask for less, where the rest is not worth its migrations. */
+/** Relaxes a problem if solving it fully is not worth the migrations. */
 
-/** How much wider than possible a spread may be to save migrations, as a share of the tolerance. */
+/** How far a spread may exceed the best one found to save migrations, as a fraction of the tolerance. */
 const SPARED = 0.1;
 
 /**
- * The same problem with aims that are worth their cost, for a plan that has not reached its aims; undefined if it
- * has. Below the tolerance, the last points of evenness are not worth a migration each. With few large guests, no
- * plan can reach some aims at all.
+ * Relaxes the target spreads that a plan missed while staying within the tolerance. Returns undefined if
+ * there are none. Marginal gains below the tolerance are not worth a migration each, and with a few large
+ * guests a target may be unreachable.
  */
 export function withWorthwhileAims(problem: Problem, reached: Assignment): Problem | undefined {
   const { tolerance } = problem;
@@ -27,14 +27,17 @@ export function withWorthwhileAims(problem: Problem, reached: Assignment): Probl
   return isMissed ? { ...problem, resources } : undefined;
 }
 
-/** Of the node's capacity. Less makes no difference to a node that stays too full. */
+/**
+ * The minimum relief that justifies a migration off a node that stays too full, as a fraction of its
+ * capacity.
+ */
 const LEAST_RELIEF = 0.01;
 
 /**
- * The same problem, but guests stay on nodes that the plan leaves too full, if their departure would hardly help. Where many small migrations
- * relieve a node together, they are worth it.
+ * Holds small guests in place on nodes that the plan leaves too full anyway. Many small migrations are still
+ * allowed if together they bring a node below its thresholds.
  *
- * @param whole Where all migrations of the plan lead.
+ * @param whole The assignment after all migrations of the plan.
  */
 export function withoutSlightRelief(problem: Problem, whole: Assignment): Problem {
   if (overfullOf(whole) === 0 || worthOf(currentAssignment(problem)).intolerable > 0) return problem;
@@ -57,7 +60,7 @@ export function withoutSlightRelief(problem: Problem, whole: Assignment): Proble
 /** A guest is small if it uses less than these fractions of its node. */
 const SMALL_GUEST = { cpu: LEAST_RELIEF, memory: 0.02 };
 
-/** Returns the same problem, but small guests stay, and a spread within the tolerance may widen up to it. */
+/** Holds small guests in place. If the load is already even, spreads may widen up to the tolerance. */
 export function withoutSmallGuests(problem: Problem): Problem {
   const { origin, resources, demand, capacity, tolerance } = problem;
   const count = resources.length;

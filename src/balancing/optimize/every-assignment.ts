@@ -8,22 +8,22 @@ import { isBetter, isSatisfied, worthOf } from './objective.ts';
 import type { Problem } from './problem.ts';
 import type { Search } from './search.ts';
 
-/** With more assignments than this, the search does not try all of them. */
+/** The maximum number of assignments for an exhaustive search. */
 const MOST_ASSIGNMENTS = 20_000;
 
-/** Migrations from the present assignment to another one. */
+/** A sequence of migrations from the current assignment to another one. */
 interface Way {
-  /** Which assignment it leads to (`choicesOf`). */
+  /** The key of the resulting assignment (see `choicesOf`). */
   readonly key: number;
   readonly migrations: readonly Step[];
-  /** Of every migration. `Assignment.cost` leaves out detours. */
+  /** The cost of all migrations. Unlike `Assignment.cost`, it includes detours. */
   readonly cost: number;
 }
 
 /**
- * The cheapest migrations to the best assignment within reach, for a cluster small enough to try every way; undefined
- * for a larger one. It tries every migration from every assignment, because the most useful migration may take the
- * room that others need.
+ * Searches exhaustively for the cheapest migrations to the best reachable assignment. Returns undefined if
+ * the cluster is too large. It tries every migration from every assignment, because a greedy choice may use
+ * capacity that other guests need.
  */
 export function searchEveryAssignment(
   problem: Problem,
@@ -39,10 +39,10 @@ export function searchEveryAssignment(
   const costs = new Float64Array(MOST_ASSIGNMENTS).fill(Number.POSITIVE_INFINITY);
   costs[best.key] = best.cost;
   const ways = [best];
-  // The loop adds more.
+  // The array is a queue: the loop appends to it while iterating.
   for (const way of ways) {
     if (search.isStopped()) {
-      // The greedy search finds a first migration even after the timeout.
+      // Fall back to the greedy search, which finds one migration even after the timeout.
       if (best.migrations.length === 0) return undefined;
       break;
     }
@@ -72,15 +72,15 @@ export function searchEveryAssignment(
   return order.complete && itsCost <= best.cost + 1 ? order : orderOf(best.migrations, end);
 }
 
-/** A unit that may be on several nodes, each of which has a number. */
+/** A unit with several possible nodes. `keys` maps each node to its term in the assignment's key. */
 interface Choice {
   readonly unit: number;
   readonly keys: ReadonlyMap<number, number>;
 }
 
 /**
- * Each assignment has a different sum of the units' numbers; the present one has 0. Undefined when there are too many
- * assignments.
+ * Numbers the possible nodes of each unit, so that their sum is a unique key for each assignment. The current
+ * assignment has the key 0. Returns undefined if there are too many assignments.
  */
 function choicesOf(start: Assignment): readonly Choice[] | undefined {
   const { units, nodes, origin, allowedTargets, held } = start.problem;
@@ -99,7 +99,7 @@ function choicesOf(start: Assignment): readonly Choice[] | undefined {
   return choices;
 }
 
-/** Whether the unit would leave the others of a satisfied Affinity. */
+/** Whether moving the unit would break a satisfied Affinity. */
 function isInKeptAffinity(start: Assignment, unit: number): boolean {
   return rulesOf(start.rules.affinities, unit).some(
     (counted) => countBroken(counted) === 0 && Math.max(...counted.counts) > guestsOf(counted.rule, unit),

@@ -5,7 +5,7 @@ import type { Plan, SkippedGuest } from '../plan.ts';
 
 type Situation = Pick<Plan, 'imbalance' | 'unmet' | 'fullNodes' | 'idleBelow' | 'cutShort'>;
 
-/** Why the plan is empty although something is left to do; a sentence without its period. */
+/** Explains why the plan is empty although the cluster needs changes. The message has no final period. */
 export function describeExhaustion(
   { imbalance, unmet: { before: unmet }, fullNodes, idleBelow, cutShort }: Situation,
   skipped: readonly SkippedGuest[],

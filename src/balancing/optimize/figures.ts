@@ -1,15 +1,15 @@
 /**
- * The search keeps its numbers in plain arrays: by node, by unit, or by one of these and by resource. In the latter, the
- * figure of a node for a resource is at `node * resources.length + resource`.
+ * A typed array of the search, indexed by node or by unit. If it has a value for each resource, the index is
+ * `node * resources.length + resource`.
  */
 export type Figures = Float64Array | Int16Array;
 
-/** An element that exists: the search computes no index beyond the end. */
+/** Returns the element at the index, or 0 if the index is out of range. */
 export function at(figures: Figures, index: number): number {
   return figures[index] ?? 0;
 }
 
-/** Joins one array for each resource into one for all of them. */
+/** Interleaves one array per resource into a single array. */
 export function interleaved(columns: readonly Float64Array[]): Float64Array {
   const length = columns[0]?.length ?? 0;
   const figures = new Float64Array(length * columns.length);
@@ -21,7 +21,7 @@ export function interleaved(columns: readonly Float64Array[]): Float64Array {
   return figures;
 }
 
-/** The figures of one resource of several. */
+/** Extracts one resource's values from an interleaved array. */
 export function columnOf(figures: Float64Array, resource: number, resources: number): Float64Array {
   return figures.filter((_, index) => index % resources === resource);
 }

@@ -3,10 +3,10 @@ import type { Assignment } from './assignment.ts';
 import { at } from './figures.ts';
 import { ROUNDING } from './spread.ts';
 
-/** In a share of 1. */
+/** The number of half percentage points in 100 %. */
 export const HALF_POINTS = 200;
 
-/** How far nodes are above their marks, in half points, rounded up, all together. */
+/** Returns the total excess of all nodes over their thresholds, in half percentage points, rounded up. */
 export function overfullOf(assignment: Assignment): number {
   let sum = 0;
   for (let figure = 0; figure < assignment.used.length; figure += 1) {
@@ -15,7 +15,7 @@ export function overfullOf(assignment: Assignment): number {
   return sum;
 }
 
-/** The same for one resource of one node that uses so much less of it. */
+/** Returns the excess for one resource of one node, after subtracting `less` from its usage. */
 function overfullWith(
   { problem: { mark, capacity }, used }: Assignment,
   figure: number,
@@ -25,7 +25,7 @@ function overfullWith(
   return beyond > ROUNDING ? Math.ceil(beyond * HALF_POINTS - ROUNDING) : 0;
 }
 
-/** By how many half points the unit's departure brings its node closer to its marks. */
+/** Returns how much the unit's departure lowers its node's excess, in half percentage points. */
 export function relievedBy(assignment: Assignment, unit: number): number {
   const { problem, place } = assignment;
   const count = problem.resources.length;
@@ -38,7 +38,7 @@ export function relievedBy(assignment: Assignment, unit: number): number {
   return sum;
 }
 
-/** The nodes above their marks, for people. */
+/** Returns the nodes above their thresholds, as a plan reports them. */
 export function fullNodes({ problem, used }: Assignment): readonly FullNode[] {
   const { nodes, resources, mark, capacity, pressure } = problem;
   return nodes.flatMap(({ name }, node) =>
@@ -54,7 +54,7 @@ export function fullNodes({ problem, used }: Assignment): readonly FullNode[] {
   );
 }
 
-/** Whether the node stays at or below its marks when the unit comes, and does not wait for a resource already. */
+/** Whether the target stays within its thresholds after the unit arrives, and is not under pressure. */
 export function keepsMarks({ problem, used }: Assignment, unit: number, target: number): boolean {
   const { mark, demand, resources, pressure } = problem;
   const count = resources.length;
@@ -67,7 +67,7 @@ export function keepsMarks({ problem, used }: Assignment, unit: number, target: 
   return true;
 }
 
-/** Whether the unit was on a node above its marks. */
+/** Whether the unit's origin was above its thresholds before any move. */
 export function isFromFullNode(
   { problem: { mark, used, origin, resources } }: Assignment,
   unit: number,

@@ -5,10 +5,10 @@ import { type Balancing, mostReliefOf, penaltyOf, penaltyWith } from './relief.t
 import type { Search } from './search.ts';
 import { MIGRATION_COST_BYTES } from './unit.ts';
 
-/** An assignment that greedy moves complete. */
+/** The state of a greedy search. */
 export interface Completion extends Balancing {
   readonly search: Search;
-  /** By unit: 1 where it stays as it is assigned. */
+  /** 1 for each unit that must keep its assigned node. */
   readonly held: Uint8Array;
   /** Whether moves may break preferred rules, to bring spreads within the tolerance. */
   readonly atAnyPrice?: boolean;
@@ -17,7 +17,7 @@ export interface Completion extends Balancing {
 export interface ScoredMove {
   readonly unit: number;
   readonly target: number;
-  /** Relief for its cost. */
+  /** The move's relief relative to its cost. */
   readonly score: number;
 }
 
@@ -25,8 +25,8 @@ export interface ScoredMove {
 const LEAST_RELIEF = 1e-9;
 
 /**
- * Makes the move that brings the worst node closest to its goal for its cost. If that node has no such move, tries
- * the next worst. False when no move helps.
+ * Makes the move with the best ratio of relief to cost for the node that is furthest from its goal. If no
+ * move helps that node, it tries the next one. Returns false if no move helps any node.
  */
 export function makeBestMove(completion: Completion): boolean {
   const { assignment } = completion;
@@ -43,7 +43,7 @@ export function makeBestMove(completion: Completion): boolean {
   return false;
 }
 
-/** The best move of a unit that leaves the node, where that has too much, or comes to it, where it has too little. */
+/** Returns the best move off a node that is above its goal, or onto a node that is below its goal. */
 function bestMoveAt(completion: Completion, penalties: Float64Array, node: number): ScoredMove | undefined {
   const { assignment, goal, held, atAnyPrice } = completion;
   const { place, problem } = assignment;
@@ -63,7 +63,7 @@ function bestMoveAt(completion: Completion, penalties: Float64Array, node: numbe
     if (held[unit] === 1 || !(leaves ? above : below)) continue;
     const relief = penalty - penaltyWith(completion, node, unit, leaves ? -1 : 1);
     if (!leaves && relief <= LEAST_RELIEF) continue;
-    // There are millions of moves. Most cannot be the best one, whatever the other node gains.
+    // There are millions of moves, so skip units whose upper bound cannot beat the best move.
     const most = relief + mostReliefOf(completion, unit);
     if (most <= LEAST_RELIEF || most <= (best?.score ?? 0) * leastCost(assignment, unit)) continue;
     if (!leaves) {
@@ -78,7 +78,7 @@ function bestMoveAt(completion: Completion, penalties: Float64Array, node: numbe
   return best;
 }
 
-/** Whether some resource of the node is beyond its bound, above for 1 and below for -1. */
+/** Whether any resource of the node is above (direction 1) or below (direction -1) its bound. */
 function isBeyond(
   { problem, used }: Assignment,
   bounds: Float64Array,
@@ -92,14 +92,14 @@ function isBeyond(
   return false;
 }
 
-/** The cost of the move, for its score. Moving a unit on, or back, adds no migration, but still costs a little. */
+/** Returns the cost for scoring a move. Moving a unit again or back adds no migration, so it costs little. */
 function costOf({ problem, place }: Assignment, unit: number, target: number): number {
   const home = at(problem.origin, unit);
   if (target === home) return MIGRATION_COST_BYTES / 16;
   return at(place, unit) === home ? at(problem.migrationCost, unit) : MIGRATION_COST_BYTES / 4;
 }
 
-/** No move of the unit costs less. */
+/** Returns a lower bound for the cost of any move of the unit. */
 function leastCost({ problem, place }: Assignment, unit: number): number {
   const moved = at(place, unit) !== at(problem.origin, unit);
   return moved ? MIGRATION_COST_BYTES / 16 : at(problem.migrationCost, unit);

@@ -2,21 +2,21 @@ import { at } from './figures.ts';
 import type { Problem } from './problem.ts';
 
 /**
- * The range in which the load of each node should be: for each resource from some level to that level plus the aim,
- * as used shares. When all nodes are in it, the spread is within its aim. So each node can be judged alone: it has
- * too much, too little, or neither.
+ * The desired load range of each node. For each resource, utilisation should be between a common level and
+ * that level plus the target spread. If every node is in range, the target is met, so the search can evaluate
+ * each node separately.
  */
 export interface LoadGoal {
-  /** By resource: the lowest used share. */
+  /** The lowest desired utilisation of each resource. */
   readonly level: Float64Array;
-  /** By node and resource; infinite for nodes that do not count. */
+  /** The bounds by node and resource. They are infinite for drained nodes. */
   readonly low: Float64Array;
   readonly high: Float64Array;
-  /** By resource: the penalty for each byte or CPU outside of the range. */
+  /** The penalty for each byte or CPU outside the range, by resource. */
   readonly weight: Float64Array;
 }
 
-/** The goal that needs the least moving: some nodes have as much too much as others have too little. */
+/** Returns the goal that requires moving the least load. */
 export function findLoadGoal(problem: Problem): LoadGoal {
   const { resources, capacity } = problem;
   const goal: LoadGoal = {
@@ -47,8 +47,8 @@ export function setLevel(problem: Problem, goal: LoadGoal, resource: number, lev
 }
 
 /**
- * The most that a node should have: up to `relieveAbove`, unless even the lowest level is above that. A node that waits for the resource
- * may have less than others.
+ * Returns the upper bound of a node's range. It is capped at the node's threshold, but falls below the common
+ * level only if the node is under pressure.
  */
 function highest({ capacity, mark, pressure }: Problem, figure: number, level: number, aim: number): number {
   const full = at(capacity, figure);
@@ -58,12 +58,12 @@ function highest({ capacity, mark, pressure }: Problem, figure: number, level: n
 
 const BISECTIONS = 40;
 
-/** Sets the level at which some nodes have as much too much as others have too little. */
+/** Sets the level at which the total load above the range equals the total shortfall below it. */
 function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
   const { used, capacity } = problem;
   const leaving = leavingDemand(problem, resource);
   const average = (countedSum(problem, used, resource) + leaving) / countedSum(problem, capacity, resource);
-  // The average load is within every goal that can be reached.
+  // Every reachable range contains the average load.
   let [lower, upper] = [average - aimOf(problem, resource), average];
   for (let step = 0; step < BISECTIONS; step += 1) {
     const level = (lower + upper) / 2;
@@ -74,7 +74,7 @@ function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
   setLevel(problem, goal, resource, (lower + upper) / 2);
 }
 
-/** What nodes have above the goal, less what others lack below it. */
+/** Returns the total load above the goal minus the total shortfall below it. */
 function surplus({ counts, resources, used }: Problem, { low, high }: LoadGoal, resource: number): number {
   let sum = 0;
   for (let figure = resource; figure < counts.length * resources.length; figure += resources.length) {
@@ -84,7 +84,7 @@ function surplus({ counts, resources, used }: Problem, { low, high }: LoadGoal, 
   return sum;
 }
 
-/** What drained nodes have to give to the others. */
+/** Returns the load that must move from drained nodes to the others. */
 function leavingDemand({ counts, misplaced, origin, demand, resources }: Problem, resource: number): number {
   let sum = 0;
   for (let unit = 0; unit < origin.length; unit += 1) {

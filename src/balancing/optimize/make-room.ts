@@ -3,18 +3,19 @@ import { at } from './figures.ts';
 import type { Completion } from './greedy-move.ts';
 import { mayBeWithoutRoom } from './may-move.ts';
 
-/** Less is a rounding error. */
+/** Smaller amounts of memory are treated as rounding errors. */
 const LEAST_BYTES = 2 ** 20;
 
-/** Moves a unit that breaks a rule or must leave its node, although no node has room for it. */
+/** Places a unit that has to move but fits on no node, by moving other units out of the way. */
 export function placeByMakingRoom(completion: Completion, unit: number): boolean {
   const target = roomiestTarget(completion.assignment, unit);
   return target !== undefined && gatherByMakingRoom(completion, [unit], target);
 }
 
 /**
- * Moves units to a node without room for them, and others from there until all have room. Free memory often lies in pieces on many
- * nodes. Changes nothing and returns false if it finds no way, or if that helps no rule and no drain.
+ * Moves units to a target that lacks memory for them, then moves other units until everything fits. This
+ * helps if free memory is fragmented across nodes. It reverts all moves and returns false if it fails, or if
+ * the result helps no rule or drain.
  */
 export function gatherByMakingRoom(
   completion: Completion,
@@ -50,7 +51,7 @@ function roomiestTarget(assignment: Assignment, unit: number): number | undefine
   return best === -1 || total < demand ? undefined : best;
 }
 
-/** By how many bytes the guests that came to the node are too many for it. */
+/** Returns by how many bytes the arriving guests exceed the node's available memory. */
 function crowdingOf({ problem, free }: Assignment, node: number): number {
   return Math.min(0, at(problem.room.free, node)) - at(free, node);
 }
@@ -64,14 +65,14 @@ function mostCrowdedNode(assignment: Assignment): number | undefined {
   return crowded;
 }
 
-/** A unit that leaves a crowded node, and a smaller one that may come for it. */
+/** A unit that leaves a crowded node, optionally swapped with a smaller `partner`. */
 interface Exchange {
   readonly unit: number;
   readonly target: number;
   readonly partner: number | undefined;
 }
 
-/** The exchange that relieves the crowded node most for its cost. */
+/** Returns the exchange with the best ratio of relief to cost for the crowded node. */
 function bestExchange({ assignment, held }: Completion, crowded: number): Exchange | undefined {
   const { problem, free, place } = assignment;
   const { taken } = problem.room;
@@ -101,7 +102,7 @@ function bestExchange({ assignment, held }: Completion, crowded: number): Exchan
   return best;
 }
 
-/** What it costs that the unit moves on: nothing more if it has moved already, but a little for the order of moves. */
+/** Returns the cost of moving the unit. A unit that has already moved adds no migration, so it costs less. */
 function addedCost({ problem, place }: Assignment, unit: number): number {
   const cost = at(problem.migrationCost, unit);
   return at(place, unit) === at(problem.origin, unit) ? cost : cost / 4;

@@ -9,14 +9,14 @@ import { isFromFullNode, keepsMarks } from './full-nodes.ts';
 const SLACK_BYTES = 1;
 
 /**
- * Whether the unit may be on the target, given the present assignment. The search uses this. `mayMigrate` decides
- * whether the unit can get there, and whether that breaks an Affinity on the way.
+ * Whether the search may assign the unit to the target. `mayMigrate` later decides whether the unit can get
+ * there without breaking an Affinity on the way.
  */
 export function mayMoveUnit(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, free, place } = assignment;
   if (target === at(problem.origin, unit)) {
     if (at(place, unit) === target) return true;
-    // Back to its origin: that node may become as full as it was, but no fuller.
+    // If a unit returns to its origin, that node may become as full as it was, but no fuller.
     const before = Math.min(0, at(problem.room.free, target));
     return (
       !mustLeave(problem, unit) &&
@@ -31,7 +31,7 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
   return isUrgent(assignment, unit, target) && !hasSuitableTarget(assignment, unit);
 }
 
-/** Whether the unit may be on the target once others make room for it. */
+/** Whether the unit may be on the target, ignoring free memory. */
 export function mayBeWithoutRoom(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, place } = assignment;
   if (!keepsSeparations(assignment, unit, target)) return false;
@@ -39,7 +39,7 @@ export function mayBeWithoutRoom(assignment: Assignment, unit: number, target: n
   return problem.allowedTargets.allows(unit, target) && hasDiskRoom(problem.copiedDisks, place, unit, target);
 }
 
-/** Whether the unit may go to another node than its origin, suitable or not. */
+/** Whether the unit meets the hard constraints on a node other than its origin. */
 function fits(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, place } = assignment;
   return (
@@ -51,7 +51,7 @@ function fits(assignment: Assignment, unit: number, target: number): boolean {
   );
 }
 
-/** Whether the unit may go to the target for the sake of balance alone. Urgent migrations need no suitable one. */
+/** Whether the unit meets the soft constraints on the target. Only urgent migrations may ignore them. */
 function isSuitable(assignment: Assignment, unit: number, target: number): boolean {
   const { left, absorbsPeaks } = assignment.problem;
   const isAvoided = left[unit]?.includes(target) === true || absorbsPeaks?.(unit, target) === false;
@@ -60,7 +60,7 @@ function isSuitable(assignment: Assignment, unit: number, target: number): boole
   );
 }
 
-/** Whether the policy allows the memory and CPUs that running guests on the target would be configured with. */
+/** Whether the target stays within the policy's overcommit limits with the unit on it. */
 function isClaimable(
   { problem, claimable, claimableCpus, place }: Assignment,
   unit: number,
@@ -93,7 +93,7 @@ function hasSuitableTarget(assignment: Assignment, unit: number): boolean {
   );
 }
 
-/** Whether the unit can migrate to the target now, from where the migrations before it have left it, without breaking a rule. */
+/** Whether the unit can migrate to the target as the next step after `reached`, without breaking a rule. */
 export function mayMigrate(reached: Assignment, unit: number, target: number): boolean {
   return (
     fits(reached, unit, target) &&
@@ -109,12 +109,12 @@ function hasRoom({ problem: { room }, free }: Assignment, unit: number, target: 
   return at(free, target) >= demand || (demand === 0 && room.stopped[unit] === true);
 }
 
-/** Whether no rule that separates guests forbids the unit the target. */
+/** Whether all separation rules allow the unit on the target. */
 function keepsSeparations({ rules, place }: Assignment, unit: number, target: number): boolean {
   return keepsApart(rules.separations, unit, at(place, unit), target);
 }
 
-/** Whether the unit's move leaves no Affinity more broken than it is. */
+/** Whether the unit's move makes no Affinity worse. */
 function keepsAffinities(assignment: Assignment, unit: number, target: number): boolean {
   const source = at(assignment.place, unit);
   return rulesOf(assignment.rules.affinities, unit).every(

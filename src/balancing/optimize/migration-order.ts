@@ -6,7 +6,7 @@ import type { Problem } from './problem.ts';
 import type { Search } from './search.ts';
 import { createWaitingUnits } from './waiting-units.ts';
 
-/** A unit that goes from one node to another, by their positions in the problem. */
+/** A unit's move between two nodes. All three fields are indexes into the problem. */
 export interface Step {
   readonly unit: number;
   readonly source: number;
@@ -15,7 +15,7 @@ export interface Step {
 
 /** A migration of a plan. */
 export interface Migration extends Step {
-  /** Whether it only makes room: a later migration takes the unit on from there. */
+  /** Whether the target is temporary: the move frees capacity, and the unit migrates again later. */
   readonly detour: boolean;
   /** What the migration is for, if the average loads do not show that. */
   readonly purpose?: string;
@@ -23,22 +23,24 @@ export interface Migration extends Step {
 
 export interface MigrationOrder {
   readonly migrations: readonly Migration[];
-  /** Where everything is after them. */
+  /** The assignment after the migrations. */
   readonly reached: Assignment;
-  /** Whether every unit is where it was wanted. */
+  /** Whether every unit has reached its desired node. */
   readonly complete: boolean;
-  /** Whether the timeout left only the first of the migrations that help. */
+  /** Whether the timeout truncated the list of useful migrations. */
   readonly isPartial?: boolean;
 }
 
 /**
- * Puts the migrations that lead to `wanted` in an order in which each target has room when its guest comes, and no
- * rule breaks on the way. First come migrations that relieve full nodes, then those that restore rules or leave drained
- * nodes, then those that even out loads most. If the rest wait for each other, one unit makes a detour. Leaves out units that cannot get where they
- * are wanted. When the time is over, the order ends early, but not before its first migration: otherwise a huge
- * cluster would never get a plan.
+ * Orders the migrations that lead to `wanted`, so that each target has capacity at each step and no rule
+ * breaks on the way. Relief of full nodes comes first, then rules and drains, then the largest gains in
+ * balance.
  *
- * @param wanted By unit: the node where it is wanted.
+ * If the remaining units block each other, one makes a detour. Units that cannot reach their node are
+ * omitted. A timeout truncates the list, but only after the first migration, so that a huge cluster still
+ * gets a plan.
+ *
+ * @param wanted The desired node of each unit.
  */
 export function orderMigrations(
   problem: Problem,
@@ -50,7 +52,7 @@ export function orderMigrations(
   const migrations: Migration[] = [];
   const waiting = createWaitingUnits({ assignment: reached, goal }, wanted);
   let detours = waiting.units.size;
-  // A detour that no other migration follows would be of no use.
+  // Never stop right after a detour, which is useless without the next migration.
   while (waiting.units.size > 0 && (migrations.at(-1)?.detour !== false || !search.isOver())) {
     const next = waiting.next();
     const migration =
@@ -66,7 +68,7 @@ export function orderMigrations(
   return { migrations, reached, complete: waiting.units.size === 0 };
 }
 
-/** The order of migrations that are possible one after the other. */
+/** Wraps a feasible sequence of steps in a `MigrationOrder`, and marks the detours. */
 export function orderOf(migrations: readonly Step[], reached: Assignment): MigrationOrder {
   const isDetour = ({ unit }: Step, position: number) =>
     migrations.slice(position + 1).some((later) => later.unit === unit);
@@ -77,14 +79,14 @@ export function orderOf(migrations: readonly Step[], reached: Assignment): Migra
   };
 }
 
-/** Where everything is after these migrations. */
+/** Returns the assignment after the migrations. */
 export function reachedBy(problem: Problem, migrations: readonly Step[]): Assignment {
   const reached = currentAssignment(problem);
   for (const { unit, target } of migrations) moveUnit(reached, unit, target);
   return reached;
 }
 
-/** The same, or undefined if one of the migrations is not possible when its turn comes. */
+/** Returns the assignment after the migrations, or undefined if one of the steps is not allowed. */
 export function reachedIfPossible(problem: Problem, migrations: readonly Step[]): Assignment | undefined {
   const reached = currentAssignment(problem);
   for (const { unit, target } of migrations) {
@@ -94,7 +96,7 @@ export function reachedIfPossible(problem: Problem, migrations: readonly Step[])
   return reached;
 }
 
-/** The cheapest detour that lets another unit go where it is wanted. */
+/** Returns the cheapest detour that lets another unit reach its desired node. */
 function findDetour(
   reached: Assignment,
   wanted: Int16Array,

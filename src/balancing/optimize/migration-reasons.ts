@@ -8,7 +8,7 @@ import { type Migration, reachedBy } from './migration-order.ts';
 import type { Problem } from './problem.ts';
 import { sharesOf, spreadOf } from './spread.ts';
 
-/** A sentence for each migration. It says what the migration is for and what it changes, at the moment of its turn. */
+/** Returns a message for each migration, with its purpose and its effect at that step of the plan. */
 export function describeMigrations(problem: Problem, migrations: readonly Migration[]): readonly string[] {
   const before = currentAssignment(problem);
   const after = currentAssignment(problem);
@@ -29,7 +29,7 @@ export function describeMigrations(problem: Problem, migrations: readonly Migrat
   });
 }
 
-/** The required rule that the migration restores, or the node that it helps to drain. */
+/** Describes the purpose of a migration that is a detour, repairs a required rule or drains a node. */
 function restoredBy(
   before: Assignment,
   end: Assignment,
@@ -53,14 +53,14 @@ function restoredBy(
   const ended = rulesOf(end.rules.affinities, unit);
   const affinity = rulesOf(before.rules.affinities, unit).find((counted, position) => {
     const then = ended[position] ?? counted;
-    // Its guests come together on the target.
+    // The rule counts only if the plan gathers its guests on this target.
     return countBroken(then) < countBroken(counted) && Math.max(...then.counts) === at(then.counts, target);
   });
   if (affinity === undefined) return undefined;
   return `${affinity.rule.title} keeps it together with guests on ${problem.nodes[target]?.name}`;
 }
 
-/** The full node that the guest leaves. */
+/** Describes the purpose of a migration off a full node. */
 function relievedBy(before: Assignment, { source }: Migration): string | undefined {
   const { name } = before.problem.nodes[source] ?? {};
   const full = fullNodes(before).find((node) => node.name === name);
@@ -77,7 +77,7 @@ function preferredBy(before: Assignment, end: Assignment, { unit }: Migration): 
   return kept && `${kept.rule.title} prefers it elsewhere`;
 }
 
-/** Whether source and target come closer to each other in some resource. */
+/** Whether the migration narrows the gap between source and target for any resource. */
 function isEvening(before: Assignment, after: Assignment, { source, target }: Migration): boolean {
   const distances = (assignment: Assignment) => {
     const there = sharesOf(assignment, target);
@@ -87,7 +87,7 @@ function isEvening(before: Assignment, after: Assignment, { source, target }: Mi
   return distances(before).some((distance, resource) => (then[resource] ?? 0) < distance);
 }
 
-/** The purpose of a migration that does not help by itself. */
+/** Describes the purpose of a migration that only helps together with later ones. */
 function helpOf({ nodes }: Problem, { source }: Migration, later: readonly Migration[]): string {
   return later.some(({ target }) => target === source)
     ? `makes room on ${nodes[source]?.name} for another guest`
@@ -108,7 +108,7 @@ function effectOf(before: Assignment, after: Assignment, { source, target }: Mig
     .join('; ');
 }
 
-/** `23.4% to 20.1%`. */
+/** Formats a change, such as `23.4% to 20.1%`. */
 function changeText(before: number, after: number): string {
   const [from, to] = [formatPercent(before), formatPercent(after)];
   return from === to ? from : `${from} to ${to}`;

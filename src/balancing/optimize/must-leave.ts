@@ -5,21 +5,24 @@ import { haNodeBlock } from '../ha-placement.ts';
 import type { BalanceSettings } from '../plan.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
-/** How many guests of the unit must leave their node, because it is drained or a rule forbids it. */
+/** Returns how many guests of the unit must leave their node because of a drain or a rule. */
 export function countMisplaced(unit: Unit, index: ClusterIndex, { placement }: BalanceSettings): number {
   const guests = unitGuests(unit);
   if (isDrained(unit.guest.node, placement)) return guests.length;
   return guests.filter((guest) => ruleAgainstGuest(guest, index) !== undefined).length;
 }
 
-/** The rule that forbids the node of one of its guests, for people; undefined where none does. */
+/** Names the rule that forbids the unit's current node, if there is one. */
 export function ruleAgainst(unit: Unit, index: ClusterIndex): string | undefined {
   return unitGuests(unit)
     .map((guest) => ruleAgainstGuest(guest, index))
     .find((rule) => rule !== undefined);
 }
 
-/** A required Pin, or a strict node affinity of HA. While HA has no better node for the guest, it may stay. */
+/**
+ * Names the required placement rule or strict HA node affinity that forbids the guest's node. An HA rule
+ * counts only if HA has a better node for the guest.
+ */
 function ruleAgainstGuest(guest: Guest, index: ClusterIndex): string | undefined {
   const { vmid, node } = guest;
   const pin = pinAgainst(vmid, node, index);
@@ -37,10 +40,10 @@ function pinAgainst(vmid: number, node: string, index: ClusterIndex) {
 }
 
 /**
- * How many guests must leave their node, because it is drained or a Pin forbids it, but may not move. No search can help
- * them. Until they are gone, the node is not empty or the rule is broken. Templates do not count.
+ * Counts the guests that must leave their node because of a drain or a Pin, but cannot move. They keep the
+ * drain incomplete or the rule broken, whatever the search finds. Templates do not count.
  *
- * @param units What may move.
+ * @param units The movable units.
  */
 export function countStuckGuests(
   { guests, unreadable }: Pick<Cluster, 'guests' | 'unreadable'>,

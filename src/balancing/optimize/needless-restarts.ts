@@ -7,8 +7,8 @@ import { isWithinTolerance, searchedImbalance } from './spread.ts';
 import { mustRestart, unitGuests } from './unit.ts';
 
 /**
- * The same migrations without those of running containers that only lower spreads within the tolerance. A container is down while it migrates,
- * which the last points of evenness are not worth. But a plan that gained too little without them would not be made at all.
+ * Removes migrations of running containers that only improve spreads within the tolerance, which is not worth
+ * the downtime. A restart is kept if the plan would fall below `minimumGain` without it.
  */
 export function withoutNeedlessRestarts(
   problem: Problem,
@@ -32,7 +32,7 @@ export function withoutNeedlessRestarts(
   return kept;
 }
 
-/** Returns `Problem.held` with all running containers, except those of `allowed` and those that must leave. */
+/** Adds all running containers to `Problem.held`, except those in `allowed` and those that must leave. */
 export function holdContainers(problem: Problem, allowed: readonly Migration[]): Uint8Array {
   const free = new Set(allowed.map(({ unit }) => unit));
   return problem.held.map((value, unit) =>

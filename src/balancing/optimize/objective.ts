@@ -6,25 +6,28 @@ import { HALF_POINTS, overfullOf } from './full-nodes.ts';
 import type { CountedResource, Problem } from './problem.ts';
 import { isIdle, ROUNDING, spreadOf } from './spread.ts';
 
-/** What makes one assignment better than another. The first figure that differs decides; less is better. */
+/** The score of an assignment. Scores are compared field by field in this order, and lower is better. */
 export interface Worth {
-  /** Guests that must leave their node, and guests that break required rules. */
+  /** The number of guests that must leave their node or that break required rules. */
   readonly unmet: number;
-  /** How far nodes are above `relieveAbove`, in half points, rounded up. */
+  /** How far nodes exceed `relieveAbove`, in half percentage points, rounded up. */
   readonly overfull: number;
-  /** By how many GiB and CPUs guests are configured with more than the limits of nodes. Only necessary migrations lead there. */
+  /** The committed GiB and CPUs above the overcommit limits. Only urgent migrations can raise this value. */
   readonly overcommitted: number;
-  /** How far spreads are beyond the tolerance, in half points, rounded up: a smaller difference is not worth a migration. */
+  /**
+   * How far spreads exceed the tolerance, in half percentage points, rounded up. A smaller difference is not
+   * worth a migration.
+   */
   readonly intolerable: number;
-  /** Guests that break preferred rules. */
+  /** The number of guests that break preferred rules. */
   readonly unpreferred: number;
-  /** How far spreads are beyond their aims, in half points, rounded up. */
+  /** How far spreads exceed their targets, in half percentage points, rounded up. */
   readonly excess: number;
-  /** Of the migrations that lead there, in bytes. */
+  /** The cost of the migrations, in bytes. */
   readonly cost: number;
 }
 
-/** More than all spreads together. */
+/** The penalty for a spread above `Problem.ceiling`. It outweighs the sum of all spreads. */
 const TOO_WIDE = 1_000_000;
 
 export function worthOf(assignment: Assignment): Worth {
@@ -50,7 +53,7 @@ export function isBetter(worth: Worth, than: Worth): boolean {
   return worth.cost < than.cost - 1;
 }
 
-/** The same without the evenness of the load. */
+/** Returns the score without its balance components. */
 export function withoutBalance(worth: Worth): Worth {
   return { ...worth, intolerable: 0, excess: 0 };
 }
@@ -59,13 +62,11 @@ export function isBetterWhateverItCosts(worth: Worth, than: Worth): boolean {
   return isBetter({ ...worth, cost: 0 }, { ...than, cost: 0 });
 }
 
-/**
- * Whether a plan that leads there may be worth making. One that only evens out the load must gain at least `minimumGain`.
- */
+/** Whether an improvement may justify a plan. A plan that only balances must gain at least `minimumGain`. */
 export function isWorthwhile(worth: Worth, than: Worth, { minimumGain }: Problem): boolean {
   if (!isBetterWhateverItCosts(worth, than)) return false;
   const isMore = isBetterWhateverItCosts(withoutBalance(worth), withoutBalance(than));
-  // Rounded up, each resource may show up to a step less than it has gained.
+  // Rounding can hide up to one half point of gain for each of the two resources.
   return isMore || than.excess - worth.excess + 2 >= minimumGain * HALF_POINTS;
 }
 
@@ -85,12 +86,14 @@ function overcommittedOf({ problem: { counts }, claimable, claimableCpus }: Assi
   );
 }
 
-/** Whether no node is too full and no spread beyond its aim. */
+/** Whether no node is too full and no spread exceeds its target. */
 export function isWithinAims(assignment: Assignment): boolean {
   return overfullOf(assignment) === 0 && excessOf(assignment, ({ aim }) => aim) === 0;
 }
 
-/** Whether no node is too full and no spread beyond the tolerance, or beyond what any plan could reach. */
+/**
+ * Whether no node is too full, and every spread is within the tolerance or as low as any plan could get it.
+ */
 export function isTolerable(assignment: Assignment): boolean {
   return overfullOf(assignment) === 0 && intolerableOf(assignment) === 0;
 }

@@ -33,10 +33,11 @@ import { explainStayingGuests } from './staying-guests.ts';
 import { formUnits, memoryDemandBytes } from './unit.ts';
 
 /**
- * Plans the cheapest migrations that restore rules, drain nodes, relieve full ones and bring all resources that count within
- * the tolerance. The same cluster and settings give the same plan, in whatever order their lists are, unless `shouldStop` cuts the search short.
+ * Plans the cheapest migrations that repair rules, drain nodes, relieve full nodes and bring all weighted
+ * resources within the tolerance. Unless it times out, the plan is deterministic and independent of the order
+ * of the input lists.
  *
- * @param shouldStop Asked now and then; once it says so, the best plan found so far is made.
+ * @param shouldStop Polled during the search. Once it returns true, the best plan so far is returned.
  */
 export function planOptimize(
   cluster: Cluster,
@@ -62,11 +63,11 @@ const WAITS_FOR_ROOM = 'other nodes would be above relieveAbove with its memory'
 
 interface TimeWatch {
   readonly isTimeUp: TimeCheck;
-  /** Whether it has ever been up. */
+  /** Whether `isTimeUp` has ever returned true. */
   readonly wasUp: () => boolean;
 }
 
-/** @param whyNotDrained Why the guests of drained nodes stay for now. */
+/** Makes one plan. If `whyNotDrained` is set, the guests of drained nodes are skipped with that reason. */
 function planOnce(
   cluster: Cluster,
   settings: BalanceSettings,
@@ -96,7 +97,7 @@ function planOnce(
   const now = assessed(currentAssignment(problem));
   const migrations = found?.migrations ?? [];
   const after = found === undefined ? now : assessed(found.reached);
-  // The next run may migrate more guests. So this looks at the end of all migrations, not only of those in this plan.
+  // The end state includes the migrations beyond `maxMigrations`, because the next run may make them.
   const end = found === undefined ? now : assessed(found.whole);
   const evensOut = migrations.length > 0 && relieved.length === 0 && isTooUneven(now, settings);
   const isCpuIgnored = !now.idle && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
@@ -137,7 +138,7 @@ function planOnce(
     if (cluster.unsettledLoad !== undefined && now.imbalance.value !== undefined) {
       return { ...plan, undecided: cluster.unsettledLoad, balanced: undefined, exhausted: undefined };
     }
-    // People who wait for the balance may switch off a drained node next.
+    // An impossible drain must not count as balanced, because a user may power off the node on that signal.
     const exhausted = whyDrainImpossible(plan.problems);
     return { ...plan, balanced: exhausted === undefined, exhausted };
   }
@@ -150,19 +151,19 @@ function withContended(full: readonly FullNode[], contended: readonly FullNode[]
   return [...full, ...others].sort((left, right) => compareNames(left.name, right.name));
 }
 
-/** An assignment, judged. */
+/** An assignment with its imbalance and score. */
 interface AssessedAssignment {
   readonly assignment: Assignment;
   readonly imbalance: Imbalance;
-  /** The imbalance without a CPU spread that has not lasted. */
+  /** The imbalance without a transient CPU spread. */
   readonly lasting: Imbalance;
-  /** Counts also guests that must leave their node or break required rules, but may not move. */
+  /** The score, including the guests that should leave their node but cannot move. */
   readonly worth: Worth;
   /** Whether all nodes are below `ignoreBelow`. */
   readonly idle: boolean;
 }
 
-/** @param stuck How many guests must leave their node but may not move. */
+/** Evaluates an assignment. `stuck` is the number of guests that should leave their node but cannot move. */
 function assess(assignment: Assignment, stuck: number, cpu: CpuAssessment | undefined): AssessedAssignment {
   const worth = worthOf(assignment);
   return {
@@ -210,7 +211,7 @@ function plannedMigrations(problem: Problem, migrations: readonly Migration[]): 
   });
 }
 
-/** @param reached What the migrations lead to. */
+/** Returns each node's role and predicted load. `reached` is the assignment after the migrations. */
 function partsOf(reached: Assignment, migrations: readonly Migration[]): ReadonlyMap<string, NodePart> {
   const { nodes, resources } = reached.problem;
   const sources = new Set(migrations.map(({ source }) => source));

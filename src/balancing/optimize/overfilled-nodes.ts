@@ -8,8 +8,8 @@ import { fullNodes } from './full-nodes.ts';
 import { sharesOf } from './spread.ts';
 
 /**
- * What the plan does to other nodes to drain some: it fills them above `relieveAbove`. Names the guests whose shutdown would make
- * room.
+ * Reports a drain that pushes other nodes above `relieveAbove`, and suggests guests to shut down to free
+ * capacity.
  */
 export function overfillProblems(now: Assignment, end: Assignment): readonly PlacementProblem[] {
   const { problem, place } = end;
@@ -30,7 +30,7 @@ export function overfillProblems(now: Assignment, end: Assignment): readonly Pla
     const demandOf = (unit: number) => at(problem.demand, unit * count + resource);
     let excess = (full.usedShare - full.relieveAbove) * at(problem.capacity, node * count + resource);
     const there = [...place.keys()].filter((unit) => at(place, unit) === node && !chosen.has(unit));
-    // The largest ones, but not more than it takes.
+    // Pick the largest guests first, and finish with the smallest guest that covers the remaining excess.
     for (const unit of there.sort((one, other) => demandOf(other) - demandOf(one) || one - other)) {
       if (excess <= 0) break;
       const smallest = there.findLast((each) => !chosen.has(each) && demandOf(each) >= excess) ?? unit;

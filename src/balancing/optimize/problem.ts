@@ -23,62 +23,64 @@ import {
 } from './unit.ts';
 
 /**
- * A cluster as the search sees it. Nodes and units are positions in `nodes` and `units`; everything else is plain
- * numbers.
+ * The input of the search. Nodes and units are identified by their indexes in `nodes` and `units`, and most
+ * other data is in typed arrays.
  */
 export interface Problem {
-  /** Whether it limits what guests are configured with more than it has to (`measureOvercommitment`). */
+  /** Whether the overcommit limits are stricter than necessary (see `measureOvercommitment`). */
   readonly isStrict: boolean;
-  /** Online ones that are not excluded, by name. */
+  /** The online nodes that are not excluded, sorted by name. */
   readonly nodes: readonly OnlineNode[];
-  /** By node: whether it should be as loaded as the others. Drained nodes should not. */
+  /** Whether each node counts towards the spread. Drained nodes do not. */
   readonly counts: readonly boolean[];
   readonly units: readonly Unit[];
-  /** By unit: its node. */
+  /** The initial node of each unit. */
   readonly origin: Int16Array;
-  /** By unit: how many of its guests must leave that node. With 0 it may stay. */
+  /** How many guests of each unit must leave its origin. */
   readonly misplaced: Int16Array;
-  /** By unit: the rule that forbids its node, for people; undefined when there is none. */
+  /** The display name of the rule that forbids each unit's origin, if there is one. */
   readonly forbiddenBy: readonly (string | undefined)[];
-  /** By unit, in bytes. */
+  /** The migration cost of each unit, in bytes. */
   readonly migrationCost: Float64Array;
-  /** By unit: 1 where it stays, because its migration would hardly help. */
+  /** 1 for each unit that must stay because its migration would hardly help. */
   readonly held: Uint8Array;
   readonly room: Room;
   readonly copiedDisks: CopiedDisks;
   readonly claimedMemory: Claims;
   readonly claimedCpus: Claims;
   readonly resources: readonly CountedResource[];
-  /** By node and resource (`figures.ts`); above 0. */
+  /** The capacity by node and resource, interleaved. Every value is positive. */
   readonly capacity: Float64Array;
-  /** By node and resource, with everything on the node. */
+  /** The total usage by node and resource. */
   readonly used: Float64Array;
-  /** By unit and resource. */
+  /** The usage by unit and resource. */
   readonly demand: Float64Array;
-  /**
-   * By node and resource: above this load, guests should leave, however even the load is; infinite when there is no
-   * limit.
-   */
+  /** The usage above which a node is relieved even if balanced, by node and resource. It may be Infinity. */
   readonly mark: Float64Array;
-  /** By node and resource. Such a node takes no guests, unless a rule or a drain has no other. */
+  /**
+   * The excess pressure by node and resource. A node under pressure takes guests only for a rule or a drain.
+   */
   readonly pressure: readonly (ExcessPressure | undefined)[];
   /**
-   * While every node that counts uses less than this share of each resource, spreads do not matter. 0 where one uses more
-   * now: to bring it just below would not last.
+   * The utilisation below which spreads are ignored, if all nodes are below it. This is 0 if a node is
+   * currently above the setting, because pushing that node just below it would not last.
    */
   readonly ignoreBelow: number;
-  /** A spread beyond its aim may not grow wider than this: lowering one resource's spread must not widen the other's. */
+  /**
+   * The upper limit for a spread above its target, so that balancing one resource does not unbalance the
+   * other.
+   */
   readonly ceiling: number;
   readonly tolerance: number;
-  /** `BalanceSettings.minimumGain` */
+  /** The value of `BalanceSettings.minimumGain`. */
   readonly minimumGain: number;
-  /** By node: whether it takes guests at all. */
+  /** Whether each node accepts guests. */
   readonly mayReceive: readonly boolean[];
   readonly allowedTargets: AllowedTargets;
   readonly rules: Rules;
-  /** Of all loads, once the stopped guests run. */
+  /** The loads if all stopped guests were running. */
   readonly withStopped: Pick<Problem, 'used' | 'demand'>;
-  /** By unit: the nodes that its guests have left lately. */
+  /** The nodes that each unit's guests left recently. */
   readonly left: readonly (readonly number[])[];
   /** Whether the target has CPU capacity for the unit's bursts. This is absent if bursts do not matter. */
   readonly absorbsPeaks?: (unit: number, target: number) => boolean;
@@ -88,29 +90,29 @@ export interface Problem {
 export interface CountedResource extends Pick<ResourceLoad, 'name' | 'share'> {
   /** Whether the search only keeps the spread from widening. */
   readonly isIgnored: boolean;
-  /** The spread to aim at (`wantedSpreads`). */
+  /** The desired spread (see `wantedSpreads`). */
   readonly wanted: number;
-  /** The largest acceptable spread: the wanted one, or a little more than the smallest that any plan could reach. */
+  /** The target spread: `wanted`, or slightly above the lowest reachable spread if that is higher. */
   readonly aim: number;
 }
 
-/** Memory in bytes. */
+/** The memory that nodes have available and that units need, in bytes. */
 export interface Room {
-  /** By node; negative where it is fuller than its reserve allows. */
+  /** The available memory of each node. It is negative if the node is using its reserve. */
   readonly free: Float64Array;
-  /** By unit: what must be free on the target before it comes. */
+  /** The memory that must be free on a target before each unit arrives. */
   readonly demand: Float64Array;
-  /** By unit: what it then takes there, and frees on its source. This may be less. */
+  /** The memory that each unit uses on its target and frees on its source. It may be less than `demand`. */
   readonly taken: Float64Array;
-  /** By unit: whether all its guests are stopped. */
+  /** Whether all guests of each unit are stopped. */
   readonly stopped: readonly boolean[];
 }
 
-/** What running guests are configured with: memory in bytes, or CPUs (`Overcommitment`). */
+/** The memory in bytes, or the CPUs, committed to running guests (see `Overcommitment`). */
 export interface Claims {
-  /** By node: how much more of it the node may have; infinite without a limit. */
+  /** The amount that each node may still commit, or Infinity without a limit. */
   readonly left: Float64Array;
-  /** By unit. */
+  /** The amount committed to each unit. */
   readonly demand: Float64Array;
 }
 
@@ -212,26 +214,28 @@ export function countedNodes({ nodes }: Cluster, { exclusions }: BalanceSettings
     .sort((left, right) => compareNames(left.name, right.name));
 }
 
-/** Figures that show no memory or no CPU are not to be trusted. */
+/** Whether the node reports both memory and CPUs. Otherwise its stats cannot be trusted. */
 export function hasCapacity({ figures }: OnlineNode): boolean {
   return figures.memoryTotalBytes > 0 && figures.cpuThreads > 0;
 }
 
-/** The last bit of evenness costs most, and the next change of a load undoes it. */
+/**
+ * The margin above the lowest reachable spread. Perfect balance is expensive, and any load change undoes it.
+ */
 const AIM_SLACK = 0.005;
 
-/** @param smallest The smallest spread that any plan could reach. */
+/** Returns the target spread, given the `smallest` spread that any plan could reach. */
 export function aimAbove(smallest: number, tolerance: number): number {
   return Math.max(tolerance, smallest + AIM_SLACK);
 }
 
-/** An ignored spread may widen by this much. To keep it exactly would take migrations of its own. */
+/** An ignored spread may widen by this much, because holding it constant would need extra migrations. */
 const IGNORED_SPREAD_SLACK = 0.03;
 
 /**
- * By resource: how wide its spread may be after a plan. Once one spread is too wide, the plan brings all of them well
- * within the tolerance, and lowers the widest by at least `minimumGain`. Otherwise the search makes no plan for
- * spreads, and a plan for a rule or a drain leaves them as they are.
+ * Returns the desired spread of each resource. If any spread exceeds the tolerance, the plan should bring all
+ * of them well within it, and lower the widest by at least `minimumGain`. Otherwise spreads trigger no plan,
+ * and a plan for a rule or a drain only avoids widening them.
  */
 function wantedSpreads(
   shares: readonly (readonly number[])[],
@@ -247,7 +251,7 @@ function wantedSpreads(
   });
 }
 
-/** The used shares of the nodes that count. */
+/** Returns the utilisation of each node that counts towards the spread. */
 function countedShares({ used, capacity }: ResourceLoad, counts: readonly boolean[]): readonly number[] {
   return Array.from(used, (amount, node) => amount / at(capacity, node)).filter(
     (_, node) => counts[node] === true,

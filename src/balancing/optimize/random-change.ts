@@ -6,20 +6,20 @@ import type { Step } from './migration-order.ts';
 import { reliefOf, totalPenalty } from './relief.ts';
 import { type Random, randomBelow } from './search.ts';
 
-/** The share of changes of each of these kinds. All others migrate one unit. */
+/** The probabilities of a level change and of an exchange. All other changes move a single unit. */
 const SHARE_OF_LEVELS = 0.02;
 const SHARE_OF_EXCHANGES = 0.3;
-/** The same, in a cluster with Affinities to restore. */
+/** The probability of gathering the guests of an Affinity, if any Affinity is broken. */
 const SHARE_OF_GATHERINGS = 0.1;
 
-/** An assignment that changes at random. Prices are in bytes, like the costs of migrations. */
+/** The state of a random walk over assignments. Prices are in bytes, like migration costs. */
 export interface Walk {
   readonly assignment: Assignment;
-  /** Its levels change as well, because only this shows at which load the cheapest assignment ends. */
+  /** The load goal. The walk also varies its levels, because the best level is not known in advance. */
   readonly goal: LoadGoal;
-  /** By unit: 1 where it stays as it is assigned. */
+  /** 1 for each unit that must keep its assigned node. */
   readonly held: Uint8Array;
-  /** The others, and those of them that are not at their origin. */
+  /** The units that are not held. `moved` is the subset that has left its origin. */
   readonly units: readonly number[];
   readonly moved: UnitList;
   readonly random: Random;
@@ -31,7 +31,7 @@ export interface Walk {
   temperature: number;
 }
 
-/** Tries a change. Returns whether units have moved. */
+/** Tries one random change. Returns whether any unit has moved. */
 export function changeAtRandom(walk: Walk): boolean {
   const { random, units, moved, assignment } = walk;
   const kind = random();
@@ -67,7 +67,7 @@ function changeLevel(walk: Walk): void {
   if (!accepts(walk, (totalPenalty(walk) - before) * walk.pressure)) setLevel(problem, goal, resource, level);
 }
 
-/** Migrates the unit to some node, often back to its origin. */
+/** Tries to move the unit to a random node, with a bias towards its origin. */
 function migrate(walk: Walk, unit: number): boolean {
   const { assignment, random } = walk;
   const { problem, place } = assignment;
@@ -80,7 +80,7 @@ function migrate(walk: Walk, unit: number): boolean {
   return true;
 }
 
-/** What changes when the unit moves: the cost of all migrations, the rules, and the loads. */
+/** Returns the net price of a move: its effect on migration cost, rules and loads. */
 function priceOf(walk: Walk, unit: number, target: number): number {
   const { assignment, unmetPrice, pressure } = walk;
   const { problem, place } = assignment;
@@ -94,7 +94,7 @@ function priceOf(walk: Walk, unit: number, target: number): number {
   );
 }
 
-/** Brings all units of an Affinity to one node. Alone, each would break it more. */
+/** Tries to move all units of an Affinity to one node, since single moves could make the rule worse. */
 function gather(walk: Walk, units: readonly number[]): boolean {
   const { problem, place } = walk.assignment;
   const target = randomBelow(problem.nodes.length, walk.random);
@@ -104,10 +104,10 @@ function gather(walk: Walk, units: readonly number[]): boolean {
   );
 }
 
-/** How many random units it tries, to find some that make room for a large one. */
+/** The maximum number of random draws to find enough units to swap with a large unit. */
 const MOST_DRAWS = 30;
 
-/** Swaps a unit with another one, or with several that are as large together. */
+/** Tries to swap a unit with another unit, or with several units of a similar total size. */
 function exchange(walk: Walk, unit: number): boolean {
   const { assignment, units, random } = walk;
   const { place, problem } = assignment;
@@ -129,7 +129,7 @@ function exchange(walk: Walk, unit: number): boolean {
   return moveTogether(walk, moves);
 }
 
-/** Makes all of the moves. Makes none if one is not allowed, or if they are not worth it. */
+/** Applies all of the moves, or none if one is forbidden or their total price is rejected. */
 function moveTogether(walk: Walk, moves: readonly Step[]): boolean {
   const { assignment, held, moved } = walk;
   let price = 0;
@@ -149,7 +149,7 @@ function moveTogether(walk: Walk, moves: readonly Step[]): boolean {
   return false;
 }
 
-/** Whether the unit may come from the source to where it is, with all others where they are. */
+/** Whether the unit's move from `source` to its assigned node is allowed, with all other units in place. */
 function isAllowed(assignment: Assignment, unit: number, source: number): boolean {
   const target = at(assignment.place, unit);
   if (target === source) return true;
@@ -159,14 +159,14 @@ function isAllowed(assignment: Assignment, unit: number, source: number): boolea
   return may;
 }
 
-/** Units from which one can be drawn. */
+/** A set of units that supports random draws. */
 export interface UnitList {
   readonly units: readonly number[];
   /** Adds or removes the unit, after it has moved. */
   update(unit: number): void;
 }
 
-/** Those that are not at their origin. */
+/** Tracks the units that are not at their origin. */
 export function movedUnits({ problem, place }: Assignment, among: readonly number[]): UnitList {
   const units: number[] = [];
   const positions = new Int32Array(problem.units.length).fill(-1);
@@ -178,7 +178,7 @@ export function movedUnits({ problem, place }: Assignment, among: readonly numbe
       positions[unit] = units.push(unit) - 1;
       return;
     }
-    // The last one takes its position.
+    // Remove the unit by moving the last element into its slot.
     const last = units.pop() ?? unit;
     positions[last] = position;
     if (last !== unit) units[position] = last;

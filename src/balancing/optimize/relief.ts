@@ -2,18 +2,18 @@ import type { Assignment } from './assignment.ts';
 import { at } from './figures.ts';
 import type { LoadGoal } from './load-goal.ts';
 
-/** An assignment, and the loads that its nodes should come closer to. */
+/** An assignment and its load goal. */
 export interface Balancing {
   readonly assignment: Assignment;
   readonly goal: LoadGoal;
 }
 
-/** How far the node is outside of its goal, all resources together. */
+/** Returns how far the node is outside its goal, summed over all resources. */
 export function penaltyOf(balancing: Balancing, node: number): number {
   return penaltyWith(balancing, node, 0, 0);
 }
 
-/** The same for all nodes. */
+/** Returns the sum of the penalties of all nodes. */
 export function totalPenalty(balancing: Balancing): number {
   const { nodes } = balancing.assignment.problem;
   let sum = 0;
@@ -21,7 +21,7 @@ export function totalPenalty(balancing: Balancing): number {
   return sum;
 }
 
-/** The penalty of a node with the unit's demand added so many times: once for its arrival, -1 times for its departure. */
+/** Returns a node's penalty after the unit arrives (`times` is 1) or leaves (`times` is -1). */
 export function penaltyWith(
   { assignment: { problem, used }, goal: { low, high, weight } }: Balancing,
   node: number,
@@ -39,7 +39,7 @@ export function penaltyWith(
   return sum;
 }
 
-/** By how much source and target together come closer to their goals when the unit goes to the target. */
+/** Returns the relief of a move: how much it lowers the penalties of source and target together. */
 export function reliefOf(balancing: Balancing, unit: number, target: number): number {
   const source = at(balancing.assignment.place, unit);
   return (
@@ -50,7 +50,7 @@ export function reliefOf(balancing: Balancing, unit: number, target: number): nu
   );
 }
 
-/** The most that one node can gain from the unit's arrival or departure. */
+/** Returns an upper bound for one node's relief from the unit's arrival or departure. */
 export function mostReliefOf({ assignment, goal: { weight } }: Balancing, unit: number): number {
   const { demand } = assignment.problem;
   let sum = 0;

@@ -6,16 +6,16 @@ import type { ExcessPressure } from '../pressure.ts';
 import { at, interleaved } from './figures.ts';
 import { sumsOf, type Unit } from './unit.ts';
 
-/** Of one resource, memory in bytes or CPU in logical CPUs of a node with the speed 1: what nodes have and use, and what units take along. */
+/** The capacity and usage of one resource. Memory is in bytes, and CPU in logical CPUs of speed 1. */
 export interface ResourceLoad {
   readonly name: Resource;
-  /** Its weight as a share of both weights. */
+  /** The resource's weight as a fraction of the total weight. */
   readonly share: number;
-  /** By node; above 0. */
+  /** The capacity of each node. Every value is positive. */
   readonly capacity: Float64Array;
-  /** By node, with everything on it. */
+  /** The total usage of each node. */
   readonly used: Float64Array;
-  /** By unit. */
+  /** The usage of each unit. */
   readonly demand: Float64Array;
 }
 
@@ -23,7 +23,7 @@ export function cpuSpeedOf(node: string, { cpuSpeeds = [] }: Pick<BalanceSetting
   return cpuSpeeds.find(({ nodes }) => matchesAnyGlob(nodes, node))?.speed ?? 1;
 }
 
-/** Without resources of the weight 0. */
+/** Returns the loads of the resources whose weight is not 0. */
 export function resourceLoads(
   nodes: readonly OnlineNode[],
   units: readonly Unit[],
@@ -50,15 +50,15 @@ export function resourceLoads(
 }
 
 /**
- * How much less of a resource a node should use when it waits for it too long, as a share of its capacity. How much is enough shows only
- * afterwards: if this was not, more guests leave later.
+ * The fraction of its capacity that a node under pressure should shed. The right amount is not known in
+ * advance, so a later plan moves more guests if the pressure persists.
  */
 const PRESSURE_RELIEF = 0.05;
 
 /**
- * By node: how much of the resource it may use before guests should leave it; infinite when there is no limit.
+ * Returns each node's threshold: the usage above which guests should leave, or Infinity without a limit.
  *
- * @param pressures By node.
+ * @param pressures The excess pressure of each node.
  */
 export function reliefMarks(
   { name, capacity, used }: ResourceLoad,
@@ -67,7 +67,7 @@ export function reliefMarks(
   pressures: readonly (ExcessPressure | undefined)[],
 ): Float64Array {
   const mark = relieveAbove[name];
-  // Predicted loads may be above 100 %.
+  // A threshold of 100 % becomes Infinity, because predicted loads can exceed 100 %.
   return capacity.map((amount, node) => {
     if (counts[node] !== true) return Number.POSITIVE_INFINITY;
     const now = at(used, node);
@@ -79,7 +79,7 @@ export function reliefMarks(
   });
 }
 
-/** The loads once users have started all stopped guests, which then use what they are configured with. */
+/** Returns the loads if all stopped guests were running and using their configured resources. */
 export function loadsWithStopped(
   { guests }: Cluster,
   nodes: readonly OnlineNode[],

@@ -8,8 +8,8 @@ import { reliefOf } from './relief.ts';
 import type { Rule } from './rules.ts';
 
 /**
- * Brings the guests of each broken Affinity together on one node, as many as possible, where that costs least. Then
- * holds them there, because single moves could only separate them again. Guests that are alone on their node may
+ * Gathers as many guests of each broken Affinity as possible on the cheapest node. The gathered guests are
+ * then held, because single moves could only separate them again. Guests that are alone on their node may
  * still move.
  */
 export function restoreAffinities(completion: Completion): void {
@@ -17,7 +17,7 @@ export function restoreAffinities(completion: Completion): void {
   const waiting = new Set(assignment.rules.affinities.rules);
   while (waiting.size > 0) {
     const [first] = waiting;
-    // Rules that share guests follow each other.
+    // Rules that share guests are handled consecutively.
     const affinity = [...waiting].find((each) => isAnchored(each, held)) ?? first;
     if (affinity === undefined) return;
     waiting.delete(affinity);
@@ -32,7 +32,7 @@ export function restoreAffinities(completion: Completion): void {
   }
 }
 
-/** Brings all guests of the Affinity to a node that has some of them, although it has no room for all. */
+/** Gathers all guests of the Affinity on a node that lacks memory for them, by moving other guests away. */
 function gatherInPieces(completion: Completion, affinity: CountedRule): void {
   const { assignment, held } = completion;
   const { units } = affinity.rule;
@@ -46,7 +46,7 @@ function gatherInPieces(completion: Completion, affinity: CountedRule): void {
   }
 }
 
-/** Whether some of its guests stay where they are. */
+/** Whether some of the rule's guests cannot move. */
 function isAnchored({ rule: { units, fixed } }: CountedRule, held: Uint8Array): boolean {
   return fixed.some((count) => count > 0) || units.some((unit) => held[unit] === 1);
 }
@@ -54,9 +54,9 @@ function isAnchored({ rule: { units, fixed } }: CountedRule, held: Uint8Array): 
 /** A node where guests of an Affinity can come together. */
 interface CommonNode {
   readonly node: number;
-  /** Those that go there. */
+  /** The units that move to the node. */
   readonly units: readonly number[];
-  /** How many guests of the rule are there then. */
+  /** The number of the rule's guests on the node after the moves. */
   readonly together: number;
   readonly cost: number;
   readonly relief: number;
@@ -70,7 +70,7 @@ function bestCommonNode(completion: Completion, affinity: CountedRule): CommonNo
   let best: CommonNode | undefined;
   for (const node of hostsFirst(affinity)) {
     if (best !== undefined && completion.search.isStopped()) break;
-    // The first guest to go there would only leave others.
+    // Skip a node with so few members that the first move to it would make the rule worse.
     if (at(counts, node) < most - largest) continue;
     if (best !== undefined && !mayBeBetter(completion, rule, node, best)) continue;
     const found = commonNodeAt(completion, rule, node);
@@ -79,15 +79,15 @@ function bestCommonNode(completion: Completion, affinity: CountedRule): CommonNo
   return best;
 }
 
-/** Nodes that have some of the guests already are mostly cheapest. */
+/** Returns all nodes, starting with those that already host members, which are usually the cheapest. */
 function hostsFirst({ counts }: CountedRule): readonly number[] {
   const nodes = [...counts.keys()];
   return [...nodes.filter((node) => at(counts, node) > 0), ...nodes.filter((node) => at(counts, node) === 0)];
 }
 
 /**
- * Whether the node would be better if every unit that is not held could go there. Checking each of them would cost
- * more.
+ * Whether the node could beat `best` if all units that are not held could move there. This bound is cheaper
+ * than checking each unit.
  */
 function mayBeBetter(
   { assignment: { problem, place }, held }: Completion,
@@ -114,7 +114,7 @@ function isBetterNode(one: CommonNode, than: CommonNode): boolean {
   return one.cost < than.cost - 1 || (one.cost < than.cost + 1 && one.relief > than.relief);
 }
 
-/** Which units can go to the node, and what that costs. */
+/** Returns which of the rule's units can move to the node, and at what cost. */
 function commonNodeAt(completion: Completion, rule: Rule, node: number): CommonNode {
   const { assignment, held } = completion;
   const { place, cost } = assignment;

@@ -3,13 +3,15 @@ import type { ClusterIndex } from '../cluster-index.ts';
 import { at } from './figures.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
-/** The rules that the search respects, grouped by what it does about them. `AllowedTargets` handles required Pins. */
+/**
+ * The rules that the search respects, grouped by how it handles them. `AllowedTargets` handles required Pins.
+ */
 export interface Rules {
   /** Required AntiAffinities and Spreads of the policy, and negative resource affinities of HA. */
   readonly separations: RulesOfKind;
   /**
-   * Required Affinities of the policy with guests that may move. Guests of a satisfied one stay, so the search has only
-   * broken ones.
+   * The required Affinities with movable guests. These are all broken, because the guests of a satisfied
+   * Affinity cannot move.
    */
   readonly affinities: RulesOfKind;
   readonly preferred: RulesOfKind;
@@ -17,30 +19,30 @@ export interface Rules {
 
 export interface RulesOfKind {
   readonly rules: readonly Rule[];
-  /** By unit: the positions of the rules that apply to it. */
+  /** The indexes of the rules that apply to each unit. */
   readonly ofUnit: readonly (readonly number[])[];
 }
 
-/** A rule that counts its guests by domain. A domain is a node, or what the policy names so. */
+/**
+ * A rule that counts its guests by domain. A domain is a single node or one of the policy's failure domains.
+ */
 export interface Rule {
   readonly type: BoundRule['type'];
-  /** For people: `rule 'db'`, `HA rule 'db'`. */
+  /** The display name, such as `rule 'db'` or `HA rule 'db'`. */
   readonly title: string;
-  /**
-   * Whether migrations should restore it when it is broken. For an HA rule, this needs all its guests to be movable.
-   */
+  /** Whether the search should repair the rule. An HA rule is repaired only if all its guests are movable. */
   readonly restore: boolean;
-  /** Of a Spread: how many more guests one domain may have than another. */
+  /** The maximum difference between the guest counts of two domains of a Spread. */
   readonly maxSkew: number;
-  /** For people, by domain: `on pve1`, `in room-a`. A Pin has one domain: all nodes where its guests should not be. */
+  /** A phrase for each domain, such as `on pve1` or `in room-a`. */
   readonly domains: readonly string[];
-  /** By node: its domain; -1 where guests are not counted. */
+  /** The domain index of each node, or -1 if the node's guests are not counted. */
   readonly domainOf: Int16Array;
-  /** The units that have at least one of its guests. */
+  /** The units that contain at least one of the rule's guests. */
   readonly units: readonly number[];
-  /** How many of them a unit has, where that is more than one. */
+  /** The number of the rule's guests in each unit that contains more than one. */
   readonly several: ReadonlyMap<number, number>;
-  /** By domain: how many of those that may not move are there, or on their way there. */
+  /** The number of immovable guests that are in each domain or migrating into it. */
   readonly fixed: Int16Array;
 }
 
@@ -81,7 +83,7 @@ function domainsFor(
   return new Map(nodeNames.filter((name) => !nodes.includes(name)).map((name) => [name, 'elsewhere']));
 }
 
-/** HA's rules apply only to guests that HA manages. HA may also manage a guest that we cannot read. */
+/** Whether HA may be managing the guest, so that HA rules apply. This is assumed for an unreadable guest. */
 function mayBeManaged(vmid: number, index: ClusterIndex): boolean {
   const guest = index.guest(vmid);
   return guest === undefined || guest.ha !== undefined;
@@ -97,10 +99,10 @@ function ruleFinder(
   const unitOf = new Map(
     units.flatMap((unit, position) => unitGuests(unit).map(({ vmid }) => [vmid, position] as const)),
   );
-  // Rules share what follows from their domains: there may be hundreds of rules, and of nodes. Each Spread has its own.
+  // Rules with the same domain map share its numbering, because there may be hundreds of rules and nodes.
   const known = new Map<DomainOfNode, ReturnType<typeof numberDomains>>();
   return ({ type, vmids, domainOf, maxSkew }, title) => {
-    // Guests that must be apart may be together on a node that takes no part.
+    // Most rules ignore guests on nodes that take no part in the plan.
     const counted = type === 'Spread' ? [...domainOf.keys()] : nodeNames;
     const numbered = known.get(domainOf) ?? numberDomains(domainOf, nodeNames, counted);
     known.set(domainOf, numbered);
@@ -117,14 +119,13 @@ function ruleFinder(
         if (domain !== undefined) fixed[domain] = at(fixed, domain) + 1;
       }
     }
-    // Guests that HA keeps together count as one for an AntiAffinity, which cannot separate them.
     const several = type === 'AntiAffinity' ? [] : [...members].filter(([, count]) => count > 1);
     const found = { units: [...members.keys()], several: new Map(several), fixed };
     return { type, title, restore: true, maxSkew, ...domains, ...found };
   };
 }
 
-/** @param counted The nodes whose domains count. */
+/** Assigns an index to each domain that contains one of the `counted` nodes. */
 function numberDomains(domainOf: DomainOfNode, nodeNames: readonly string[], counted: readonly string[]) {
   const names = [...new Set(counted.flatMap((node) => domainOf.get(node) ?? []))];
   const numbers = new Map(names.map((name, number) => [name, number]));

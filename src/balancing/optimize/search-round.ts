@@ -15,10 +15,12 @@ import type { Search } from './search.ts';
 import { spreadOf } from './spread.ts';
 import { searchStepByStep } from './step-by-step.ts';
 
-/** How often a search begins anew without the units that cannot get where they are wanted. */
+/** The maximum number of attempts in a round. Each retry holds the units that could not reach their node. */
 const MOST_ATTEMPTS = 4;
 
-/** One search, and the migrations that lead to its result. Undefined when the result is no better than the start. */
+/**
+ * Runs one search round and returns its migrations, or undefined if the result is no better than the start.
+ */
 export function searchRound(posed: Problem, search: Search): MigrationOrder | undefined {
   const before = worthOf(currentAssignment(posed));
   if (isSatisfied(before)) return undefined;
@@ -31,7 +33,10 @@ export function searchRound(posed: Problem, search: Search): MigrationOrder | un
   return helps || (order.isPartial && isCloser(order.reached, goal)) ? order : undefined;
 }
 
-/** If several nodes are equally busy, the first migrations approach the goal without lowering the spread. */
+/**
+ * Whether an assignment is closer to the goal than the start. If several nodes are equally busy, the first
+ * migrations make progress without lowering the spread.
+ */
 function isCloser(reached: Assignment, goal: LoadGoal): boolean {
   const start = currentAssignment(reached.problem);
   return (
@@ -40,14 +45,14 @@ function isCloser(reached: Assignment, goal: LoadGoal): boolean {
   );
 }
 
-/** Without guests that must leave their node, the order stays. */
+/** Falls back to a beam search if some guests must leave their node and `order` leaves requirements unmet. */
 function orStepByStep(problem: Problem, order: MigrationOrder, search: Search): MigrationOrder {
   if (!problem.misplaced.some((count) => count > 0) || order.reached.unmet === 0) return order;
   const other = searchStepByStep(problem, search);
   return other !== undefined && other.reached.unmet < order.reached.unmet ? other : order;
 }
 
-/** Only restoring rules and draining nodes may widen the largest spread. */
+/** Caps all spreads at the currently largest one, unless rules or drains require migrations. */
 function withCeiling(problem: Problem): Problem {
   const start = currentAssignment(problem);
   if (start.unmet > 0) return problem;
@@ -56,8 +61,9 @@ function withCeiling(problem: Problem): Problem {
 }
 
 /**
- * While some units cannot get where they are wanted, or only by a detour, searches again and holds those units. Before that, if a
- * rule or a drain is out of reach, guests that make room for it may fill other nodes above `relieveAbove`.
+ * Searches for an assignment that migrations can reach. If units cannot reach their node or need a detour, it
+ * holds them and retries. If a rule or a drain is affected, it first retries without the `relieveAbove`
+ * thresholds.
  */
 function searchWithinReach(posed: Problem, goal: LoadGoal, search: Search): MigrationOrder {
   const held = Uint8Array.from(posed.held);
@@ -81,7 +87,7 @@ function searchWithinReach(posed: Problem, goal: LoadGoal, search: Search): Migr
   return best ?? { migrations: [], reached: currentAssignment(posed), complete: true };
 }
 
-/** Leaves guests where a detour has brought them if that is as good as where they were wanted. */
+/** Drops the second leg of a detour if the temporary node is as good as the desired one. */
 function withoutNeedlessReturns(problem: Problem, order: MigrationOrder): MigrationOrder {
   let best = order;
   for (const { unit } of order.migrations.filter(({ detour }) => detour)) {
@@ -97,7 +103,7 @@ function withoutNeedlessReturns(problem: Problem, order: MigrationOrder): Migrat
   return best;
 }
 
-/** With the cost of every migration. `Assignment.cost` leaves out detours. */
+/** Scores a migration order. Unlike `Assignment.cost`, the cost includes detours. */
 function worthOfOrder({ migrations, reached }: MigrationOrder): Worth {
   const { migrationCost } = reached.problem;
   return {
@@ -108,7 +114,7 @@ function worthOfOrder({ migrations, reached }: MigrationOrder): Worth {
 
 interface Found {
   readonly order: MigrationOrder;
-  /** Where everything would be if every migration were possible. */
+  /** The desired assignment, which the migrations may not fully reach. */
   readonly wanted: Assignment;
 }
 
@@ -134,7 +140,7 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
   if (best) moveUnit(assignment, best.unit, best.target);
 }
 
-/** @param held By unit: 1 where it stays on its node. */
+/** Runs the greedy search and annealing, then orders the migrations. `held` is 1 for units that must stay. */
 function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: Search): Found {
   const greedy = currentAssignment(problem);
   const together = Uint8Array.from(held);
@@ -144,7 +150,7 @@ function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: 
   const wasInterrupted = search.isStopped() && !isSatisfied(worthOf(greedy));
   const best = cloneAssignment(greedy);
   anneal(best, held, goal, search);
-  // It sees full nodes only by their loads, and stays where to relieve one makes them less even.
+  // Annealing is guided by the load goal, so it can miss a relief that makes the loads less even.
   if (best.cost === 0) relieveOne(best, held);
   const orderTo = (wanted: Assignment): Found => {
     const order = orderMigrations(problem, wanted.place, goal, search);
@@ -152,7 +158,7 @@ function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: 
   };
   const found = orderTo(best);
   if (found.order.complete || search.isOver()) return found;
-  // The greedy assignment was made move by move. So migrations may reach it even if they cannot reach a cheaper one.
+  // The greedy assignment was built move by move, so it may be reachable even if the cheaper one is not.
   const other = orderTo(greedy);
   return isBetter(worthOf(other.order.reached), worthOf(found.order.reached)) ? other : found;
 }

@@ -1,24 +1,27 @@
 import { createRandom } from '../../lib/random.ts';
 
-/** What one search draws its numbers from, and when it ends. */
+/** The random number generator and the deadlines of one search. */
 export interface Search {
   readonly random: Random;
-  /** Whether its time is over. Then the best result so far counts, and no other search begins. */
+  /**
+   * Whether the search deadline has passed. If so, the best result so far is used and no new search starts.
+   */
   isStopped(): boolean;
-  /** Whether the time for the whole plan is over. Then the migrations ordered so far must do. */
+  /** Whether the planning deadline has passed. If so, the plan consists of the migrations ordered so far. */
   isOver(): boolean;
 }
 
-/** Says whether this share of the time for a plan is over; by default all of it. */
+/** Returns whether the given fraction of the planning timeout has elapsed. The default is 1. */
 export type TimeCheck = (share?: number) => boolean;
 
-/** The search leaves the rest of the time for the order of the migrations. */
+/** The fraction of the planning timeout for searching. The remainder is for ordering the migrations. */
 const SEARCH_SHARE = 0.8;
 
 /**
- * Every search gets the same random numbers. A later planning uses them too, so both find the same.
+ * Creates a search with a fixed seed, so that repeated planning gives the same result.
  *
- * @param isTimeUp For clusters so large that even the first assignment takes too long. Plans then depend on the machine.
+ * @param isTimeUp The timeout check for very large clusters. A plan that times out depends on the machine's
+ *   speed.
  */
 export function createSearch(isTimeUp: TimeCheck): Search {
   return {
@@ -28,13 +31,13 @@ export function createSearch(isTimeUp: TimeCheck): Search {
   };
 }
 
-/** A pseudo-random number from 0 to below 1. */
+/** Returns a pseudo-random number in [0, 1). */
 export type Random = () => number;
 
-/** Always the same, so that the same cluster always gets the same plan. */
+/** The seed is fixed, so that the same cluster always gets the same plan. */
 const SEED = 0x9e3779b9;
 
-/** A whole number from 0 to below `count`. */
+/** Returns a random integer in [0, count). */
 export function randomBelow(count: number, random: Random): number {
   return Math.min(count - 1, Math.floor(random() * count));
 }

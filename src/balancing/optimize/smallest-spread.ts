@@ -1,26 +1,26 @@
 import { at } from './figures.ts';
 import type { ResourceLoad } from './resource-load.ts';
 
-/** The lowest and the highest load of one resource that a node can have, whatever moves. */
+/** The lowest and the highest usage of one resource that any plan could give a node. */
 interface Bounds {
   readonly capacity: number;
-  /** Once everything that may move has left. */
+  /** The usage after all movable guests have left. */
   readonly least: number;
-  /** Infinity where guests may come. */
+  /** The current usage if the node accepts no guests, and otherwise Infinity. */
   readonly most: number;
 }
 
-/** How many of the largest units it checks: a single one may keep the spread wide. */
+/** How many of the largest units are treated as indivisible. A single large unit can keep the spread wide. */
 const LARGEST = 3;
 const BISECTIONS = 30;
 
 /**
- * A lower bound for every plan: the smallest spread if guests could be divided at will. Guests that may not move keep
- * their node's load up. A node that takes no guests stays as empty as it is. A huge guest loads every node it is on.
+ * Returns a lower bound for the spread of any plan, by treating movable load as freely divisible. The bound
+ * accounts for immovable guests, nodes that accept no guests, and the largest units.
  *
- * @param counts By node: whether its load counts.
- * @param mayReceive By node: whether it takes guests.
- * @param origin By unit: its node.
+ * @param counts Whether each node counts towards the spread.
+ * @param mayReceive Whether each node accepts guests.
+ * @param origin The node of each unit.
  */
 export function smallestSpread(
   { capacity, used, demand }: Pick<ResourceLoad, 'capacity' | 'used' | 'demand'>,
@@ -49,7 +49,7 @@ export function smallestSpread(
   );
 }
 
-/** The spread with one undivided unit of that size, on the node where it does least harm. */
+/** Returns the lowest spread if one indivisible unit of the given size is placed on the best node. */
 function spreadWith(bounds: readonly Bounds[], total: number, amount: number): number {
   const spreads = bounds
     .map(({ capacity, least, most }) => ({ capacity, least: least + amount, most }))
@@ -59,13 +59,15 @@ function spreadWith(bounds: readonly Bounds[], total: number, amount: number): n
   return spreads.length === 0 ? 0 : Math.min(...spreads);
 }
 
-/** A node's load at a level. This is the innermost loop, in which comparisons are faster than `Math.min`. */
+/**
+ * Returns a node's usage at a level. This is the innermost loop, and comparisons are faster than `Math.min`.
+ */
 function amountAt({ capacity, least, most }: Bounds, level: number): number {
   const amount = level * capacity < least ? least : level * capacity;
   return amount > most ? most : amount;
 }
 
-/** The spread once `total` is shared out so that all nodes are filled to the same level, as far as their bounds allow. */
+/** Returns the spread after distributing `total` as evenly as the nodes' bounds allow. */
 function spreadAt(bounds: readonly Bounds[], total: number): number {
   if (bounds.length < 2) return 0;
   let [low, high] = [0, Math.max(1, ...bounds.map(({ capacity, least }) => least / capacity)) + 1];

@@ -15,9 +15,9 @@ import { isIdle, searchedImbalance } from './spread.ts';
 /** The migrations of a plan, and the problem that they solve. */
 export interface Solution {
   readonly problem: Problem;
-  /** This is undefined if no migration is worth making. */
+  /** The search result, or undefined if no migration is worth making. */
   readonly found: FoundAssignment | undefined;
-  /** The contended nodes, if the migrations only relieve those. */
+  /** The contended nodes, if relieving them is the plan's only purpose. */
   readonly relieved?: readonly FullNode[];
   /** The explanation, if the best migrations gain less than `minimumGain`. */
   readonly slightGain?: string;
@@ -71,7 +71,10 @@ function isUrgent(present: Assignment, { contentionThreshold }: BalanceSettings)
   return present.unmet > 0 || !fullNodes(present).every(isContention);
 }
 
-/** The next relief undoes any fine-tuning, so small guests move only if the others are not enough. */
+/**
+ * Searches under bursty CPU load. Small guests move only if the larger ones are not enough, because the next
+ * relief would undo any fine-tuning.
+ */
 function searchAmongBursts(options: SolveOptions, timeline: Timeline): Solution {
   const pose = (keepsConfigured: boolean) => withPeaks(options.pose(keepsConfigured), timeline);
   const coarse = search({ ...options, pose: (keepsConfigured) => withoutSmallGuests(pose(keepsConfigured)) });
@@ -80,7 +83,10 @@ function searchAmongBursts(options: SolveOptions, timeline: Timeline): Solution 
   return intolerable + unpreferred === 0 ? coarse : search({ ...options, pose });
 }
 
-/** A strict problem may have no solution, so its search leaves time for the relaxed one. */
+/**
+ * The fraction of the time for the strict problem. It may have no solution, so the relaxed one needs time
+ * too.
+ */
 const STRICT_TIME_FRACTION = 0.6;
 
 function search({ pose, settings, isTimeUp }: SolveOptions): Solution {
@@ -103,7 +109,10 @@ function search({ pose, settings, isTimeUp }: SolveOptions): Solution {
   return withoutSlightGain(eased === first.problem ? first : retry(first, () => eased), settings);
 }
 
-/** If the search did not reach its aims, searches again with aims that are worth their cost. */
+/**
+ * Finds the best assignment. If that misses its target spreads, searches for a cheaper one with relaxed
+ * targets.
+ */
 function findPlan(
   problem: Problem,
   { maxMigrations }: BalanceSettings,

@@ -3,10 +3,10 @@ import type { Imbalance, ResourceSpread } from '../plan.ts';
 import type { Assignment } from './assignment.ts';
 import { at } from './figures.ts';
 
-/** A spread that differs by less is the same. */
+/** The rounding tolerance for comparing spreads. */
 export const ROUNDING = 1e-9;
 
-/** Between the highest and the lowest used share of a node that counts. */
+/** Returns the difference between the highest and the lowest node utilisation, ignoring drained nodes. */
 export function spreadOf({ problem, used }: Assignment, resource: number): number {
   const { capacity, counts, resources } = problem;
   let highest = Number.NEGATIVE_INFINITY;
@@ -21,7 +21,7 @@ export function spreadOf({ problem, used }: Assignment, resource: number): numbe
   return highest > lowest ? highest - lowest : 0;
 }
 
-/** Whether every node that counts is below `ignoreBelow` in every resource. */
+/** Whether all nodes except drained ones are below `ignoreBelow` for every resource. */
 export function isIdle({ problem, used }: Assignment): boolean {
   const { capacity, counts, resources, ignoreBelow } = problem;
   if (ignoreBelow === 0) return false;
@@ -32,7 +32,7 @@ export function isIdle({ problem, used }: Assignment): boolean {
   );
 }
 
-/** By resource: the used share of the node. */
+/** Returns the node's utilisation of each resource. */
 export function sharesOf({ problem, used }: Assignment, node: number): readonly number[] {
   return problem.resources.map((_, resource) => {
     const figure = node * problem.resources.length + resource;
@@ -40,7 +40,7 @@ export function sharesOf({ problem, used }: Assignment, node: number): readonly 
   });
 }
 
-/** The imbalance as Optimize measures it: the largest spread of a resource that counts. */
+/** Returns the imbalance as Optimize measures it: the largest spread of any weighted resource. */
 export function spreadImbalance(assignment: Assignment): Imbalance {
   const { problem } = assignment;
   const resources: ResourceSpread[] = problem.resources.map(({ name }, resource) => ({
@@ -68,7 +68,10 @@ export function isWithinTolerance({ value, tolerance }: Imbalance): boolean {
   return value === undefined || value <= tolerance + ROUNDING;
 }
 
-/** A load that rises slowly comes from just below the tolerance. A burst comes from further away. */
+/**
+ * The fraction of the tolerance that separates bursts from slow growth. A slowly growing spread was already
+ * close to the tolerance a few minutes ago.
+ */
 const WELL_WITHIN = 0.9;
 
 /** Whether the cluster was well within the tolerance some minutes ago, with its guests where they are now. */

@@ -15,14 +15,14 @@ import type { Problem } from './problem.ts';
 import { sharesOf } from './spread.ts';
 import { unitGuests } from './unit.ts';
 
-/** Users read no more, and each takes a check of every node. */
+/** The maximum number of units to explain. Each explanation checks every node. */
 const MOST_EXPLAINED = 1_000;
 
 /**
- * Says why guests that may move still stay on hot nodes, or stay although a rule or `drainNodes` wants them
- * elsewhere. The reason is what keeps the guest from the node that would suit it best.
+ * Explains why movable guests stay on hot nodes, or stay although a rule or `drainNodes` wants them
+ * elsewhere. Each reason is the block on the guest's best target.
  *
- * @param reached Where everything is after the plan.
+ * @param reached The assignment after the plan.
  */
 export function explainStayingGuests(
   cluster: Cluster,
@@ -60,13 +60,13 @@ interface Situation {
   readonly index: ClusterIndex;
   readonly settings: BalanceSettings;
   readonly overcommitment: Overcommitment;
-  /** The emptiest first. */
+  /** All nodes, least utilised first. */
   readonly targets: readonly Target[];
 }
 
 interface Target {
   readonly node: ClusterNode;
-  /** In the problem; -1 for a node that takes no part. */
+  /** The node's index in the problem, or -1 if it takes no part. */
   readonly position: number;
 }
 
@@ -110,7 +110,7 @@ function whyItStays(
   const unmet = isUnmet(reached, unit);
   const others = targets.filter(({ node }) => node.name !== guest.node);
   const receiving = others.filter(({ position }) => reached.problem.mayReceive[position] === true);
-  // If no other node takes guests, the reason says why.
+  // If no other node accepts guests, check all of them to report why.
   const blocks = (receiving.length === 0 ? others : receiving).map(({ node, position }) => ({
     ...{ node, position },
     block:
@@ -146,7 +146,10 @@ interface BlockedTarget extends Target {
   readonly block: TargetBlock | undefined;
 }
 
-/** First the nodes with most guests of the unit's Affinities, last those that a Pin or HA forbids. */
+/**
+ * Sorts targets by how many of the unit's Affinity partners they host. Nodes that a Pin or HA forbids come
+ * last.
+ */
 function mostWantedFirst(
   blocks: readonly BlockedTarget[],
   unit: number,
@@ -160,7 +163,7 @@ function mostWantedFirst(
   return blocks.toSorted((left, right) => rankOf(left) - rankOf(right));
 }
 
-/** Those that are too full, or fuller than the emptiest node and the tolerance, in some resource. */
+/** Returns the nodes that are too full, or exceed the least utilised node by more than the tolerance. */
 function hotNodes(reached: Assignment): ReadonlySet<number> {
   const { resources, nodes, counts, tolerance } = reached.problem;
   const full = new Set(fullNodes(reached).map(({ name }) => name));
@@ -180,14 +183,14 @@ function isUnmet(reached: Assignment, unit: number): boolean {
   return (
     isMisplaced(reached, unit) ||
     brokenSeparation(reached, unit) !== undefined ||
-    // Only a node that has more of the guests than any other is the right one.
+    // An Affinity wants the unit elsewhere unless its node has more members than any other node.
     rulesOf(reached.rules.affinities, unit).some(({ counts }) =>
       counts.some((count, other) => other !== node && count >= Math.max(1, at(counts, node))),
     )
   );
 }
 
-/** The cluster as it is expected to be after the plan. */
+/** Returns the predicted cluster after the plan. */
 function clusterAfter(cluster: Cluster, { problem, place, free }: Assignment): Cluster {
   const places = new Map(
     problem.units.flatMap((unit, position) => {
@@ -204,7 +207,7 @@ function clusterAfter(cluster: Cluster, { problem, place, free }: Assignment): C
   }));
 }
 
-/** By the fuller of both resources. Nodes whose load is not known come last. */
+/** Sorts the nodes by their most utilised resource, ascending. Nodes with unknown load come last. */
 function emptiestFirst({ nodes }: Cluster, reached: Assignment): readonly Target[] {
   const positions = new Map(reached.problem.nodes.map(({ name }, position) => [name, position]));
   return nodes

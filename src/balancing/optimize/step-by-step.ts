@@ -5,13 +5,13 @@ import { type MigrationOrder, orderOf, type Step } from './migration-order.ts';
 import type { Problem } from './problem.ts';
 import type { Search } from './search.ts';
 
-/** With more pairs of unit and node, it takes too long. */
+/** The maximum number of unit-node pairs. Above it, the beam search takes too long. */
 const MOST_PAIRS = 1_000;
 const MOST_STEPS = 10;
-/** How many ways it follows at the same time. */
+/** The beam width: how many paths are kept at each step. */
 const WIDTH = 40;
 
-/** Migrations that are possible one after the other, and where they lead. */
+/** A feasible sequence of migrations and the resulting assignment. */
 interface Way {
   readonly migrations: readonly Step[];
   readonly reached: Assignment;
@@ -25,8 +25,9 @@ interface Continuation {
 }
 
 /**
- * Looks for migrations that restore rules and leave drained nodes, where an assignment is known but no order that leads there: on nearly full
- * nodes, guests wait for each other. It follows the ways that bring free memory together on one node. Undefined for a large cluster.
+ * Runs a beam search for migrations that repair rules and drain nodes. It helps on nearly full clusters, in
+ * which guests block each other's moves. It prefers paths that concentrate free memory on one node. Returns
+ * undefined for a large cluster.
  */
 export function searchStepByStep(problem: Problem, search: Search): MigrationOrder | undefined {
   if (problem.units.length * problem.nodes.length > MOST_PAIRS) return undefined;
@@ -71,7 +72,7 @@ function stepsFrom(way: Way): readonly Continuation[] {
   return steps;
 }
 
-/** More if the same free memory is on fewer nodes. */
+/** Returns a score that is higher if the free memory is concentrated on fewer nodes. */
 function gatheredRoom({ problem, free }: Assignment): number {
   return problem.mayReceive.reduce(
     (sum, receives, node) => (receives ? sum + Math.max(0, at(free, node)) ** 2 : sum),

@@ -6,8 +6,8 @@ import type { Problem } from './problem.ts';
 import { sharesOf } from './spread.ts';
 
 /**
- * The same migrations, but stopped guests go to where they will have most room once all stopped guests run. The search cannot tell one
- * node from another for them, because they use nothing.
+ * Redirects stopped guests to the nodes that would have the most headroom if all stopped guests were running.
+ * The search itself has no preference, because stopped guests use no resources.
  */
 export function withStoppedWherePlentiful(
   problem: Problem,

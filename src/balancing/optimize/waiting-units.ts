@@ -5,31 +5,32 @@ import { keepsMarks, relievedBy } from './full-nodes.ts';
 import { mayMigrate } from './may-move.ts';
 import { type Balancing, reliefOf } from './relief.ts';
 
-/** Units that are not yet where they are wanted, and what the migration of each would do now. */
+/** The units that have not reached their desired node yet, with the current effect of migrating each. */
 export interface WaitingUnits {
   readonly units: ReadonlyMap<number, Prospect>;
   /**
-   * The most useful unit of those that can migrate now: first from full nodes, then for rules and drained nodes, then for the balance.
-   * None fills a node above its marks before those that are to leave that node.
+   * Returns the most useful unit that can migrate now: relief comes first, then rules and drains, then
+   * balance. If that unit would push its target above a threshold, a unit that leaves the target goes first.
    */
   next(): number | undefined;
-  /** Call it after a unit has migrated, to where it is wanted or elsewhere. */
+  /** Records that a unit has migrated, to its desired node or on a detour. */
   migrated(unit: number, source: number, target: number): void;
 }
 
 interface Prospect {
   readonly possible: boolean;
-  /** By how much its departure relieves a full node. */
+  /** How much the unit's departure relieves a full node. */
   readonly relieved: number;
-  /** By how much it lowers `unmet`. */
+  /** How much the migration lowers `unmet`. */
   readonly restored: number;
   readonly relief: number;
 }
 
 /**
- * After a migration, it checks only the units again that this may affect, because a large plan has thousands.
+ * Creates the queue of pending units. After a migration it re-evaluates only the affected units, because a
+ * large plan has thousands.
  *
- * @param wanted By unit: the node where it is wanted.
+ * @param wanted The desired node of each unit.
  */
 export function createWaitingUnits(balancing: Balancing, wanted: Int16Array): WaitingUnits {
   const { assignment: reached } = balancing;
@@ -71,7 +72,7 @@ export function createWaitingUnits(balancing: Balancing, wanted: Int16Array): Wa
 
   function migrated(unit: number, source: number, target: number): void {
     if (target === at(wanted, unit)) units.delete(unit);
-    // Whether guests come together, or are spread evenly, depends on where all of them are.
+    // A move affects every unit that shares a rule with the moved unit, on any node.
     const rules = [...rulesOf(reached.rules.affinities, unit), ...rulesOf(reached.rules.separations, unit)];
     const related = new Set(rules.flatMap(({ rule }) => rule.units));
     const isChanged = (node: number) => node === source || node === target;

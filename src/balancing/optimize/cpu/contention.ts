@@ -14,20 +14,20 @@ import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
 const HARMLESS_LOAD = 0.8;
 const SEVERE_LOAD = 0.95;
 
-/** An interval counts this often. The more recent it is, the more likely its load continues or returns. */
+/** The weight of an interval by age. Recent load is more likely to continue or return. */
 const WEIGHTS = {
   latest: 8,
   hour: 2.5,
   day: 0.5,
 };
 
-/** The contention that the migration of a small VM must avoid. */
+/** The contention that migrating a small VM must prevent to pay off. */
 const BASE_PRICE = 4;
-/** Copying this many bytes costs as much again. */
+/** Copying this many bytes adds one `BASE_PRICE`. */
 export const BYTES_PER_BASE_PRICE = 32 * 2 ** 30;
 /** The price of the migrations that even out the memory again after a large guest has moved. */
 export const FOLLOW_UP_PRICE = 2 * BASE_PRICE;
-/** A container is down while it migrates, which only a long contention justifies. */
+/** The price of a container's downtime, which only long contention justifies. */
 const RESTART_PRICE = 10 * BASE_PRICE;
 
 /** Returns how much more contention the node would have had with (1) or without (-1) these guests. */
@@ -55,7 +55,7 @@ export function migrationPrice(problem: Problem, unit: number): number {
   return BASE_PRICE * (1 + bytes / BYTES_PER_BASE_PRICE) + (isRestarted(problem, unit) ? RESTART_PRICE : 0);
 }
 
-/** Less than this fraction of a node makes no difference to it. */
+/** The fraction of a node's capacity below which added load is ignored. */
 const NEGLIGIBLE_LOAD = 0.005;
 
 /**

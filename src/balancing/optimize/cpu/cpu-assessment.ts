@@ -7,7 +7,7 @@ import { absorbsPeaks, BYTES_PER_BASE_PRICE } from './contention.ts';
 import { findLastingGaps, hasPersistentGap } from './lasting-gaps.ts';
 import { buildTimeline, type Timeline } from './timeline.ts';
 
-/** What the CPU history says about the present CPU spread. */
+/** The classification of the current CPU spread, based on the CPU history. */
 export interface CpuAssessment {
   readonly timeline: Timeline;
   /** Whether the spread calls for migrations, and has lasted. */
@@ -16,7 +16,7 @@ export interface CpuAssessment {
   readonly isSteady: boolean;
 }
 
-/** Returns undefined if the plan has no CPU history to go by, or CPU does not count. */
+/** Classifies the CPU spread. Returns undefined if there is no CPU history or the CPU weight is 0. */
 export function assessCpu(cluster: Cluster, settings: BalanceSettings): CpuAssessment | undefined {
   const { weights, tolerance, aim, continues } = settings;
   if (cluster.cpuHistory === undefined || weights.cpu === 0) return undefined;
@@ -41,7 +41,7 @@ const BURST_COST_BYTES = 8 * BYTES_PER_BASE_PRICE;
 export function withPeaks(problem: Problem, { nodes, useOf }: Timeline): Problem {
   const timelines = new Map(nodes.map((each) => [each.node, each]));
   const sourceOf = (unit: number) => timelines.get(at(problem.origin, unit));
-  // The search asks millions of times. 0 stands for a pair that it has not asked about yet.
+  // The results are cached, because the search makes millions of calls. 0 means not computed yet.
   const verdicts = new Int8Array(problem.units.length * problem.nodes.length);
   return {
     ...problem,

@@ -74,7 +74,7 @@ interface Relieved {
   readonly relieved: readonly FullNode[];
 }
 
-/** Finds migrations that narrow lasting gaps to the aim. */
+/** Finds migrations that narrow lasting gaps to the target spread. */
 export function narrowLastingGaps(search: CpuSearch): FoundAssignment | undefined {
   const { aim, tolerance, continues } = search.settings;
   const threshold = continues ? aim : tolerance;
@@ -85,7 +85,7 @@ export function narrowLastingGaps(search: CpuSearch): FoundAssignment | undefine
   return chooseMoves(search, gapsOf, bestNarrowing);
 }
 
-/** Repeatedly makes the best move for the first need that has one. */
+/** Repeatedly makes the best move for the first contended node or gap that a move can improve. */
 function chooseMoves<Need>(
   { problem, timeline, settings, isTimeUp }: CpuSearch,
   needsOf: (state: State) => readonly Need[],
@@ -126,7 +126,7 @@ function chooseMoves<Need>(
 function bestRelief(state: State, source: NodeTimeline): Move | undefined {
   const { assignment, timeline } = state;
   const purpose = `relieves CPU contention on ${assignment.problem.nodes[source.node]?.name} (${formatPercent(Math.min(1, latestLoad(source)))} in the last 5m)`;
-  // Of several targets without contention, the first one wins.
+  // Among targets without contention, the one with the lowest peak wins.
   const targets = timeline.nodes
     .filter((node) => node !== source)
     .map((node) => ({ node, peak: Math.max(...node.day) / node.capacity }))
@@ -171,7 +171,10 @@ function bestNarrowing(state: State, gap: LastingGap): Move | undefined {
 /** This gain is enough to move a guest off a node that is close to contention. */
 const HOT_NODE_GAIN = 0.08;
 
-/** Small guests do not make up for the surge of a large one: they would have to return when it ends. */
+/**
+ * Returns the minimum gain of a move. It keeps small guests from moving to offset a large guest's surge,
+ * because they would have to return when the surge ends.
+ */
 function minGainFor({ busy, period }: LastingGap): number {
   if (period === 'day') return 0;
   const halfSurge = busy.surge / busy.capacity / 2;

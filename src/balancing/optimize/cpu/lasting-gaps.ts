@@ -3,7 +3,7 @@ import { mean } from '../../statistics.ts';
 import { at } from '../figures.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
-/** A difference between the CPU loads of two nodes that is no burst. */
+/** A difference between the CPU loads of two nodes that is not just a burst. */
 export interface LastingGap {
   readonly busy: NodeTimeline;
   readonly idle: NodeTimeline;
@@ -17,7 +17,7 @@ export interface LastingGap {
 const HOT_LOAD = 0.75;
 /** A gap has lasted all day if it was smaller for at most this fraction of the time. */
 const MAX_EXCEPTIONS = 0.1;
-/** A shorter history does not show what lasts all day. */
+/** The minimum history length for detecting a gap that lasts all day. */
 const MIN_DAY_INTERVALS = 12 * HOUR_INTERVALS;
 
 /** Whether two nodes have been more than `threshold` apart in every recent interval. */
@@ -29,9 +29,10 @@ export function hasPersistentGap(nodes: readonly NodeTimeline[], threshold: numb
 
 /**
  * Finds the gaps above `threshold` among nodes with bursty guests, widest first. Some pair of such nodes is
- * nearly always far apart, so a gap counts only if it was there nearly all day, or if the busy node is a hot
- * spot: in every recent interval, it was above `HOT_LOAD`, or above the average of the others by more than a
- * burst explains.
+ * nearly always far apart, so a gap counts only if it lasted nearly all day or the busy node is a hot spot.
+ *
+ * A hot spot was above `HOT_LOAD` in every recent interval, or exceeded the average of the other nodes by
+ * more than a burst explains.
  */
 export function findLastingGaps(nodes: readonly NodeTimeline[], threshold: number): readonly LastingGap[] {
   const idlestFirst = nodes

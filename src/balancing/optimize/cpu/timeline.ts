@@ -17,15 +17,15 @@ import { type Unit, unitGuests } from '../unit.ts';
 
 /** The past CPU use of some guests together, in CPUs of speed 1. Arrays have the newest interval first. */
 export interface CpuUse {
-  /** The use over the whole history. A guest counts with its mean for the time before its history. */
+  /** The usage over the whole history. Intervals before a guest's first sample are filled with its mean. */
   readonly day: Float64Array;
-  /** The use in the last `LASTING_INTERVALS`. A guest counts with 0 before its history, as when it boots. */
+  /** The usage in the last `LASTING_INTERVALS`. Intervals before a guest's first sample count as 0. */
   readonly recent: Float64Array;
-  /** The largest burst of one of the guests. A guest whose history is unread may burst with all its CPUs. */
+  /** The largest burst of any guest. A guest whose history was not read yet may burst with all its CPUs. */
   readonly burst: number;
   /** The largest present surge of one of the guests. */
   readonly surge: number;
-  /** The largest part of a surge that the same guest's bursts have reached before, and that should pass. */
+  /** The largest surge that is expected to end, because it is within the same guest's earlier bursts. */
   readonly passingSurge: number;
 }
 
@@ -39,7 +39,7 @@ export interface NodeTimeline extends CpuUse {
 export interface Timeline {
   /** The nodes that should be evenly loaded, which excludes drained ones. */
   readonly nodes: readonly NodeTimeline[];
-  /** Whether the history is long enough to show what lasts, and was read for all guests. */
+  /** Whether the history was read for all guests, and is long enough to detect lasting load. */
   readonly isComplete: boolean;
   useOf(unit: Unit): CpuUse;
 }
@@ -48,7 +48,7 @@ export interface Timeline {
 interface Consumer {
   readonly key: number | string;
   readonly averageCpus: number;
-  /** The guest's CPUs if its history is unread, and otherwise 0. */
+  /** The guest's CPU count if its history was not read yet, and otherwise 0. */
   readonly unreadCpus: number;
 }
 
