@@ -5,6 +5,7 @@ import { compareNames, groupPairs } from './order.ts';
 import type { PlacementRule, RuleGuests } from './placement.ts';
 import type { PlacementSettings } from './plan.ts';
 import { proxlbRules } from './proxlb-tags.ts';
+import { comparesDomains, dependsOnOtherGuests, forbidsNode } from './rules/rule-types.ts';
 
 /** A placement rule whose selectors have been resolved to the guests and nodes of a cluster. */
 export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {
@@ -59,16 +60,16 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
     }));
   if (spreadsKubernetesNodes)
     bound.push(...kubernetesRules(guests, bound, domains.length > 0 ? [itself, byDomain] : [itself]));
-  if (!bound.some(({ type }) => type === 'Spread')) return bound;
+  if (!bound.some(comparesDomains)) return bound;
   // A node that is only temporarily closed to guests, such as after a reboot, still counts. Otherwise guests
   // would leave it and come back later.
   const open = nodes
     .filter(({ availability }) => availability === 'Online' || availability === 'Unknown')
     .filter(({ name }) => isOpen(name, settings))
     .map(({ name }) => name);
-  const pins = bound.filter(({ type, enforcement }) => type === 'Pin' && enforcement === 'Required');
+  const pins = bound.filter((rule) => !dependsOnOtherGuests(rule) && rule.enforcement === 'Required');
   return bound.map((rule) =>
-    rule.type === 'Spread' ? { ...rule, domainOf: openDomains(rule, open, pins) } : rule,
+    comparesDomains(rule) ? { ...rule, domainOf: openDomains(rule, open, pins) } : rule,
   );
 }
 
@@ -90,7 +91,7 @@ function kubernetesRules(
   return [...groups].flatMap(([group, members]) => {
     const vmids = members.map(({ vmid }) => vmid).sort((left, right) => left - right);
     const isPlaced = rules.some(
-      (rule) => rule.type !== 'Pin' && rule.vmids.filter((vmid) => vmids.includes(vmid)).length > 1,
+      (rule) => dependsOnOtherGuests(rule) && rule.vmids.filter((vmid) => vmids.includes(vmid)).length > 1,
     );
     if (vmids.length < 2 || isPlaced) return [];
     return places.map((domainOf, index) => ({
@@ -109,7 +110,7 @@ function rulePerTag(rule: PlacementRule, cluster: Cluster): readonly PlacementRu
   const tags = matchingTags(rule.perTag, cluster).slice(0, MOST_TAGS);
   // A rule that treats each guest separately needs no expansion. A rule without matching tags is kept, so
   // that it can be reported.
-  if (rule.type === 'Pin' || tags.length === 0) return [ofTag(rule.perTag)];
+  if (!dependsOnOtherGuests(rule) || tags.length === 0) return [ofTag(rule.perTag)];
   return tags.map((tag) => ({ ...ofTag(tag), name: `${rule.name}/${tag}` }));
 }
 
@@ -138,7 +139,7 @@ function openDomains(
     }),
   );
   const isAllowed = (node: string) =>
-    [...pinsOf.values()].some((own) => own.every(({ nodes }) => nodes.includes(node)));
+    [...pinsOf.values()].some((own) => own.every((pin) => !forbidsNode(pin, node)));
   const open = new Set(nodes.filter(isAllowed).map((node) => domainOf.get(node)));
   return new Map([...domainOf].filter(([, domain]) => open.has(domain)));
 }

@@ -19,6 +19,7 @@ import { findParticipants, type Participant } from './participant.ts';
 import { findPlacementProblems } from './placement-problems.ts';
 import type { BalanceSettings, NodeRole, Plan } from './plan.ts';
 import { plannedLoads } from './prediction.ts';
+import { dependsOnOtherGuests } from './rules/rule-types.ts';
 import { whatIsUndecided } from './sufficiency.ts';
 import { targetBlock, whyNotATarget } from './target-block.ts';
 import { findViolations } from './violations.ts';
@@ -112,9 +113,7 @@ function indexAfter(
   index: ClusterIndex,
   settings: BalanceSettings,
 ): ClusterIndex {
-  const bound = moves.some(({ guest }) =>
-    index.requiredRulesOf(guest.vmid).some(({ type }) => type !== 'Pin'),
-  );
+  const bound = moves.some(({ guest }) => index.requiredRulesOf(guest.vmid).some(dependsOnOtherGuests));
   if (!bound) return index;
   const places = new Map(moves.map(({ guest, target }) => [guest.vmid, target.node.name]));
   const moved = <T extends { readonly vmid: number; readonly node: string }>(each: T): T => ({

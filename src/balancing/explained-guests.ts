@@ -12,6 +12,7 @@ import { companionsOf, examinationBlock } from './guest-block.ts';
 import { tieBlockEverywhere } from './node-ties.ts';
 import { compareNames, groupPairs } from './order.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from './plan.ts';
+import { dependsOnOtherGuests } from './rules/rule-types.ts';
 import { lastingTargetBlock, whyNotATarget } from './target-block.ts';
 import { targetProfile } from './target-profile.ts';
 
@@ -206,8 +207,7 @@ function obstacleFinder(
     const { vmid, type, node, ha, cpuCount, memoryMaxBytes, replicationTargets } = guest;
     const rules = index.requiredRulesOf(vmid);
     const haRules = ha === undefined ? [] : index.rulesOf(vmid);
-    const isBound =
-      rules.some((rule) => rule.type !== 'Pin') || haRules.some((rule) => rule.kind !== 'NodeAffinity');
+    const isBound = rules.some(dependsOnOtherGuests) || haRules.some((rule) => rule.kind !== 'NodeAffinity');
     if (isBound) return undefined;
     const size = cpuCount <= cpus && memoryMaxBytes <= memoryBytes ? '' : [type, cpuCount, memoryMaxBytes];
     const moves = haRules.length === 0 ? '' : [ha?.state, ha?.failback];

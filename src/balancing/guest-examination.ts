@@ -82,7 +82,8 @@ export interface HardwareNeeds {
   readonly acceptsSmallPages?: boolean;
 }
 
-export type NodeLack = { readonly node: string } /** A bridge or VNet. */ & (
+export type NodeLack = { readonly node: string } & /** The node lacks a bridge or VNet. */
+(
   | { readonly kind: 'Network'; readonly network: string }
   /** The VM's machine version, such as `10.1` or `9.2+pve1`, is newer than the node's QEMU supports. */
   | { readonly kind: 'Machine'; readonly machine: string; readonly newest: string }

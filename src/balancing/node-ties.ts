@@ -3,6 +3,7 @@ import type { ClusterIndex } from './cluster-index.ts';
 import { isDrained } from './exclusions.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from './plan.ts';
+import { forbidsNode, vouchesForNode } from './rules/rule-types.ts';
 import { SPEC_TERMS } from './setting-terms.ts';
 
 /**
@@ -63,8 +64,7 @@ function isOrdered({ vmid, node }: Guest, target: string, index: ClusterIndex): 
   return (
     isDrained(node, index.settings.placement) ||
     index.placementRules.some(
-      ({ type, nodes, vmids }) =>
-        type === 'Pin' && nodes.includes(target) && !nodes.includes(node) && vmids.includes(vmid),
+      (rule) => vouchesForNode(rule, target) && forbidsNode(rule, node) && rule.vmids.includes(vmid),
     )
   );
 }

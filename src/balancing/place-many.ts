@@ -5,6 +5,7 @@ import { chooseNodes, type NodeChoice } from './optimize/choose-node.ts';
 import type { TimeCheck } from './optimize/search.ts';
 import { memoryDemandBytes } from './optimize/unit.ts';
 import type { BalanceSettings } from './plan.ts';
+import { dependsOnOtherGuests } from './rules/rule-types.ts';
 
 /** The maximum of new guests × existing guests for the exact method, which plans once for each new guest. */
 const MAX_EXACT_WORK = 50_000;
@@ -29,7 +30,7 @@ function condense({ cluster, guest }: ExpectedGuest, settings: BalanceSettings):
   const index = indexCluster({ ...cluster, guests: [...cluster.guests, guest] }, settings);
   const shared = [
     ...index.ha.rules.filter(({ kind }) => kind === 'ResourceAffinity'),
-    ...index.placementRules.filter(({ type }) => type !== 'Pin'),
+    ...index.placementRules.filter(dependsOnOtherGuests),
   ].filter(({ vmids }) => vmids.includes(guest.vmid));
   const related = new Set([
     guest.vmid,

@@ -33,10 +33,12 @@ export interface PlacementDomain {
   readonly nodes: readonly string[];
 }
 
+/** The types of placement rules. `RULE_TYPES` defines the behaviour of each. */
+export type RuleType = 'Affinity' | 'AntiAffinity' | 'Spread' | 'Pin';
+
 export interface PlacementRule {
   readonly name: string;
-  /** The behaviour of each type is defined in `RULE_TYPES`. */
-  readonly type: 'Affinity' | 'AntiAffinity' | 'Spread' | 'Pin';
+  readonly type: RuleType;
   readonly guests: RuleGuests;
   /** A tag glob that replaces `guests`. The rule applies separately to the guests of each matching tag. */
   readonly perTag?: string | undefined;

@@ -18,6 +18,7 @@ import { tieBlock } from './node-ties.ts';
 import type { Placement } from './placement.ts';
 import { placementTargetBlock } from './placement-block.ts';
 import type { BalanceSettings } from './plan.ts';
+import { vouchesForNode } from './rules/rule-types.ts';
 import { isLocal } from './volumes.ts';
 
 /** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
@@ -192,9 +193,7 @@ function startBlock(
   if (missing !== undefined) return { kind: 'HardwareMissing', what: missing };
   // No API reports which nodes reserved 1 GiB pages at boot. A Pin counts as the user's confirmation.
   const isPinned = () =>
-    index.placementRules.some(
-      ({ type, vmids, nodes }) => type === 'Pin' && nodes.includes(name) && vmids.includes(guest.vmid),
-    );
+    index.placementRules.some((rule) => vouchesForNode(rule, name) && rule.vmids.includes(guest.vmid));
   if (needsGigabytePages(examined?.needs, source, figures) && source !== undefined && !isPinned()) {
     return { kind: 'HardwareMissing', what: GIGABYTE_PAGES, unknown: true };
   }

@@ -12,6 +12,7 @@ import { createSearch, type TimeCheck } from '../optimize/search.ts';
 import { searchRound } from '../optimize/search-round.ts';
 import { formUnits, roomDemandBytes, type Unit, unitGuests } from '../optimize/unit.ts';
 import type { BalanceSettings } from '../plan.ts';
+import { isExclusive, keepsTogether } from '../rules/rule-types.ts';
 import type { PriorMigration, Restart } from './verdict.ts';
 
 /** What the search found for the guests of lost nodes. */
@@ -123,7 +124,7 @@ export function joinUnits(guests: readonly Guest[], index: ClusterIndex): readon
     const members = [guest];
     // The loop also visits the members that it adds.
     for (const member of members) {
-      const rules = index.requiredRulesOf(member.vmid).filter(({ type }) => type === 'Affinity');
+      const rules = index.requiredRulesOf(member.vmid).filter(keepsTogether);
       for (const partner of rules.flatMap(({ vmids }) => vmids.flatMap((vmid) => left.get(vmid) ?? []))) {
         if (left.delete(partner.vmid)) members.push(partner);
       }
@@ -139,7 +140,7 @@ export function joinUnits(guests: readonly Guest[], index: ClusterIndex): readon
 function findTooMany(cluster: Cluster, index: ClusterIndex, lost: ReadonlySet<string>): ReadonlySet<Guest> {
   const open = onlineNodes(cluster).filter(({ name }) => !lost.has(name));
   const waiting = new Set<Guest>();
-  for (const { vmids, domainOf } of index.placementRules.filter(({ type }) => type === 'AntiAffinity')) {
+  for (const { vmids, domainOf } of index.placementRules.filter(isExclusive)) {
     const guests = vmids.flatMap((vmid) => index.guest(vmid) ?? []);
     const taken = new Set(guests.filter(({ node }) => !lost.has(node)).map(({ node }) => domainOf.get(node)));
     const free = new Set(open.map(({ name }) => domainOf.get(name)).filter((domain) => !taken.has(domain)));

@@ -2,7 +2,8 @@ import { describeTargetBlock } from '../block.ts';
 import { type Guest, guestRoomBytes, type OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
 import { memoryDemandBytes, unitGuests } from '../optimize/unit.ts';
-import { placementTargetBlock } from '../placement-block.ts';
+import { placementTargetBlock, ruleForbidding } from '../placement-block.ts';
+import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { ownTargetBlock } from '../target-block.ts';
 import { type FoundRoom, joinUnits } from './find-room.ts';
 import type { KnownCluster } from './known-cluster.ts';
@@ -16,9 +17,7 @@ export function openNodes({ open }: KnownCluster, lost: readonly string[]): read
 
 /** Returns what keeps a restarted guest off a node, regardless of where other guests run. */
 export function lastingObstacle(guest: Guest, node: OnlineNode, index: ClusterIndex): Obstacle | undefined {
-  const pin = index
-    .requiredRulesOf(guest.vmid)
-    .find(({ type, nodes }) => type === 'Pin' && !nodes.includes(node.name));
+  const pin = ruleForbidding(guest.vmid, node.name, index);
   if (pin === undefined) return startObstacle(guest, node, index);
   const why = describeTargetBlock({ kind: 'PinnedElsewhere', rule: pin.name }, node.name);
   return { why, remedy: `add a node to the rule '${pin.name}'` };
@@ -77,6 +76,7 @@ function dependsOnOthers(guests: readonly Guest[], lost: readonly string[], inde
   const rules = new Set([...own].flatMap((vmid) => index.requiredRulesOf(vmid)));
   return [...rules].some(
     (rule) =>
-      rule.type !== 'Pin' && lost.some((node) => index.membersOn(rule, node).some((vmid) => !own.has(vmid))),
+      dependsOnOtherGuests(rule) &&
+      lost.some((node) => index.membersOn(rule, node).some((vmid) => !own.has(vmid))),
   );
 }

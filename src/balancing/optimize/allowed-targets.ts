@@ -2,6 +2,7 @@ import type { BoundRule } from '../bound-rule.ts';
 import type { Guest, OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
 import { haGroupBlock, haNodeBlock } from '../ha-placement.ts';
+import { dependsOnOtherGuests, forbidsNode } from '../rules/rule-types.ts';
 import { ownTargetBlock } from '../target-block.ts';
 import { targetProfile } from '../target-profile.ts';
 import { type Unit, unitGuests } from './unit.ts';
@@ -92,8 +93,8 @@ function isOrdinary({ guest, companions }: Unit, index: ClusterIndex): boolean {
 }
 
 /** Whether the rule allows its guests only on some nodes. */
-function confines({ type, acrossDomains }: BoundRule): boolean {
-  return type === 'Pin' || acrossDomains;
+function confines(rule: BoundRule): boolean {
+  return !dependsOnOtherGuests(rule) || rule.acrossDomains;
 }
 
 function isAllowed(guest: Guest, target: OnlineNode, index: ClusterIndex): boolean {
@@ -101,8 +102,8 @@ function isAllowed(guest: Guest, target: OnlineNode, index: ClusterIndex): boole
     index
       .requiredRulesOf(guest.vmid)
       .filter(confines)
-      .every(({ type, nodes, domainOf }) =>
-        type === 'Pin' ? nodes.includes(target.name) : domainOf.has(target.name),
+      .every((rule) =>
+        dependsOnOtherGuests(rule) ? rule.domainOf.has(target.name) : !forbidsNode(rule, target.name),
       ) &&
     haNodeBlock(guest, target.name, index) === undefined &&
     haGroupBlock(guest, target.name, index) === undefined &&

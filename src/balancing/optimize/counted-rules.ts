@@ -1,4 +1,4 @@
-import { type CountMove, countUneven, moveCount, staysEven, unevenChange } from '../even-counts.ts';
+import { moveCount } from '../even-counts.ts';
 import { at } from './figures.ts';
 import type { Rule, RulesOfKind } from './rules.ts';
 
@@ -49,26 +49,7 @@ export function moveGuests({ rules, ofUnit }: CountedRules, unit: number, from: 
 
 /** Returns how many guests would have to move to satisfy the rule. */
 export function countBroken({ rule, counts }: CountedRule): number {
-  switch (rule.type) {
-    case 'Affinity':
-      return countScattered(counts);
-    case 'AntiAffinity':
-      return counts.reduce((sum, count) => sum + Math.max(0, count - 1), 0);
-    case 'Spread':
-      return countUneven(counts, rule.maxSkew);
-    case 'Pin':
-      return at(counts, 0);
-  }
-}
-
-/** All guests that are not on the node that has most of them. */
-function countScattered(counts: Int16Array): number {
-  let [sum, most] = [0, 0];
-  for (const count of counts) {
-    sum += count;
-    if (count > most) most = count;
-  }
-  return sum - most;
+  return rule.behavior.countBroken(counts, rule.maxSkew);
 }
 
 /** Returns the change in `countBroken` over all repairable rules if the unit moves between two nodes. */
@@ -91,22 +72,7 @@ export function allBrokenChange(
 export function brokenChange({ rule, counts }: CountedRule, unit: number, from: number, to: number): number {
   const [source, target] = [at(rule.domainOf, from), at(rule.domainOf, to)];
   if (source === target) return 0;
-  if (rule.type === 'AntiAffinity') return Number(at(counts, target) > 0) - Number(at(counts, source) > 1);
-  const move = { guests: guestsOf(rule, unit), source, target };
-  if (rule.type === 'Spread') return unevenChange(counts, rule.maxSkew, move);
-  if (rule.type === 'Pin') return target === 0 ? move.guests : -move.guests;
-  return scatteredChange(counts, move);
-}
-
-function scatteredChange(counts: Int16Array, { guests, source, target }: CountMove): number {
-  let [before, after] = [0, 0];
-  for (let node = 0; node < counts.length; node += 1) {
-    const count = at(counts, node);
-    const then = node === source ? count - guests : node === target ? count + guests : count;
-    if (count > before) before = count;
-    if (then > after) after = then;
-  }
-  return before - after;
+  return rule.behavior.brokenChange(counts, rule.maxSkew, { guests: guestsOf(rule, unit), source, target });
 }
 
 /** Whether the separation rules allow the unit's move. A unit may return to a node outside of all domains. */
@@ -116,18 +82,15 @@ export function keepsApart({ rules, ofUnit }: CountedRules, unit: number, from: 
     if (counted === undefined) continue;
     const { rule, counts } = counted;
     const [source, target] = [at(rule.domainOf, from), at(rule.domainOf, to)];
-    if (source === target) continue;
-    const isKept =
-      rule.type === 'AntiAffinity'
-        ? at(counts, target) === 0
-        : staysEven(counts, rule.maxSkew, { guests: guestsOf(rule, unit), source, target });
-    if (!isKept) return false;
+    if (source === target || rule.behavior.relation !== 'Apart') continue;
+    const move = { guests: guestsOf(rule, unit), source, target };
+    if (!rule.behavior.allowsMove(counts, rule.maxSkew, move)) return false;
   }
   return true;
 }
 
 /** Whether the node's domain has more guests than the separation rule allows. */
 export function hasTooMany({ rule, counts }: CountedRule, node: number): boolean {
-  const most = rule.type === 'AntiAffinity' ? 1 : Math.min(...counts) + rule.maxSkew;
-  return at(counts, at(rule.domainOf, node)) > most;
+  if (rule.behavior.relation !== 'Apart') return false;
+  return at(counts, at(rule.domainOf, node)) > rule.behavior.maxPerDomain(counts, rule.maxSkew);
 }

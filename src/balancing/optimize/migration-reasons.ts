@@ -43,12 +43,9 @@ function restoredBy(
     return rule === undefined ? `${from} is being drained` : `${rule} does not allow ${from}`;
   }
   const separation = brokenSeparation(before, unit);
-  if (separation) {
-    const { type, title, domains, domainOf } = separation;
-    const there = domains[at(domainOf, source)];
-    return type === 'AntiAffinity'
-      ? `${title} keeps it apart from others ${there}`
-      : `${title} spreads its guests evenly, and there are too many ${there}`;
+  if (separation?.behavior.relation === 'Apart') {
+    const { title, domains, domainOf } = separation;
+    return `${title} ${separation.behavior.describeExcess(domains[at(domainOf, source)] ?? '')}`;
   }
   const ended = rulesOf(end.rules.affinities, unit);
   const affinity = rulesOf(before.rules.affinities, unit).find((counted, position) => {

@@ -2,6 +2,7 @@ import type { Cluster, Guest } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
 import { isDrained, isExcludedNode } from '../exclusions.ts';
 import { haNodeBlock } from '../ha-placement.ts';
+import { ruleForbidding } from '../placement-block.ts';
 import type { BalanceSettings } from '../plan.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
@@ -25,7 +26,7 @@ export function ruleAgainst(unit: Unit, index: ClusterIndex): string | undefined
  */
 function ruleAgainstGuest(guest: Guest, index: ClusterIndex): string | undefined {
   const { vmid, node } = guest;
-  const pin = pinAgainst(vmid, node, index);
+  const pin = ruleForbidding(vmid, node, index);
   if (pin) return `rule '${pin.name}'`;
   if (haNodeBlock(guest, node, index) === undefined) return undefined;
   const affinity = index.rulesOf(vmid).find((rule) => {
@@ -33,10 +34,6 @@ function ruleAgainstGuest(guest: Guest, index: ClusterIndex): string | undefined
     return rule.nodes.some(({ name }) => name === node) === (rule.affinity === 'Negative');
   });
   return affinity && `HA rule '${affinity.name}'`;
-}
-
-function pinAgainst(vmid: number, node: string, index: ClusterIndex) {
-  return index.requiredRulesOf(vmid).find(({ type, nodes }) => type === 'Pin' && !nodes.includes(node));
 }
 
 /**
@@ -56,6 +53,6 @@ export function countStuckGuests(
     ({ vmid, node }) =>
       !movable.has(vmid) &&
       !isExcludedNode(node, exclusions) &&
-      (isDrained(node, placement) || pinAgainst(vmid, node, index) !== undefined),
+      (isDrained(node, placement) || ruleForbidding(vmid, node, index) !== undefined),
   ).length;
 }

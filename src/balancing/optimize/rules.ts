@@ -1,5 +1,7 @@
 import type { BoundRule, DomainOfNode } from '../bound-rule.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
+import type { RuleBehavior } from '../rules/rule-behavior.ts';
+import { comparesDomains, dependsOnOtherGuests, isExclusive, RULE_TYPES } from '../rules/rule-types.ts';
 import { at } from './figures.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
@@ -27,7 +29,7 @@ export interface RulesOfKind {
  * A rule that counts its guests by domain. A domain is a single node or one of the policy's failure domains.
  */
 export interface Rule {
-  readonly type: BoundRule['type'];
+  readonly behavior: RuleBehavior;
   /** The display name, such as `rule 'db'` or `HA rule 'db'`. */
   readonly title: string;
   /** Whether the search should repair the rule. An HA rule is repaired only if all its guests are movable. */
@@ -50,10 +52,13 @@ export function findRules(units: readonly Unit[], nodeNames: readonly string[], 
   const ruleOf = ruleFinder(units, nodeNames, index);
   const itself = new Map(nodeNames.map((name) => [name, name]));
   const ofPolicy = index.placementRules
-    .filter(({ type, enforcement }) => type !== 'Pin' || enforcement === 'Preferred')
+    .filter((rule) => dependsOnOtherGuests(rule) || rule.enforcement === 'Preferred')
     .map((rule) => ({
       enforcement: rule.enforcement,
-      ...ruleOf({ ...rule, domainOf: domainsFor(rule, nodeNames, itself) }, `rule '${rule.name}'`),
+      ...ruleOf(
+        { ...rule, domainOf: RULE_TYPES[rule.type].searchDomains(rule, itself) },
+        `rule '${rule.name}'`,
+      ),
     }));
   const ofHa = index.ha.rules
     .filter((rule) => rule.kind === 'ResourceAffinity' && rule.affinity === 'Negative')
@@ -63,24 +68,16 @@ export function findRules(units: readonly Unit[], nodeNames: readonly string[], 
       return { ...rule, restore: allMayMove && vmids.every((vmid) => mayBeManaged(vmid, index)) };
     });
   const required = ofPolicy.filter(({ enforcement }) => enforcement === 'Required');
-  const separations = [...required.filter(({ type }) => type !== 'Affinity'), ...ofHa];
-  const affinities = required.filter((rule) => rule.type === 'Affinity' && rule.units.length > 0);
+  const separations = [...required.filter(({ behavior }) => behavior.relation === 'Apart'), ...ofHa];
+  const affinities = required.filter(
+    (rule) => rule.behavior.relation === 'Together' && rule.units.length > 0,
+  );
   const preferred = ofPolicy.filter(({ enforcement }) => enforcement === 'Preferred');
   return {
     separations: byUnit(separations, units.length),
     affinities: byUnit(affinities, units.length),
     preferred: byUnit(preferred, units.length),
   };
-}
-
-function domainsFor(
-  { type, nodes, domainOf }: BoundRule,
-  nodeNames: readonly string[],
-  itself: DomainOfNode,
-): DomainOfNode {
-  if (type === 'Affinity') return itself;
-  if (type !== 'Pin') return domainOf;
-  return new Map(nodeNames.filter((name) => !nodes.includes(name)).map((name) => [name, 'elsewhere']));
 }
 
 /** Whether HA may be managing the guest, so that HA rules apply. This is assumed for an unreadable guest. */
@@ -102,8 +99,8 @@ function ruleFinder(
   // Rules with the same domain map share its numbering, because there may be hundreds of rules and nodes.
   const known = new Map<DomainOfNode, ReturnType<typeof numberDomains>>();
   return ({ type, vmids, domainOf, maxSkew }, title) => {
-    // Most rules ignore guests on nodes that take no part in the plan.
-    const counted = type === 'Spread' ? [...domainOf.keys()] : nodeNames;
+    // Nodes that take no part in the plan matter only to a rule that compares domains.
+    const counted = comparesDomains({ type }) ? [...domainOf.keys()] : nodeNames;
     const numbered = known.get(domainOf) ?? numberDomains(domainOf, nodeNames, counted);
     known.set(domainOf, numbered);
     const { positions, ...domains } = numbered;
@@ -119,9 +116,10 @@ function ruleFinder(
         if (domain !== undefined) fixed[domain] = at(fixed, domain) + 1;
       }
     }
-    const several = type === 'AntiAffinity' ? [] : [...members].filter(([, count]) => count > 1);
+    // An exclusive rule cannot separate guests that HA keeps together, so they count as one.
+    const several = isExclusive({ type }) ? [] : [...members].filter(([, count]) => count > 1);
     const found = { units: [...members.keys()], several: new Map(several), fixed };
-    return { type, title, restore: true, maxSkew, ...domains, ...found };
+    return { behavior: RULE_TYPES[type], title, restore: true, maxSkew, ...domains, ...found };
   };
 }
 

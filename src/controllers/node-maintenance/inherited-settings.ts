@@ -1,5 +1,6 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { BalanceSettings } from '../../balancing/plan.ts';
+import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import { balanceSettings, DEFAULT_WEIGHTS } from '../balance-policy/settings.ts';
 import { compareAge } from '../physical-cluster/cluster-holds.ts';
 import type { StoredPolicy } from '../resources.ts';
@@ -70,7 +71,7 @@ function withoutBalancing(spec: PolicySpec, placement: PolicySpec['placement']):
       ...placement,
       // The guests of an Affinity leave one after the other, so they are apart for a while.
       rules: placement.rules.map((rule) =>
-        rule.type === 'Affinity' ? { ...rule, enforcement: 'Preferred' } : rule,
+        keepsTogether(rule) ? { ...rule, enforcement: 'Preferred' } : rule,
       ),
     },
   });

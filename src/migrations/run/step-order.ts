@@ -1,5 +1,6 @@
 import type { ClusterIndex } from '../../balancing/cluster-index.ts';
 import type { PlannedMigration } from '../../balancing/plan.ts';
+import { dependsOnOtherGuests, isExclusive, keepsTogether } from '../../balancing/rules/rule-types.ts';
 import type { EndedMove } from '../migration-memory.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';
 
@@ -101,13 +102,11 @@ const BROUGHT_TOGETHER = ' of the same Affinity rule';
 const CONTROL_PLANE = ', another control plane of its Kubernetes cluster,';
 
 export function ruleBonds({ placementRules, ha, guest }: ClusterIndex): RuleBonds {
-  const ofPolicy = placementRules
-    .filter(({ type }) => type !== 'Pin')
-    .map(({ type, enforcement, vmids }) => {
-      const relation = type === 'Affinity' ? BROUGHT_TOGETHER : KEPT_APART;
-      const isStrict = type === 'AntiAffinity' || enforcement === 'Required';
-      return { vmids: new Set(vmids), relation: isStrict ? relation : undefined };
-    });
+  const ofPolicy = placementRules.filter(dependsOnOtherGuests).map((rule) => {
+    const relation = keepsTogether(rule) ? BROUGHT_TOGETHER : KEPT_APART;
+    const isStrict = isExclusive(rule) || rule.enforcement === 'Required';
+    return { vmids: new Set(rule.vmids), relation: isStrict ? relation : undefined };
+  });
   const ofHa = ha.rules
     .filter((rule) => rule.kind === 'ResourceAffinity')
     .map(({ vmids, affinity }) => ({

@@ -1,0 +1,33 @@
+import { someOf } from '../../lib/listing.ts';
+import type { BoundRule } from '../bound-rule.ts';
+import type { ConflictContext, NodesBehavior } from './rule-behavior.ts';
+
+/** A `Pin` wants each of its guests on one of the rule's nodes. */
+export const pin: NodesBehavior = {
+  relation: 'Nodes',
+  vouchesForNodes: true,
+  allowsNode,
+  targetBlock: (rule, { target }) =>
+    allowsNode(rule, target) ? undefined : { kind: 'PinnedElsewhere', rule: rule.name },
+  findConflict: noAllowedNode,
+  findOffenders: (rule, members) => members.filter(({ node }) => !allowsNode(rule, node)),
+  // All forbidden nodes form a single domain, so every guest in domain 0 breaks the rule.
+  searchDomains: (rule, byNode) =>
+    new Map([...byNode.keys()].filter((node) => !allowsNode(rule, node)).map((node) => [node, 'elsewhere'])),
+  countBroken: (counts) => counts[0] ?? 0,
+  brokenChange: (_counts, _maxSkew, { guests, target }) => (target === 0 ? guests : -guests),
+};
+
+function allowsNode({ nodes }: BoundRule, node: string): boolean {
+  return nodes.includes(node);
+}
+
+function noAllowedNode(
+  { vmids, nodes }: BoundRule,
+  { usable, ruleAgainst }: ConflictContext,
+): string | undefined {
+  const stuck = vmids.filter((vmid) => usable.every((node) => ruleAgainst(vmid, node) !== undefined));
+  return stuck.length === 0
+    ? undefined
+    : `pins guest ${someOf(stuck.map(String))} to ${someOf(nodes)}, where drainNodes, exclusions, HA or other rules do not allow it`;
+}

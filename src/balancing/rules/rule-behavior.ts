@@ -1,0 +1,73 @@
+import type { TargetBlock } from '../block.ts';
+import type { BoundRule, DomainOfNode } from '../bound-rule.ts';
+import type { Guest } from '../cluster.ts';
+import type { ClusterIndex } from '../cluster-index.ts';
+import type { CountMove } from '../even-counts.ts';
+
+/**
+ * Everything that depends on the type of a placement rule. No member is optional, so the compiler makes a new
+ * type answer each question.
+ */
+export type RuleBehavior = TogetherBehavior | ApartBehavior | NodesBehavior;
+
+/** A rule type that wants all of its guests on one node. */
+export interface TogetherBehavior extends CommonBehavior {
+  readonly relation: 'Together';
+}
+
+/** A rule type that limits how many of its guests share a node or a failure domain. */
+export interface ApartBehavior extends CommonBehavior {
+  readonly relation: 'Apart';
+  /** Whether a domain may have only one of the guests. Such guests never migrate concurrently. */
+  readonly isExclusive: boolean;
+  /** Whether the limit depends on other domains. If so, only domains that can host a guest are counted. */
+  readonly comparesDomains: boolean;
+  /** Returns the highest guest count that a domain may have. */
+  maxPerDomain(counts: Int16Array, maxSkew: number): number;
+  /** Whether the search may move guests between two domains. This must agree with `targetBlock`. */
+  allowsMove(counts: Int16Array, maxSkew: number, move: CountMove): boolean;
+  /** Explains why a guest leaves `place`, such as `on pve1`, as a phrase that follows the rule's name. */
+  describeExcess(place: string): string;
+}
+
+/** A rule type that restricts the nodes of each guest, regardless of where other guests are. */
+export interface NodesBehavior extends CommonBehavior {
+  readonly relation: 'Nodes';
+  /** Whether the user vouches for the allowed nodes. That overrides checks which Proxmox cannot answer. */
+  readonly vouchesForNodes: boolean;
+  allowsNode(rule: BoundRule, node: string): boolean;
+}
+
+interface CommonBehavior {
+  /** Returns a block if the move would break a required rule or make its violation worse. */
+  targetBlock(rule: BoundRule, move: ProposedMove, index: ClusterIndex): TargetBlock | undefined;
+  /** Returns why a required rule can never be satisfied, as a phrase that follows the rule's name. */
+  findConflict(rule: BoundRule, context: ConflictContext): string | undefined;
+  /** Returns the members whose current placement breaks the rule. */
+  findOffenders(rule: BoundRule, members: readonly PlacedGuest[]): readonly PlacedGuest[];
+  /** Returns the domains in which Optimize counts the guests. `byNode` makes each node its own domain. */
+  searchDomains(rule: BoundRule, byNode: DomainOfNode): DomainOfNode;
+  /** Returns how many guests must move to satisfy the rule, given the count in each search domain. */
+  countBroken(counts: Int16Array, maxSkew: number): number;
+  /** Returns how a move between two domains changes `countBroken`. A search makes millions of calls. */
+  brokenChange(counts: Int16Array, maxSkew: number, move: CountMove): number;
+}
+
+export type PlacedGuest = Pick<Guest, 'vmid' | 'node'>;
+
+export interface ProposedMove {
+  readonly guest: Guest;
+  readonly target: string;
+  /** All guests that the same migration moves, including `guest`. */
+  readonly moved: readonly Guest[];
+}
+
+export interface ConflictContext {
+  readonly index: ClusterIndex;
+  /** The name of the rule that keeps a guest on one node with others, by VMID. */
+  readonly groupOf: ReadonlyMap<number, string>;
+  /** The nodes that are neither excluded nor drained. */
+  readonly usable: readonly string[];
+  /** Names the required placement rule or the HA rule that forbids the node for the guest, if any. */
+  readonly ruleAgainst: (vmid: number, node: string) => string | undefined;
+}

@@ -1,0 +1,92 @@
+import { someOf } from '../../lib/listing.ts';
+import type { BoundRule } from '../bound-rule.ts';
+import type { ClusterIndex } from '../cluster-index.ts';
+import { countUneven, staysEven, unevenChange } from '../even-counts.ts';
+import { domainBlock, groupByDomain } from './domains.ts';
+import type { ApartBehavior, ConflictContext, ProposedMove } from './rule-behavior.ts';
+
+/** A `Spread` wants the guest counts of any two nodes or failure domains to differ by at most `maxSkew`. */
+export const spread: ApartBehavior = {
+  relation: 'Apart',
+  isExclusive: false,
+  comparesDomains: true,
+  targetBlock: (rule, move, index) =>
+    domainBlock(rule, move, (there) =>
+      keepsSkew(rule, move, index) ? undefined : { kind: 'LessEven', rule: rule.name, there },
+    ),
+  findConflict: neverEven,
+  findOffenders(rule, members) {
+    const groups = groupByDomain(rule, members);
+    const limit = Math.min(...groups.map(({ length }) => length)) + rule.maxSkew;
+    return groups.filter(({ length }) => length > limit).flat();
+  },
+  searchDomains: ({ domainOf }) => domainOf,
+  countBroken: countUneven,
+  brokenChange: unevenChange,
+  maxPerDomain: (counts, maxSkew) => Math.min(...counts) + maxSkew,
+  allowsMove: staysEven,
+  describeExcess: (place) => `spreads its guests evenly, and there are too many ${place}`,
+};
+
+function keepsSkew(rule: BoundRule, { guest, target, moved }: ProposedMove, index: ClusterIndex): boolean {
+  const domains = [...new Set(rule.domainOf.values())];
+  const counts = Int16Array.from(domains, (domain) => index.membersIn(rule, domain).length);
+  const positionOf = (node: string) => {
+    const domain = rule.domainOf.get(node);
+    return domain === undefined ? -1 : domains.indexOf(domain);
+  };
+  return staysEven(counts, rule.maxSkew, {
+    guests: moved.filter(({ vmid }) => rule.vmids.includes(vmid)).length,
+    source: positionOf(guest.node),
+    target: positionOf(target),
+  });
+}
+
+/** Guests of a `Spread` that other rules confine to some of the domains. */
+interface Confinement {
+  readonly vmids: readonly number[];
+  /** The number of domains that the guests may use. */
+  readonly domains: number;
+  /** A phrase that names the confining rule. */
+  readonly why: string;
+}
+
+function neverEven(rule: BoundRule, context: ConflictContext): string | undefined {
+  const together = Map.groupBy(rule.vmids, (vmid) => context.groupOf.get(vmid));
+  const groups = [...together].flatMap(([group, vmids]) =>
+    group === undefined ? [] : [{ vmids, domains: 1, why: `${group} wants some of them together` }],
+  );
+  const conflict = [...groups, ...confinements(rule, context)].find((each) => !mayBeEven(rule, each));
+  return conflict && `spreads guests evenly, but ${conflict.why}: ${someOf(conflict.vmids.map(String))}`;
+}
+
+/** Whether the skew can be met if the confined guests share their domains, and the others the rest. */
+function mayBeEven({ vmids, domainOf, maxSkew }: BoundRule, confinement: Confinement): boolean {
+  const others = new Set(domainOf.values()).size - confinement.domains;
+  if (others <= 0) return true;
+  const most = Math.ceil(confinement.vmids.length / confinement.domains);
+  const least = Math.floor((vmids.length - confinement.vmids.length) / others);
+  return most - least <= maxSkew;
+}
+
+/** Groups the confined guests by the set of domains that other rules allow them. */
+function confinements(
+  { vmids, domainOf }: BoundRule,
+  { index, ruleAgainst }: ConflictContext,
+): readonly Confinement[] {
+  const found = new Map<string, Confinement>();
+  for (const vmid of vmids) {
+    // Skip guests without other rules early, because there may be thousands.
+    if (index.rulesOf(vmid).length + index.requiredRulesOf(vmid).length < 2) continue;
+    const against = [...domainOf.keys()].map((node) => ({ node, by: ruleAgainst(vmid, node) }));
+    const by = against.find((each) => each.by !== undefined)?.by;
+    const allowed = against.filter((each) => each.by === undefined);
+    const domains = new Set(allowed.map(({ node }) => domainOf.get(node)));
+    if (by === undefined || domains.size === 0) continue;
+    const key = [...domains].join(' ');
+    const others = found.get(key)?.vmids ?? [];
+    const why = `${by} allows some of them only on ${someOf(allowed.map(({ node }) => node))}`;
+    found.set(key, { vmids: [...others, vmid], domains: domains.size, why });
+  }
+  return [...found.values()];
+}
