@@ -1,5 +1,5 @@
 import type { BlockKind } from './block.ts';
-import type { Answer, FailoverProblem } from './capacity/verdict.ts';
+import type { Answer, FailoverProblem, NodeVerdict } from './capacity/verdict.ts';
 import type { AbsentNode, GuestType, Pressure } from './cluster.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
@@ -224,6 +224,8 @@ export interface NodeLoss {
   readonly message: string;
   /** Whether the check timed out, so that more time might have changed the result. */
   readonly isCutShort: boolean;
+  /** The verdict for each node that was checked in time. Offline nodes have none. */
+  readonly nodes: readonly NodeVerdict[];
 }
 
 export interface Plan {

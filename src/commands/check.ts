@@ -3,6 +3,7 @@ import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { outputForm, parseOptions } from './option-table.ts';
 import { NODE_SIZE, PERCENTAGE, parseNodeSize, parsePercentage } from './option-values.ts';
+import { createCheckProgress } from './plan/check-progress.ts';
 import { checkReport, formatCheck } from './plan/check-table.ts';
 import { describeClusterOptions, lookAtCluster, lookOptions } from './plan/cluster-source.ts';
 import { explainCheck } from './plan/explained-check.ts';
@@ -65,7 +66,7 @@ Examples:
       isConfigured: values['configured-memory'],
     };
     const found = await lookAtCluster('check', values, io, (cluster, settings) =>
-      explainCheck(cluster, settings, question),
+      explainCheck(cluster, settings, question, undefined, createCheckProgress(io)),
     );
     if (output === 'table') io.stdout.write(formatCheck(found, styleFor(io)));
     else writeReport(checkReport(found), output, found.notes, io);

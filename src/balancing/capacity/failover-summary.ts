@@ -3,7 +3,7 @@ import { countOf, present, someOf } from '../../lib/listing.ts';
 import type { Guest } from '../cluster.ts';
 import { type Failover, stopsCluster } from './failover.ts';
 import { type KnownCluster, runningOn } from './known-cluster.ts';
-import { isDomain, type Loss } from './loss.ts';
+import { isDomain, isPair, type Loss } from './loss.ts';
 import type { FailoverProblem, LossVerdict, PriorMigration, WaitingGuest } from './verdict.ts';
 
 const WAITING_WITH: Readonly<Record<WaitingGuest['why'], string>> = {
@@ -15,20 +15,20 @@ const WAITING_WITH: Readonly<Record<WaitingGuest['why'], string>> = {
 
 /** The whole verdict in a few sentences: what happens, to how many guests, and what to do. */
 export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }: Failover): string {
-  const [problem] = worst?.problems ?? [];
-  if (worst && problem) {
-    const fates = stopsCluster(worst)
-      ? 'No guest can be counted on to restart, or to keep running.'
-      : countFates([worst]);
-    return describeProblem(worst.loss, problem, problem.cause !== 'Data' && worst.guests > 0 && fates);
-  }
+  if (worst) return summarizeLoss(worst);
   if (unchecked > 0) {
-    return `Only ${verdicts.length} of ${verdicts.length + unchecked} possible losses could be checked, and the cluster survives these.`;
+    const checked = `Only ${verdicts.length} of ${verdicts.length + unchecked} possible losses could be checked in time`;
+    return [
+      verdicts.length === 0
+        ? `${checked}.`
+        : `${checked}, and the cluster survives these. Of ${countFates(verdicts)}.`,
+      '`cslb check` allows two minutes for all losses, or checks one with `--without`.',
+    ].join(' ');
   }
   const [prepared, ...others] = verdicts.filter(({ migrations }) => migrations.length > 0);
   return present([
     `The cluster survives the loss of ${describeLosses(verdicts.map(({ loss }) => loss))}.`,
-    countFates(verdicts),
+    `Of ${countFates(verdicts)}.`,
     offlineGuests > 0 && `This leaves out ${countOf(offlineGuests, 'guest')} on offline nodes.`,
     prepared &&
       `If ${describeLoss(prepared.loss)}, first migrate ${someOf(prepared.migrations.map(describeMigration), 3)}.`,
@@ -37,6 +37,33 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
         others.map(({ loss }) => loss.name),
         3,
       )}.`,
+  ]).join(' ');
+}
+
+/** Describes one loss: its most severe problem, the outcome for its guests, and the remedy. */
+export function summarizeLoss(verdict: LossVerdict): string {
+  const { loss, problems, guests, migrations } = verdict;
+  const [problem] = problems;
+  if (problem) return describeProblem(loss, problem, guests > 0 && describeOutcome(verdict));
+  return present([
+    describeOutcome(verdict),
+    migrations.length > 0 && `First migrate ${someOf(migrations.map(describeMigration), 3)}.`,
+  ]).join(' ');
+}
+
+function describeOutcome(verdict: LossVerdict): string {
+  const { answer, problems, guests, restarts, homeless, waiting } = verdict;
+  if (stopsCluster(verdict)) {
+    const which = problems[0]?.cause === 'Quorum' ? 'guest' : 'guest that uses Ceph';
+    return `No ${which} can be counted on to restart, or to keep running.`;
+  }
+  const known = restarts.length + homeless.length + waiting.length;
+  const parts = problems.flatMap(({ affectedPart }) => affectedPart ?? []);
+  const caveat = parts.length > 0 ? 'If none does' : answer === 'Unknown' && 'As far as is known';
+  return present([
+    parts.length > 0 && `Guests on any node hang if they use ${someOf(parts, 3, ' or ')}.`,
+    (known > 0 || guests === 0) && `${caveat ? `${caveat}: of` : 'Of'} ${countFates([verdict])}.`,
+    guests > known && `The outcome for ${countOf(guests - known, 'unreadable guest')} is unknown.`,
   ]).join(' ');
 }
 
@@ -56,7 +83,7 @@ export function describeMigration({ guest, target }: PriorMigration): string {
 
 /** Formats a loss as `pve1 is lost` or `pve1 and pve2 are lost`. */
 export function describeLoss(loss: Loss): string {
-  return `${loss.name} ${loss.nodes.length > 1 && !isDomain(loss) ? 'are' : 'is'} lost`;
+  return `${loss.name} ${isPair(loss) ? 'are' : 'is'} lost`;
 }
 
 function describeLosses(losses: readonly Loss[]): string {
@@ -82,7 +109,7 @@ function countFates(verdicts: readonly LossVerdict[]): string {
   const why = Object.entries(reasons)
     .map(([reason, guests]) => `${guests?.length} ${reason}`)
     .join(', ');
-  return `Of ${countOf(fates.size, 'guest')}, HA restarts ${HA.length}, ${Admin.length} must be started by hand, and ${down} ${down === 1 ? 'stays' : 'stay'} down${down === 0 ? '' : ` (${why})`}.`;
+  return `${countOf(fates.size, 'guest')}, HA restarts ${HA.length}, ${Admin.length} must be started by hand, and ${down} ${down === 1 ? 'stays' : 'stay'} down${down === 0 ? '' : ` (${why})`}`;
 }
 
 /**

@@ -5,7 +5,7 @@ import type { TimeCheck } from '../optimize/search.ts';
 import { assessOutage, type ClusterServices } from '../outage/assess-outage.ts';
 import { findDoubts } from './doubts.ts';
 import { type KnownCluster, runningOn } from './known-cluster.ts';
-import type { Loss } from './loss.ts';
+import { isPair, type Loss } from './loss.ts';
 import { describeShortage, findRemedy } from './remedy.ts';
 import { boundBy } from './restart.ts';
 import { placeAfterLoss } from './survive-loss.ts';
@@ -38,7 +38,8 @@ export interface FailoverLimits {
   readonly shouldStop?: TimeCheck;
   /** Starts an additional time limit for the placement search of one loss. */
   readonly startSearch?: () => TimeCheck;
-  readonly maxLosses?: number;
+  /** Called before each loss is checked or searched, with the number of losses that are decided. */
+  readonly onProgress?: ((decided: number, total: number) => void) | undefined;
 }
 
 /**
@@ -48,20 +49,32 @@ export interface FailoverLimits {
 export function assessFailover(
   known: KnownCluster,
   losses: readonly Loss[],
-  { shouldStop = () => false, startSearch = () => shouldStop, maxLosses }: FailoverLimits = {},
+  { shouldStop = () => false, startSearch = () => shouldStop, onProgress }: FailoverLimits = {},
 ): Failover {
   const hasMobileGuest = known.cluster.guests.some(
     (guest) => guest.status === 'running' && !boundBy(guest, known.index),
   );
-  const judge = (loss: Loss, isOver: TimeCheck) =>
-    verdictOn(known, placeAfterLoss(known, loss, isOver), hasMobileGuest);
-  const wanted = losses.slice(0, maxLosses);
+  let decided = 0;
+  function evaluate(loss: Loss, isOver: TimeCheck): LossVerdict {
+    onProgress?.(decided, losses.length);
+    const verdict = verdictOn(known, placeAfterLoss(known, loss, isOver), hasMobileGuest);
+    if (!verdict.isCutShort) decided += 1;
+    return verdict;
+  }
   // Every loss is first checked without a search, so that one slow search cannot hide an obvious failure.
-  const quick = wanted.flatMap((loss) => (shouldStop() ? [] : [judge(loss, () => true)]));
-  const verdicts = quick.map((verdict) => {
-    if (!verdict.isCutShort || shouldStop()) return verdict;
+  const quick = new Map<Loss, LossVerdict>();
+  for (const loss of byPriority(losses, known)) {
+    if (shouldStop()) break;
+    quick.set(
+      loss,
+      evaluate(loss, () => true),
+    );
+  }
+  const verdicts = losses.flatMap((loss) => {
+    const verdict = quick.get(loss);
+    if (!verdict?.isCutShort || shouldStop()) return verdict ?? [];
     const isSearchOver = startSearch();
-    return judge(verdict.loss, (share) => isSearchOver(share) || shouldStop(share));
+    return evaluate(loss, (fraction) => isSearchOver(fraction) || shouldStop(fraction));
   });
   const worst = worstOf(verdicts);
   const unchecked = losses.length - verdicts.length;
@@ -71,13 +84,26 @@ export function assessFailover(
     worst,
     unchecked,
     offlineGuests: known.offlineGuests.length,
-    isCutShort: verdicts.length < wanted.length || verdicts.some(({ isCutShort }) => isCutShort),
+    isCutShort: unchecked > 0 || verdicts.some(({ isCutShort }) => isCutShort),
   };
+}
+
+/** Orders losses in case the time runs out: pairs come last, those with the most used memory first. */
+function byPriority(losses: readonly Loss[], { online }: KnownCluster): readonly Loss[] {
+  const used = new Map(online.map(({ name, figures }) => [name, figures.memoryUsedBytes]));
+  const pairs = losses
+    .filter(isPair)
+    .map((loss) => ({ loss, bytes: loss.nodes.reduce((sum, name) => sum + (used.get(name) ?? 0), 0) }))
+    .sort((one, other) => other.bytes - one.bytes);
+  return [...losses.filter((loss) => !isPair(loss)), ...pairs.map(({ loss }) => loss)];
 }
 
 /** Whether the loss stops the whole cluster or its storage, which makes placement irrelevant. */
 export function stopsCluster({ problems }: Pick<LossVerdict, 'problems'>): boolean {
-  return problems.some(({ answer, cause }) => answer === 'No' && (cause === 'Quorum' || cause === 'Ceph'));
+  return problems.some(
+    ({ answer, cause, affectedPart }) =>
+      answer === 'No' && affectedPart === undefined && (cause === 'Quorum' || cause === 'Ceph'),
+  );
 }
 
 /** Returns the worst verdict: one that stops the cluster, or else the one with the most unplaced memory. */
@@ -137,9 +163,10 @@ function outageProblems(
   facts: ClusterServices = { quorum: NOT_READ, ceph: NOT_READ },
 ): readonly FailoverProblem[] {
   return assessOutage({ kind: 'Failure', nodes }, facts).objections.map(
-    ({ subject, verdict, message, remedy }) => {
+    ({ subject, verdict, message, remedy, affectedPart }) => {
       const answer = verdict === 'Unsafe' ? 'No' : 'Unknown';
       const cause = subject === 'Quorum' ? subject : 'Ceph';
+      if (affectedPart) return { answer, cause, message, remedy, affectedPart };
       return { answer, cause, message: `${OUTAGES[cause][answer]}. ${message}`, remedy };
     },
   );

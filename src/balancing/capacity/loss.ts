@@ -56,3 +56,7 @@ export function policyLosses(cluster: Pick<Cluster, 'nodes'>, placement: Placeme
 export function isDomain({ name, nodes }: Loss): boolean {
   return name !== nodes.join(' and ');
 }
+
+export function isPair(loss: Loss): boolean {
+  return loss.nodes.length > 1 && !isDomain(loss);
+}

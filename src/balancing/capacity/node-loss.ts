@@ -2,16 +2,18 @@ import { present } from '../../lib/listing.ts';
 import type { Cluster } from '../cluster.ts';
 import type { TimeCheck } from '../optimize/search.ts';
 import type { BalanceSettings, NodeLoss } from '../plan.ts';
-import { assessFailover } from './failover.ts';
-import { describeBooting, describeCpuShortage, summarizeFailover } from './failover-summary.ts';
-import { type KnownCluster, knowCluster } from './known-cluster.ts';
-import { isDomain, type Loss, policyLosses } from './loss.ts';
+import { assessFailover, type Failover } from './failover.ts';
+import {
+  describeBooting,
+  describeCpuShortage,
+  summarizeFailover,
+  summarizeLoss,
+} from './failover-summary.ts';
+import { knowCluster } from './known-cluster.ts';
+import { isDomain, isPair, type Loss, policyLosses } from './loss.ts';
 import type { Sizing } from './sizing.ts';
 import { placeAfterLoss } from './survive-loss.ts';
-import type { LossPlacement } from './verdict.ts';
-
-/** Clusters of more than 25 nodes have more pairs than this. */
-const MAX_PAIRS = 300;
+import type { LossPlacement, NodeVerdict } from './verdict.ts';
 
 /** The failover capacity that a cluster has, and that a change should not use up. */
 export interface FailoverCapacity {
@@ -30,11 +32,8 @@ export function judgeNodeLoss(
   shouldStop: TimeCheck = () => false,
 ): { readonly nodeLoss: NodeLoss; readonly capacity: FailoverCapacity | undefined } {
   const known = knowCluster(cluster, settings);
-  const all = policyLosses(cluster, settings.placement);
-  const isPair = (loss: Loss) => loss.nodes.length > 1 && !isDomain(loss);
-  const [pairs, others] = [all.filter(isPair), all.filter((loss) => !isPair(loss))];
-  const losses = pairs.length > MAX_PAIRS ? [...others, ...heaviestFirst(pairs, known)] : all;
-  const failover = assessFailover(known, losses, { shouldStop, maxLosses: others.length + MAX_PAIRS });
+  const losses = policyLosses(cluster, settings.placement);
+  const failover = assessFailover(known, losses, { shouldStop });
   const { answer, verdicts, worst, unchecked, isCutShort } = failover;
   const note = answer === 'Yes' ? describeCpuShortage(known, failover) : describeBooting(known.resized);
   const nodeLoss: NodeLoss = {
@@ -42,19 +41,23 @@ export function judgeNodeLoss(
     cause: worst?.problems[0]?.cause ?? (unchecked > 0 ? 'Search' : undefined),
     message: present([summarizeFailover(failover), note]).join(' '),
     isCutShort,
+    nodes: nodeVerdicts(failover),
   };
-  if (unchecked > 0) return { nodeLoss, capacity: undefined };
-  const capacity = capacityOf(verdicts, {});
+  // Without the time for all pairs, plans still keep the capacity for single nodes and domains.
+  const kept = unchecked > 0 ? losses.filter((loss) => !isPair(loss)) : losses;
+  const checked = unchecked > 0 ? verdicts.filter(({ loss }) => !isPair(loss)) : verdicts;
+  if (checked.length < kept.length) return { nodeLoss, capacity: undefined };
+  const capacity = capacityOf(checked, {});
   if (capacity || known.resized.length === 0) return { nodeLoss, capacity };
   // Retry with actual memory use, so that a rebooting guest does not allow plans to use up the capacity.
   const sizing = { configured: 'None' } as const;
   const current = knowCluster(cluster, settings, sizing);
-  const placements = losses.flatMap((loss) =>
+  const placements = kept.flatMap((loss) =>
     shouldStop() ? [] : [placeAfterLoss(current, loss, shouldStop)],
   );
   return {
     nodeLoss,
-    capacity: placements.length < losses.length ? undefined : capacityOf(placements, sizing),
+    capacity: placements.length < kept.length ? undefined : capacityOf(placements, sizing),
   };
 }
 
@@ -81,9 +84,21 @@ export function findLostCapacity(
   )?.loss;
 }
 
-/** Sorts losses by the memory in use on their nodes. */
-function heaviestFirst(losses: readonly Loss[], { online }: KnownCluster): readonly Loss[] {
-  const used = new Map(online.map(({ name, figures }) => [name, figures.memoryUsedBytes]));
-  const usedBy = (loss: Loss) => loss.nodes.reduce((sum, name) => sum + (used.get(name) ?? 0), 0);
-  return losses.toSorted((one, other) => usedBy(other) - usedBy(one));
+/** Returns the verdict for each node whose loss was checked by itself. */
+export function nodeVerdicts({ verdicts }: Pick<Failover, 'verdicts'>): readonly NodeVerdict[] {
+  return verdicts
+    .filter(({ loss }) => !isPair(loss) && !isDomain(loss))
+    .map((verdict) => {
+      const { loss, answer, problems, guests, restarts } = verdict;
+      const restartedByHa = restarts.filter(({ by }) => by === 'HA').length;
+      return {
+        name: loss.name,
+        answer,
+        cause: problems[0]?.cause,
+        guests,
+        restartedByHa,
+        startedByHand: restarts.length - restartedByHa,
+        message: summarizeLoss(verdict),
+      };
+    });
 }

@@ -1,5 +1,5 @@
 import type { Guest } from '../cluster.ts';
-import type { OutageSubject } from '../outage/outage.ts';
+import type { OutageFinding, OutageSubject } from '../outage/outage.ts';
 import type { Loss } from './loss.ts';
 
 /** The local resource that ties a guest to its node: a disk, an image or directory, or a device. */
@@ -66,7 +66,7 @@ export interface WaitingGuest {
 }
 
 /** One reason why an answer is not `Yes`. */
-export interface FailoverProblem {
+export interface FailoverProblem extends Pick<OutageFinding, 'affectedPart'> {
   readonly answer: Exclude<Answer, 'Yes'>;
   /**
    * - `Placement`: guests have no place;
@@ -85,4 +85,17 @@ export interface FailoverProblem {
 export interface LossVerdict extends LossPlacement {
   /** The problems, the most severe first. Empty if and only if the answer is `Yes`. */
   readonly problems: readonly FailoverProblem[];
+}
+
+/** The verdict on the loss of one node, without the lists of guests. */
+export interface NodeVerdict {
+  readonly name: string;
+  readonly answer: Answer;
+  /** The most severe cause. Undefined if the answer is `Yes`. */
+  readonly cause: FailoverProblem['cause'] | undefined;
+  /** The number of running guests on the node. */
+  readonly guests: number;
+  readonly restartedByHa: number;
+  readonly startedByHand: number;
+  readonly message: string;
 }

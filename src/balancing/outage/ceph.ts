@@ -129,7 +129,7 @@ function monitorFinding(
   return { verdict: 'Unsafe', message, remedy: 'add monitors on other nodes' };
 }
 
-function poolFinding({ osds }: CephState, pool: CephPool, isDown: IsDown): Finding | undefined {
+function poolFinding({ osds, pools }: CephState, pool: CephPool, isDown: IsDown): Finding | undefined {
   const { name, size, minSize } = pool;
   const left = replicasLeft(pool, osds, isDown);
   if (left === undefined) {
@@ -137,12 +137,14 @@ function poolFinding({ osds }: CephState, pool: CephPool, isDown: IsDown): Findi
     return { verdict: 'Unknown', message, remedy: 'check its CRUSH rule' };
   }
   if (left >= minSize) return undefined;
+  const keepsOtherPool = pools.some((other) => (replicasLeft(other, osds, isDown) ?? 0) >= other.minSize);
   const larger = size + minSize - left;
   const isEnough = (replicasLeft({ ...pool, size: larger }, osds, isDown) ?? 0) >= minSize;
   return {
     verdict: 'Unsafe',
     message: `Ceph's pool ${name} would have ${left} of ${size} replicas, and stops below its min_size of ${minSize}`,
     remedy: isEnough ? `raise its size to ${larger}` : 'spread its replicas over more nodes',
+    ...(keepsOtherPool && { affectedPart: `pool ${name}` }),
   };
 }
 
@@ -151,5 +153,11 @@ function metadataServerFinding({ metadataServers }: CephState, isDown: IsDown): 
   const left = metadataServers.filter((server) => !isDown(server)).length;
   if (left >= needed) return undefined;
   const message = `CephFS would have ${left} of the ${needed} metadata servers that it needs`;
-  return { verdict: 'Unsafe', message, remedy: 'add a standby MDS on another node', check: NO_MDS_CHECK };
+  return {
+    verdict: 'Unsafe',
+    message,
+    remedy: 'add a standby MDS on another node',
+    check: NO_MDS_CHECK,
+    affectedPart: 'CephFS',
+  };
 }

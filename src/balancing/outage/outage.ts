@@ -33,6 +33,8 @@ export interface OutageFinding {
   readonly remedy?: string;
   /** Whether the finding follows from the configuration, so that waiting does not help. */
   readonly isPermanent?: boolean;
+  /** The only part of Ceph that stops, such as `pool rbd`. Absent if all of Ceph stops. */
+  readonly affectedPart?: string;
   /** The name by which a user can accept the finding in `ignoredCephWarnings`. */
   readonly check?: string;
 }

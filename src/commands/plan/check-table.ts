@@ -56,7 +56,10 @@ const COLUMNS: readonly ItemColumn<LossVerdict>[] = [
   {
     title: 'DOWN',
     align: 'right',
-    cell: ({ answer, guests, restarts }) => (answer === 'Unknown' ? '?' : String(guests - restarts.length)),
+    cell: ({ answer, guests, restarts, problems }) =>
+      answer === 'Unknown' || problems.some(({ affectedPart }) => affectedPart)
+        ? '?'
+        : String(guests - restarts.length),
   },
 ];
 
@@ -88,6 +91,7 @@ export function checkReport(check: ExplainedCheck): object {
   return {
     answer: check.answer.toLowerCase(),
     message: check.message,
+    assumption: check.assumption ?? null,
     worst: check.worst?.loss.name ?? null,
     losses: check.verdicts.map(
       ({ loss, answer, guests, homeless, waiting, problems, restarts, migrations }) => ({

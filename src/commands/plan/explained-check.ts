@@ -1,4 +1,4 @@
-import { assessFailover } from '../../balancing/capacity/failover.ts';
+import { assessFailover, type FailoverLimits } from '../../balancing/capacity/failover.ts';
 import {
   describeBooting,
   describeCpuShortage,
@@ -41,6 +41,7 @@ export async function explainCheck(
   settings: BalanceSettings,
   question: CapacityQuestion,
   cpuMs = TOTAL_CPU_MS,
+  onProgress?: FailoverLimits['onProgress'],
 ) {
   const { newNodes = [], growth = 0, isConfigured } = question;
   const [examined, { facts, assumption }] = await Promise.all([examineRunning(seen), seen.failoverFacts()]);
@@ -50,6 +51,7 @@ export async function explainCheck(
   const failover = assessFailover(known, losses, {
     shouldStop: cpuTimeLimit(cpuMs),
     startSearch: () => cpuTimeLimit(LOSS_CPU_MS),
+    onProgress,
   });
   const overcommitment =
     failover.answer === 'Yes' && !isConfigured && describeOvercommitment(known, failover);
@@ -67,7 +69,12 @@ export async function explainCheck(
     !isConfigured && growth === 0 && describeBooting(known.resized),
     overcommitment && `${overcommitment} --configured-memory counts all of it.`,
   ]);
-  return { ...failover, message: present([summarizeFailover(failover), assumption]).join(' '), notes };
+  return {
+    ...failover,
+    message: present([summarizeFailover(failover), assumption]).join(' '),
+    assumption,
+    notes,
+  };
 }
 
 function addNode(cluster: Cluster, node: NewNode): Cluster {

@@ -96,6 +96,19 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
     ceph: { pools: [{ name: 'vm', size: 2, minSize: 2 }] },
     says: /^No: .*min_size.* raise its size to 3/,
   },
+  'one weak Ceph pool': {
+    ceph: {
+      pools: [
+        { name: 'vm', size: 3, minSize: 2 },
+        { name: 'scratch', size: 2, minSize: 2 },
+      ],
+    },
+    says: /^No: .* hang if they use pool scratch\. If none does: of 1 guest, HA restarts 1/,
+  },
+  'a single metadata server': {
+    ceph: { metadataServers: ['pve1'] },
+    says: /^No: if pve1 is lost, CephFS .* hang if they use CephFS\. If none does: .* add a standby MDS/,
+  },
   'two of three Ceph nodes': {
     nodes: FIVE_NODES,
     ceph: { nodes: THREE },
@@ -112,11 +125,11 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   'a stale node': {
     guests: [vm(100, 32)],
     arrange: (control) => control.freezeStatistics('pve1', true),
-    says: /^Unknown: .*pve1, which could not be read/,
+    says: /^Unknown: .*pve1, which could not be read.* 1 unreadable guest is unknown/,
   },
   'an unreadable configuration': {
     arrange: failing(/100\/config/),
-    says: /^Unknown: .*\(100\) whose configuration/,
+    says: /^Unknown: .*\(100\) whose configuration.* As far as is known: of 1 guest, HA restarts 1/,
   },
   'a token that sees one pool': {
     users: [

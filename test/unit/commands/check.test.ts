@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { systemClock } from '../../../src/lib/clock.ts';
 import { fieldSnapshot } from '../../support/commands/field-case.ts';
 import { createPlanFolder, type PlanFolder, SKEWED } from '../../support/commands/plan-folder.ts';
 import { type CslbRun, runCslb } from '../../support/commands/run-cslb.ts';
@@ -71,6 +72,21 @@ c          6  no          0        4     2`,
       expect(found.stdout).to.match(says);
       expect(found.code).to.equal(code);
     }
+  });
+
+  it('tells scripts that an old snapshot lacks votes and Ceph', async () => {
+    const { stdout } = await run(full, '-o', 'json');
+    expect(JSON.parse(stdout).assumption).to.match(/^This ignores Ceph/);
+  });
+
+  it('prints the progress of a slow check, but only for a terminal', async () => {
+    let reads = 0;
+    const clock = { ...systemClock, monotonic: () => 2_000 * reads++ };
+    const stderrOf = async (isTerminal: boolean) =>
+      (await runCslb(['check', '--snapshot', roomy], { clock, isTerminal })).stderr;
+
+    expect(await stderrOf(true)).to.equal('Checked 2 of 3 possible losses...\n');
+    expect(await stderrOf(false)).to.equal('');
   });
 
   const mistakes: readonly (readonly [readonly string[], RegExp])[] = [

@@ -1,0 +1,15 @@
+import type { CommandIo } from '../command.ts';
+
+const INTERVAL_MS = 3_000;
+
+/** Returns a callback that prints the progress of a slow check. It is silent unless a user is watching. */
+export function createCheckProgress({ clock, stderr, isTerminal, isVerbose }: CommandIo) {
+  let printedAt: number | undefined;
+  return (decided: number, total: number): void => {
+    const now = clock.monotonic();
+    printedAt ??= now;
+    if (now - printedAt < INTERVAL_MS || !(isTerminal || isVerbose)) return;
+    printedAt = now;
+    stderr.write(`Checked ${decided} of ${total} possible losses...\n`);
+  };
+}
