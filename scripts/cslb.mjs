@@ -5,12 +5,12 @@
 //
 // Like the installed program, it goes by its name: through a link called `kubectl-cslb` it is the plugin of kubectl.
 import { fileURLToPath } from 'node:url';
-import { missingNode } from './build/node-version.mjs';
+import { runsSources } from './build/node-version.mjs';
 import { packagesAreCurrent } from './setup/packages.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
-if (missingNode() === undefined && packagesAreCurrent(ROOT, [''])) {
+if (runsSources() && packagesAreCurrent(ROOT, [''])) {
   await import('../src/main.ts');
 } else {
   // Starts this file again, on the Node of the checkout.

@@ -29,7 +29,7 @@ export async function bundleProgram(folder: string): Promise<Metafile> {
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node22',
+    target: 'node20.19',
     // Node keeps the source in memory. Names stay, so that a stack trace can be read.
     minifyWhitespace: true,
     minifySyntax: true,
@@ -39,7 +39,7 @@ export async function bundleProgram(folder: string): Promise<Metafile> {
     banner: { js: REQUIRE },
     // A package of got makes two when it is loaded, for messages that we never see. They take 5 MB.
     define: { 'Intl.ListFormat': 'LateListFormat' },
-    inject: ['scripts/build/late-list-format.ts'],
+    inject: ['scripts/build/polyfills.ts', 'scripts/build/late-list-format.ts'],
     plugins: [
       includeCrds,
       includePage(page.assets),

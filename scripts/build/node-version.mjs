@@ -1,11 +1,18 @@
+// This file must also load on Node versions that the program does not support.
+
 /**
- * What to tell people whose Node is too old for the program. `engines` in package.json says the same. An old Node has to understand
- * this file.
+ * Returns an error message if the built program does not support a Node version. The supported versions are
+ * those of `engines` in package.json.
  *
  * @returns {string | undefined}
  */
-export function missingNode() {
-  // The newest function of Node that the program calls.
-  if (typeof process.threadCpuUsage === 'function') return undefined;
-  return `cslb needs Node 22.19, 24 or newer, and this is Node ${process.versions.node}: install it from https://nodejs.org.`;
+export function missingNode(version = process.versions.node) {
+  const [major = 0, minor = 0] = version.split('.').map(Number);
+  if (major >= 23 || ((major === 20 || major === 22) && minor >= 19)) return undefined;
+  return `cslb needs Node 20.19, 22.19, 24 or newer, and this is Node ${version}: install it from https://nodejs.org.`;
+}
+
+/** Whether this Node runs the TypeScript sources directly, without the build's polyfills. */
+export function runsSources() {
+  return Boolean(process.features.typescript) && typeof process.threadCpuUsage === 'function';
 }

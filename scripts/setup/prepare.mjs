@@ -4,9 +4,10 @@
 // - in its own copy of the project, when people install it from a git URL. We build the program with the packages that are there.
 import { spawnSync } from 'node:child_process';
 import { lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
+import module from 'node:module';
 import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { missingNode } from '../build/node-version.mjs';
+import { missingNode, runsSources } from '../build/node-version.mjs';
 import { installPackages, packagesAreCurrent } from './packages.mjs';
 
 const ROOT = realpathSync(fileURLToPath(new URL('../..', import.meta.url)));
@@ -35,6 +36,7 @@ async function buildInCopy() {
   }
   if (prefix !== undefined) undoGlobalInstall(join(prefix, 'lib', 'node_modules', 'pve-cslb-operator'));
   if (!packagesAreCurrent(ROOT, [''])) await installPackages(ROOT, [''], process.env);
+  if (!runsSources()) module.register('./typescript-hooks.mjs', import.meta.url);
   const { buildProgram } = await import('../build/program.ts');
   await buildProgram();
 }

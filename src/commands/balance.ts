@@ -16,7 +16,8 @@ import { createBalanceProgress } from './balance/balance-progress.ts';
 import { balanceReport, balanceResult } from './balance/balance-result.ts';
 import { createBalanceScreen } from './balance/balance-screen.ts';
 import { balanceSpec } from './balance/balance-spec.ts';
-import { makeFolderOf, recordFile, takeLock } from './balance/record-file.ts';
+import { takeFileLock } from './balance/file-lock.ts';
+import { makeFolderOf, recordFile } from './balance/record-file.ts';
 import { runBalance } from './balance/run-balance.ts';
 import { createRunRecord } from './balance/run-record.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
@@ -70,7 +71,7 @@ Examples:
       const { identity } = cluster.probe;
       const file = options.run.state ?? join(stateDirectory(io.env), `balance-${fileNameOf(identity)}.json`);
       if (!isDryRun) await makeFolderOf(file);
-      const lock = isDryRun ? undefined : takeLock(`${file}.lock`);
+      const lock = isDryRun ? undefined : takeFileLock(file);
       if (!isDryRun && lock === undefined) {
         newsOf(options, io).write('Another run of cslb is under way on this cluster.\n');
         return 1;

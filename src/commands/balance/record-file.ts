@@ -1,7 +1,6 @@
 import { open, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
-import { invalidInput, messageOf, orInvalidInput } from '../../lib/errors.ts';
+import { orInvalidInput } from '../../lib/errors.ts';
 import { makeFolder, readIfPresent } from '../files/state-directory.ts';
 import type { RecordStore } from './run-record.ts';
 
@@ -42,27 +41,5 @@ async function replaceFile(file: string, text: string): Promise<void> {
     await folder.sync();
   } finally {
     await folder.close();
-  }
-}
-
-// https://www.sqlite.org/rescode.html#busy
-const BUSY = 5;
-
-/**
- * Locks a file until `release`, or until this process ends in whatever way. Undefined when another process has it. SQLite takes the
- * lock, because Node has no other one that the system releases when a process is killed.
- * @throws OperatorError `InvalidInput` when the file cannot be written
- */
-export function takeLock(file: string): { release(): void } | undefined {
-  let database: DatabaseSync | undefined;
-  try {
-    database = new DatabaseSync(file);
-    database.exec('BEGIN EXCLUSIVE');
-    const locked = database;
-    return { release: () => locked.close() };
-  } catch (error) {
-    database?.close();
-    if (error instanceof Error && 'errcode' in error && error.errcode === BUSY) return undefined;
-    throw invalidInput(`${file}: cannot be locked: ${messageOf(error)}.`, error);
   }
 }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type DispatcherOptions, HttpMethod, KubeConfig, RequestContext } from '@kubernetes/client-node';
 import { Agent, type buildConnector, type Dispatcher, Headers, ProxyAgent, Socks5ProxyAgent } from 'undici';
+import { withoutWarnings } from '../../lib/without-warnings.ts';
 
 /** The authentication headers and the connection pool for a request. */
 export interface Prepared {
@@ -60,13 +61,6 @@ function createPool(options: DispatcherOptions): Dispatcher {
  * Creates a pool that uses a SOCKS proxy. client-node's own SOCKS agent cannot reach a server on port 443.
  */
 function createSocksPool(uri: string, requestTls: buildConnector.BuildOptions): Dispatcher {
-  const { emitWarning } = process;
-  // Suppress undici's warning that SOCKS is experimental, which every command would print.
-  process.emitWarning = () => undefined;
-  try {
-    // With undici, `socks5` already resolves names on the proxy, as `socks5h` does elsewhere.
-    return new Socks5ProxyAgent(uri.replace(/^socks5h:/, 'socks5:'), { requestTls });
-  } finally {
-    process.emitWarning = emitWarning;
-  }
+  // With undici, `socks5` already resolves names on the proxy, as `socks5h` does elsewhere.
+  return withoutWarnings(() => new Socks5ProxyAgent(uri.replace(/^socks5h:/, 'socks5:'), { requestTls }));
 }

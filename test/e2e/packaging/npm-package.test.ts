@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { policyOf, vectorNamed } from '../../support/balancing/cslb-vectors.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { nodeDirectory, OLDER_NODES } from '../../support/processes/other-node.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 
 const PROJECT = fileURLToPath(new URL('../../../', import.meta.url));
@@ -21,26 +23,34 @@ const COPIED = [
 ];
 
 /** Installs the project as people do, and not from this checkout, since that builds in it. */
-type Installation = (copy: string, prefix: string) => Promise<void>;
+type Installation = (copy: string, prefix: string, node: string) => Promise<void>;
 
 const INSTALLATIONS: ReadonlyMap<string, Installation> = new Map([
   ['the tarball of `npm pack`', installTarball],
   ['a git URL', installFromGit],
 ]);
 
-async function installTarball(copy: string, prefix: string): Promise<void> {
+async function installTarball(copy: string, prefix: string, node: string): Promise<void> {
   symlinkSync(join(PROJECT, 'node_modules'), join(copy, 'node_modules'));
   const tarball = await run('npm', ['pack', copy, '--silent', '--pack-destination', copy]);
   // Without a network, as it contains all it needs.
-  await run('npm', ['install', '--global', '--offline', '--prefix', prefix, join(copy, tarball.trim())]);
+  await run(
+    'npm',
+    ['install', '--global', '--offline', '--engine-strict', '--prefix', prefix, join(copy, tarball.trim())],
+    node,
+  );
 }
 
-async function installFromGit(copy: string, prefix: string): Promise<void> {
+async function installFromGit(copy: string, prefix: string, node: string): Promise<void> {
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
   for (const command of [['init'], ['add', '.'], [...author, 'commit', '--quiet', '--message=all']]) {
     await run('git', ['-C', copy, ...command]);
   }
-  await run('npm', ['install', '--global', '--prefer-offline', '--prefix', prefix, `git+file://${copy}`]);
+  await run(
+    'npm',
+    ['install', '--global', '--prefer-offline', '--prefix', prefix, `git+file://${copy}`],
+    node,
+  );
 }
 
 async function run(command: string, args: readonly string[], path = ''): Promise<string> {
@@ -50,12 +60,18 @@ async function run(command: string, args: readonly string[], path = ''): Promise
   return result.stdout;
 }
 
-for (const [name, install] of INSTALLATIONS) {
-  describe(`the npm package from ${name}`, () => {
+const CASES = [...OLDER_NODES, process.versions.node].flatMap((version) =>
+  Array.from(INSTALLATIONS, ([name, install]) => ({ version, name, install })),
+);
+
+for (const { version, name, install } of CASES) {
+  describe(`the npm package from ${name}, on Node ${version}`, () => {
+    const labs = liveLabs();
     const SKEWED = vectorNamed('skew-1001');
     let folder: string;
     let installed: string;
     let commands: string;
+    let searchPath: string;
 
     before(async function () {
       // From a git URL npm first installs what the build needs, 120 MB.
@@ -65,7 +81,10 @@ for (const [name, install] of INSTALLATIONS) {
       commands = join(installed, 'bin');
       const copy = join(folder, 'project');
       for (const path of COPIED) cpSync(join(PROJECT, path), join(copy, path), { recursive: true });
-      await install(copy, installed);
+      const node = await nodeDirectory(version);
+      searchPath = `${commands}:${node}`;
+      await install(copy, installed, node);
+      rmSync(copy, { recursive: true });
     });
     after(() => rmSync(folder, { recursive: true }));
 
@@ -89,17 +108,28 @@ for (const [name, install] of INSTALLATIONS) {
         ...['--snapshot', save('snapshot.json', SKEWED.snapshot)],
         ...['--policy', save('policy.json', policyOf(SKEWED))],
       ];
-      const plan = JSON.parse(await run('cslb', ['plan', ...files, '--output', 'json'], commands));
+      const plan = JSON.parse(await run('cslb', ['plan', ...files, '--output', 'json'], searchPath));
       expect(plan.migrations).to.not.have.length(0);
     });
 
+    it('balances a cluster, and prints nothing with -q', async () => {
+      expect(await run('node', ['--version'], searchPath)).to.equal(`v${version}\n`);
+      const { simulator, env } = await labs.start();
+      const args = ['balance', '-q', '--no-wait', '--strategy', 'Optimize', '--max-migrations', '1'];
+      for (const step of ['starts the migration', 'follows it']) {
+        const result = await runCommand('cslb', args, { ...env, PATH: searchPath });
+        expect(result, step).to.include({ code: 0, stdout: '', stderr: '' });
+        expect(simulator.cluster.tasks(), step).to.have.length(1);
+      }
+    });
+
     it('is the tool that it replaces, by that name', async () => {
-      expect(await run('pve-cslb', ['--help'], commands)).to.match(/^Usage: cslb balance/);
+      expect(await run('pve-cslb', ['--help'], searchPath)).to.match(/^Usage: cslb balance/);
     });
 
     it('is a plugin that kubectl finds', async () => {
       const kubectl = join(process.env.KUBEBUILDER_ASSETS ?? '', 'kubectl');
-      expect(await run(kubectl, ['cslb', '--help'], commands)).to.match(/^kubectl cslb /);
+      expect(await run(kubectl, ['cslb', '--help'], searchPath)).to.match(/^kubectl cslb /);
     });
   });
 }

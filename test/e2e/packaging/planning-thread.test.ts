@@ -5,6 +5,7 @@ import { buildExecutable } from '../../../scripts/build/executable.ts';
 import { builtMain } from '../../support/commands/built-program.ts';
 import { type CslbProgram, checkoutProgram } from '../../support/commands/cslb-program.ts';
 import { expectPlanningThread } from '../../support/lab/large-cluster.ts';
+import { nodeDirectory, OLDER_NODES } from '../../support/processes/other-node.ts';
 
 describe('the thread that plans large clusters', () => {
   let folder: string;
@@ -25,6 +26,11 @@ describe('the thread that plans large clusters', () => {
   });
 
   it('starts in the built program', () => expectPlanningThread((files) => checkoutProgram(files, [], main)));
+
+  it('starts on Node 20', async () => {
+    const binary = join(await nodeDirectory(OLDER_NODES[0]), 'node');
+    await expectPlanningThread((files) => ({ binary, args: [main], environment: {}, files }));
+  });
 
   it('starts in the single executable file', () => expectPlanningThread(executable));
 });

@@ -6,7 +6,6 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { takeLock } from '../../../src/commands/balance/record-file.ts';
 import { checkoutProgram } from '../../support/commands/cslb-program.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { type CslbRun, runCslb } from '../../support/commands/run-cslb.ts';
@@ -128,25 +127,6 @@ describe('cslb balance', () => {
     expect(followed.code).to.equal(0);
     expect(followed.stdout).to.include("qemu/101 'db-1' pve1 → pve3: Migrated.");
     expect(posts(lab)).to.have.lengthOf(1);
-  });
-
-  it('has no lock left when it is killed', async () => {
-    const file = join(labs.folder, 'lock');
-    const module = new URL('../../../src/commands/balance/record-file.ts', import.meta.url).href;
-    const code = `import { takeLock } from '${module}'; console.log(takeLock('${file}') !== undefined); setInterval(() => {}, 1000);`;
-    const other = spawn(process.execPath, ['--input-type=module', '-e', code], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    const [answer] = await once(other.stdout, 'data');
-    const held = takeLock(file);
-    other.kill('SIGKILL');
-    await once(other, 'close');
-    const free = takeLock(file);
-    free?.release();
-
-    expect(String(answer)).to.equal('true\n');
-    expect(held).to.equal(undefined);
-    expect(free).not.to.equal(undefined);
   });
 
   it('can be called as pve-cslb', async () => {

@@ -6,12 +6,20 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import type { Metafile } from 'esbuild';
 import { bundleProgram } from '../../../scripts/build/bundle.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
+
+const OLD_NODE = `Object.defineProperty(process.versions, 'node', { value: '18.19.0' });
+  delete process.getBuiltinModule;`;
+/** Removes the functions that Node 20 lacks. The extended tests use the real Node 20. */
+const LIKE_NODE_20 = `delete Map.groupBy; delete Object.groupBy; delete Promise.withResolvers;
+  delete process.threadCpuUsage; delete process.getBuiltinModule('worker_threads').markAsUncloneable;`;
 
 const CLIENT = 'node_modules/@kubernetes/client-node/';
 
 describe('the built program', () => {
   const folder = mkdtempSync(join(tmpdir(), 'cslb-bundle-'));
+  const labs = liveLabs();
   let outputs: Metafile['outputs'];
 
   before(async () => {
@@ -71,15 +79,31 @@ describe('the built program', () => {
   });
 
   it('says which Node it needs, and nothing else, where Node is too old', async () => {
-    const preload = `data:text/javascript,${encodeURIComponent('delete process.threadCpuUsage')}`;
+    const preload = `data:text/javascript,${encodeURIComponent(OLD_NODE)}`;
     const args = ['--import', preload, join(folder, 'cslb.mjs'), 'plan'];
     const { code, stdout, stderr } = await runCommand(process.execPath, args, process.env);
     expect({ code, stdout }).to.deep.equal({ code: 1, stdout: '' });
     expect(stderr).to.match(
-      /^cslb needs Node 22\.19, 24 or newer, and this is Node \S+: install it from \S+\n$/,
+      /^cslb needs Node 20\.19, 22\.19, 24 or newer, and this is Node \S+: install it from \S+\n$/,
     );
     const { engines } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'));
-    expect(engines.node).to.equal('^22.19 || >=24');
+    expect(engines.node).to.equal('^20.19 || ^22.19 || >=23');
+  });
+
+  it('balances without the functions that Node 20 lacks', async () => {
+    const { simulator, env } = await labs.start();
+    const node = [
+      '--no-experimental-sqlite',
+      '--import',
+      `data:text/javascript,${encodeURIComponent(LIKE_NODE_20)}`,
+    ];
+    const args = [join(folder, 'cslb.mjs'), 'balance', '-q', '--no-wait', '--strategy', 'Optimize'];
+    expect(await runCommand(process.execPath, [...node, ...args], env)).to.include({
+      code: 0,
+      stdout: '',
+      stderr: '',
+    });
+    expect(simulator.cluster.tasks()).to.not.have.length(0);
   });
 
   it("does not load Unicode's data when the operator starts", async () => {

@@ -1,0 +1,89 @@
+import { spawnSync } from 'node:child_process';
+import { closeSync, constants, openSync } from 'node:fs';
+import { invalidInput, messageOf } from '../../lib/errors.ts';
+import { fieldsOf } from '../../lib/fields.ts';
+import { withoutWarnings } from '../../lib/without-warnings.ts';
+
+interface FileLock {
+  release(): void;
+}
+
+type Attempt = FileLock | 'Busy' | 'Unsupported';
+
+// https://www.sqlite.org/rescode.html#busy
+const SQLITE_BUSY = 5;
+/** The macOS flag that makes open(2) take an exclusive lock. Node has no constant for it. */
+const O_EXLOCK = 0x20;
+
+/**
+ * Locks a state file until `release` is called or the process ends, even if it is killed. Returns undefined
+ * if another run holds the lock.
+ *
+ * Node has no file locks, and neither substitute exists everywhere: Node 20 lacks SQLite, and the container
+ * image lacks flock(1). Both are taken if available, so that runs on different Node versions exclude each
+ * other.
+ * @throws OperatorError `InvalidInput` if the lock cannot be created
+ */
+export function takeFileLock(file: string): FileLock | undefined {
+  const held: FileLock[] = [];
+  const release = () => {
+    for (const lock of held.splice(0)) lock.release();
+  };
+  try {
+    for (const take of [takeSqliteLock, takeFlock]) {
+      const attempt = take(file);
+      if (attempt === 'Busy') {
+        release();
+        return undefined;
+      }
+      if (attempt !== 'Unsupported') held.push(attempt);
+    }
+  } catch (error) {
+    release();
+    throw invalidInput(`${file}: cannot be locked: ${messageOf(error)}.`, error);
+  }
+  if (held.length > 0) return { release };
+  throw invalidInput(`${file}: cannot be locked: install flock (util-linux), or use Node 22.19 or newer.`);
+}
+
+function takeSqliteLock(file: string): Attempt {
+  const sqlite = withoutWarnings(() => process.getBuiltinModule('node:sqlite'));
+  if (sqlite === undefined) return 'Unsupported';
+  const database = new sqlite.DatabaseSync(`${file}.lock`);
+  try {
+    database.exec('BEGIN EXCLUSIVE');
+    return { release: () => database.close() };
+  } catch (error) {
+    database.close();
+    if (fieldsOf(error).errcode === SQLITE_BUSY) return 'Busy';
+    throw error;
+  }
+}
+
+/** Takes a flock(2) lock. It uses a separate file, because on NFS it would conflict with SQLite's lock. */
+function takeFlock(file: string): Attempt {
+  const path = `${file}.flock`;
+  if (process.platform === 'darwin') return openLocked(path);
+  const descriptor = openSync(path, 'a', 0o644);
+  // The lock belongs to the open file that flock(1) inherits, so it lasts until this process closes the file.
+  const { status, signal, stderr, error } = spawnSync('flock', ['-n', '3'], {
+    stdio: ['ignore', 'ignore', 'pipe', descriptor],
+    env: { PATH: `/usr/bin:${process.env.PATH || '/bin'}` },
+    encoding: 'utf8',
+  });
+  if (status === 0) return { release: () => closeSync(descriptor) };
+  closeSync(descriptor);
+  if (fieldsOf(error).code === 'ENOENT') return 'Unsupported';
+  if (status === 1 && stderr === '') return 'Busy';
+  throw error ?? new Error(stderr.trim() || `flock ended with ${signal ?? status}`);
+}
+
+function openLocked(path: string): Attempt {
+  try {
+    const descriptor = openSync(path, constants.O_CREAT | constants.O_NONBLOCK | O_EXLOCK, 0o644);
+    return { release: () => closeSync(descriptor) };
+  } catch (error) {
+    if (fieldsOf(error).code === 'EAGAIN') return 'Busy';
+    throw error;
+  }
+}
