@@ -1,6 +1,6 @@
 /**
  * Writes all generated files:
- * - from `crds/` and `src/api/`: the TypeScript types of our kinds, `docs/reference/api.md`, and the CRDs and schema in the charts;
+ * - from `crds/` and `src/api/`: the TypeScript types of our kinds, the API reference, and the CRDs and schema in the charts;
  * - from `src/commands/`: the tables of options in `docs/reference/cslb.md`;
  * - from the charts' values.yaml: their READMEs;
  * - from `package.json`: the versions in other files.
@@ -25,7 +25,7 @@ if (!check) writeFiles(root, versions);
 const files = [
   ...versions,
   ...(await generateTypes(root)),
-  generateDocs(root),
+  ...generateDocs(root),
   await generateCslbPage(root),
   ...chartCrds(root),
   generatePoliciesSchema(root),

@@ -1,55 +1,46 @@
-/** Why guests are not migrated, as counted in `status.plan.blocked`. The documentation is generated from this table. */
+/** The reasons in `status.plan.blocked`, with the meanings that commands, web UI and reference show. */
 export const BLOCK_REASONS = {
   // Required by the policy
-  Excluded:
-    'The policy excludes the guest by VMID, type, tag or pool, or the guest has the tag `pve-cslb-ignore` or `pve-cslb-stay`.',
+  Excluded: 'The policy excludes the guest, or it has the tag `pve-cslb-ignore` or `pve-cslb-stay`.',
   NodeExcluded: 'The policy excludes its node.',
-  ContainerNeedsRestart:
-    'It is a container, and would have to restart. `spec.migration.containers: Never` forbids that.',
+  ContainerNeedsRestart: 'It is a container, and would have to restart.',
   LocalDisk: 'It has disks on local storage, which Proxmox would have to copy.',
 
   // The state of the guest
   Template: 'It is a template.',
   NotRunning: 'It is paused, suspended or similar.',
   Locked: 'It is locked, for example by a backup or a snapshot.',
-  BusyWithTask: 'A task works on it, for example a backup or a migration.',
-  CoolingDown: 'It has just migrated, or failed to, and stays for a while.',
-  Settling: 'It has just migrated or started, and its statistics do not show that yet.',
-  KubernetesNode:
-    'It is a Kubernetes node that is cordoned or not Ready, or a control plane while another one is.',
+  BusyWithTask: 'It has a running task, such as a backup.',
+  CoolingDown: 'It is in cooldown after a migration or a failed attempt.',
+  Settling: 'It has just migrated or started, so its statistics are stale.',
+  KubernetesNode: 'Its Kubernetes node, or a fellow control-plane node, is cordoned or not Ready.',
   NodeUnavailable: 'Its node is offline or in maintenance, or could not be read.',
-  RefusedByProxmox: 'Proxmox refuses to migrate it at the moment.',
-  NotExamined: 'The operator could not read its configuration or its preconditions.',
+  RefusedByProxmox: 'Proxmox currently refuses to migrate it.',
+  NotExamined: 'Its configuration or migration preconditions have not been read.',
 
   // High availability
-  HaHeld: 'HA manages it, and HA is disarmed or uncertain about a node.',
-  HaRebalancing: 'HA manages it, and balances its guests itself (`ha-auto-rebalance`).',
-  HaUnclear: 'HA manages it, and the operator could not read what HA requires for it.',
-  HaState: 'HA manages it, and is just starting, stopping or moving it, or has given up on it.',
-  MovesWithOthers:
-    'HA would move other guests along with it. Not all of them may migrate, or there are too many.',
-  OthersFollow:
-    'HA would then move another guest to its old node, because one rule wants that guest there and another rule keeps the two apart.',
+  HaHeld: 'HA is disarmed, or uncertain about a node.',
+  HaRebalancing: 'HA balances this guest itself (`ha-auto-rebalance`).',
+  HaUnclear: 'Its HA constraints could not be read.',
+  HaState: 'HA is starting, stopping or moving it, or has given up on it.',
+  MovesWithOthers: 'Its HA affinity group is too large, or has guests that may not migrate.',
+  OthersFollow: 'HA rules would then move another guest to the vacated node.',
   HaNodeAffinity: 'An HA rule or group forbids every target, or would have HA move the guest back.',
   HaResourceAffinity: 'An HA rule keeps it apart from guests on every target.',
 
   // The rules of the policy
-  KeptTogether:
-    'A required rule of the policy keeps it together with guests on its node, and guests migrate one by one.',
-  PinnedElsewhere: 'A required rule of the policy allows none of the targets.',
-  KeptApart: 'A required rule of the policy keeps it apart from guests on every target.',
-  LessEven: 'A required rule of the policy spreads guests evenly, and every target has enough of them.',
-  InNoDomain: 'A required rule of the policy is across domains, and the targets are in none.',
-  FurtherApart:
-    'A required rule of the policy keeps it together with guests that are on none of the targets.',
+  KeptTogether: 'A required Affinity keeps it with other guests on its node.',
+  PinnedElsewhere: 'A required Pin allows none of the targets.',
+  KeptApart: 'A required AntiAffinity rules out every target.',
+  LessEven: 'A required Spread would become less even on every target.',
+  InNoDomain: 'A required rule counts by domain, and no target is in one.',
+  FurtherApart: 'A required Affinity ties it to guests that are on no target.',
 
   // What binds it to its node
   Passthrough: 'It uses devices of its node.',
-  TiedToNode:
-    'A migration could cost it its backups, a snippet, its network or something else that is set up on its node only.',
+  TiedToNode: 'It could lose its backups, a snippet, its network or another host resource.',
   LocalImage: 'It uses a CD image, a directory or a device of its node, which Proxmox does not copy.',
-  FixedDisk:
-    'Proxmox does not copy one of its local disks: it is a linked clone, or belongs to another VMID, as volumes of Kubernetes do.',
+  FixedDisk: 'A local disk is a linked clone or belongs to another VMID, as CSI volumes do.',
   LocalSnapshot: 'It has a snapshot of a disk on local storage.',
   StorageUnavailable: 'No target has the storages of its disks.',
   NotReplicated: 'It is replicated, but to none of the targets.',
@@ -62,19 +53,18 @@ export const BLOCK_REASONS = {
   NetworkMissing: 'No target has all its bridges and VNets.',
   TargetNotAllowed: 'Proxmox does not allow any of the targets.',
   TargetUnavailable: 'No target accepts guests at the moment.',
-  Overcommitted:
-    'Its migration would only even out the load. On every target, running guests would then have more configured memory or CPUs than `spec.placement.overcommit` allows.',
-  NoRoom: 'No target has room for its memory, or each would be above `relieveAbove` with it.',
+  Overcommitted: 'Every target would exceed `spec.placement.overcommit`.',
+  NoRoom: 'Every target lacks free memory, or would exceed `relieveAbove`.',
   HardToMigrate:
-    'Its migration did not converge or paused it for long, so it does not move merely for balance.',
-  LeftLately: 'It would only even out the load, and it has left every suitable target within a day.',
-  StorageFull: 'Proxmox would have to copy its disks, and no target has room for them.',
-  NoGain: 'The load would be no more even on any target.',
+    'An earlier migration did not converge or paused it too long, so it does not move for balance.',
+  LeftLately: 'It left every suitable target within the last day.',
+  StorageFull: 'No target has space for its local disks.',
+  NoGain: 'Moving it would not improve the balance.',
 } as const;
 
 export type BlockReason = keyof typeof BLOCK_REASONS;
 
-/** The documented meaning of a reason, or the reason itself where a newer operator has one that we do not know. */
+/** Returns the meaning of a reason, or the reason itself if only a newer operator knows it. */
 export function meaningOf(reason: string): string {
   return new Map<string, string>(Object.entries(BLOCK_REASONS)).get(reason) ?? reason;
 }

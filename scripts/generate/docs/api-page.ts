@@ -1,4 +1,3 @@
-import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
 import { MAINTENANCE_REASONS, REASONS } from '../../../src/api/reasons.ts';
 import {
   API_VERSION,
@@ -9,44 +8,61 @@ import {
 } from '../../../src/api/resource.ts';
 import type { GeneratedFile } from '../generated-file.ts';
 import { readDefinition } from '../kind-definition.ts';
-import { kindSection, reportSection } from './kind-section.ts';
-import { ANNOTATIONS, SECRET_KEYS, SECRET_RULES, TAGS } from './other-names.ts';
+import { fieldsOf, fieldTable } from './field.ts';
+import { kindPage } from './kind-page.ts';
+import { ANNOTATIONS, SECRET_KEYS, SECRET_RULES } from './other-names.ts';
+import { linkSharedTypes, type SharedType, sharedTypesOf } from './shared-types.ts';
 import { code, table } from './table.ts';
 
-const PATH = 'docs/reference/api.md';
+const RESOURCES = [PVE_CLUSTER, BALANCE_POLICY, NODE_MAINTENANCE, GUEST_REPORT];
+const NOTICE = '<!-- Generated from crds/ and src/api/ by `npm run generate`. -->';
+const NOTATION = `Parentheses after a type give its range or length, and brackets the size of a list. Durations use \`ms\`, \`s\`,
+\`m\` and \`h\`. Times are RFC 3339, in UTC. The \`Reconciling\` and \`Stalled\` conditions exist only while True.`;
 
-const INTRODUCTION = `<!-- Generated from crds/ and src/api/ by \`npm run generate\`. Do not edit. -->
-
-# The API: \`${API_VERSION}\`
-
-Every field of our kinds, and every word that their status uses. [policy.md](../guides/policy.md) explains what a policy does,
-[maintenance.md](../guides/maintenance.md) how nodes are rebooted, [connection.md](../guides/connection.md) how a cluster is connected.
-
-A field \`list[]\` is an entry of \`list\`. A duration has numbers with units: \`ms\`, \`s\`, \`m\` or \`h\`. Times are RFC 3339, in UTC.
-The API server refuses what is not allowed, and its message has the words in the column "Allowed".`;
-
-export function generateDocs(root: URL): GeneratedFile {
-  const text = [
-    INTRODUCTION,
-    ...[PVE_CLUSTER, BALANCE_POLICY, NODE_MAINTENANCE].map((resource) =>
-      kindSection(readDefinition(root, resource), CONDITION_MEANINGS[resource.kind]),
+/** Generates the API reference: one page per kind, and one for everything that the kinds share. */
+export function generateDocs(root: URL): readonly GeneratedFile[] {
+  const kinds = RESOURCES.map((resource) => {
+    const definition = readDefinition(root, resource);
+    return { definition, fields: fieldsOf(definition.schema) };
+  });
+  const types = sharedTypesOf(kinds.map(({ fields }) => fields));
+  return [
+    page('api', overview(types)),
+    ...kinds.map(({ definition, fields }) =>
+      page(definition.kind.toLowerCase(), kindPage(definition, linkSharedTypes(fields, types))),
     ),
-    reportSection(readDefinition(root, GUEST_REPORT)),
-    '## Reasons of conditions',
-    table(['Reason', 'What it means'], wordRows({ ...REASONS, ...MAINTENANCE_REASONS })),
-    '## Reasons why guests stay',
-    '[status.md](status.md#why-guests-stay) explains the reasons in `status.plan.blocked` of a BalancePolicy and in GuestReports.',
-    '## Annotations',
-    table(['Annotation', 'What it does'], wordRows(ANNOTATIONS)),
-    '## Tags of guests',
-    table(['Tag in Proxmox VE', 'What it does'], wordRows(TAGS)),
-    '## The Secret with the credentials',
-    SECRET_RULES,
-    table(['Key', 'What it holds'], wordRows(SECRET_KEYS)),
-  ].join('\n\n');
-  return { path: PATH, text: `${text}\n` };
+  ];
 }
 
-function wordRows(words: Readonly<Record<string, string>>): readonly (readonly string[])[] {
-  return Object.entries(words).map(([word, meaning]) => [code(word), meaning]);
+function page(name: string, paragraphs: readonly string[]): GeneratedFile {
+  return { path: `docs/reference/${name}.md`, text: `${[NOTICE, ...paragraphs].join('\n\n')}\n` };
+}
+
+function overview(types: readonly SharedType[]): readonly string[] {
+  const links = RESOURCES.map(({ kind }) => `[${kind}](${kind.toLowerCase()}.md)`);
+  return [
+    '# API reference',
+    `${code(API_VERSION)} has these namespaced kinds: ${links.join(', ')}.`,
+    NOTATION,
+    '## Condition reasons',
+    'The reasons [why guests stay](status.md#why-guests-stay) have their own table.',
+    meaningTable('Reason', { ...REASONS, ...MAINTENANCE_REASONS }),
+    '## Annotations',
+    meaningTable('Annotation', ANNOTATIONS),
+    '## Credentials Secret',
+    SECRET_RULES,
+    meaningTable('Key', SECRET_KEYS),
+    '## Shared types',
+    ...types.flatMap(({ name, listPath, fields }) => [
+      `### ${name}`,
+      fieldTable(fields.map((field) => ({ ...field, path: field.path.replace(`${listPath}[].`, '') }))),
+    ]),
+  ];
+}
+
+function meaningTable(title: string, meanings: Readonly<Record<string, string>>): string {
+  return table(
+    [title, 'Meaning'],
+    Object.entries(meanings).map(([name, meaning]) => [code(name), meaning]),
+  );
 }

@@ -1,55 +1,71 @@
 import { stringify } from 'yaml';
-import { allowedBy } from '../../../src/api/validation/allowed.ts';
-import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
+import { isAboutChange, type StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
+import { code, table } from './table.ts';
 
-/** A field of a kind as its documentation shows it. */
+/** A CRD field as the reference shows it. */
 export interface Field {
-  /** `spec.endpoints[]` is an entry of the list `spec.endpoints`. */
+  /** `spec.windows[].duration` is a field of each entry of `spec.windows`. */
   readonly path: string;
+  /** The type with its bounds, or the allowed values. */
   readonly type: string;
-  readonly required: boolean;
-  /** In the form of a manifest. */
-  readonly default: string | undefined;
-  /** Parts of sentences; empty when every value of the type is allowed. */
-  readonly allowed: readonly string[];
+  /** The schema's description, followed by its default or by "Required." */
   readonly description: string;
+  /** The validation messages of an object or list, without their examples. */
+  readonly constraints: readonly string[];
 }
 
-/** Lists the field and all fields inside it, in the order of the schema. */
-export function fieldsOf(schema: StructuralSchema, path: string, required = false): readonly Field[] {
-  const { items, properties = {} } = schema;
-  const field = {
-    path,
-    type: typeOf(schema),
-    required: required && schema.default === undefined,
-    default: schema.default === undefined ? undefined : inline(schema.default),
-    allowed: allowedWords(schema),
-    description: schema.description ?? '',
-  };
-  return [
-    field,
-    ...(items ? fieldsOf(items, `${path}[]`) : []),
-    ...Object.entries(properties).flatMap(([key, property]) =>
-      fieldsOf(property, `${path}.${key}`, schema.required?.includes(key)),
-    ),
-  ];
+const STANDARD_FIELDS = ['apiVersion', 'kind', 'metadata'];
+
+/** Lists the fields below a schema, depth first, except those that every Kubernetes object has. */
+export function fieldsOf(schema: StructuralSchema, parent = ''): readonly Field[] {
+  if (schema.items) return fieldsOf(schema.items, `${parent}[]`);
+  return Object.entries(schema.properties ?? {}).flatMap(([key, property]) => {
+    const path = parent === '' ? key : `${parent}.${key}`;
+    if (STANDARD_FIELDS.includes(path)) return [];
+    const isSetting = path.split('.')[0] === 'spec';
+    const note = isSetting ? presenceOf(property, schema.required?.includes(key) ?? false) : '';
+    const field = {
+      path,
+      type: typeOf(property, isSetting),
+      description: `${property.description ?? ''}${note}`,
+      constraints: isSetting ? constraintsOf(property) : [],
+    };
+    return [field, ...fieldsOf(property, path)];
+  });
 }
 
-function typeOf({ type, items, format }: StructuralSchema): string {
-  if (type === 'array') return `list of ${items ? `${typeOf(items)}s` : 'anything'}`;
-  return format === 'date-time' ? 'time' : type;
-}
-
-function inline(value: unknown): string {
-  return stringify(value, { collectionStyle: 'flow', lineWidth: 0 }).trim();
-}
-
-/** Takes the texts from the bounds and the rules' messages, and removes words that only repeat the type. */
-function allowedWords(schema: StructuralSchema): readonly string[] {
-  const { type, 'x-kubernetes-validations': rules = [] } = schema;
-  const messages = rules.map(({ message }) => message);
-  const bounds = type === 'object' || type === 'boolean' ? [] : [allowedBy(schema)];
-  return [...new Set([...bounds, ...messages])].map((text) =>
-    text.replace(/^must be (an? (string of|integer|list of) )?/, ''),
+export function fieldTable(fields: readonly Field[]): string {
+  return table(
+    ['Field', 'Type', 'Description'],
+    fields.map(({ path, type, description }) => [code(path), type, description]),
   );
+}
+
+function typeOf(schema: StructuralSchema, isSetting: boolean): string {
+  const { type, items, format, minimum, maximum, minLength = 0, maxLength, minItems = 0, maxItems } = schema;
+  if (items) {
+    const entry = typeOf(items, isSetting);
+    return `${items.enum ? `(${entry})` : entry}[${minItems}..${maxItems ?? ''}]`;
+  }
+  if (schema.enum) return schema.enum.join(', ');
+  if (format === 'date-time') return 'time';
+  if (isSetting && maximum !== undefined) return `${type}(${minimum}..${maximum})`;
+  if (isSetting && minLength > 0) return `${type}(${minLength}..${maxLength})`;
+  return type;
+}
+
+function presenceOf(schema: StructuralSchema, isRequired: boolean): string {
+  if (schema.default === undefined) return isRequired ? ' Required.' : '';
+  const value = stringify(schema.default, { collectionStyle: 'flow', lineWidth: 0 }).trim();
+  return value === '{}' || value === '[]' ? '' : ` Defaults to ${code(value)}.`;
+}
+
+function constraintsOf(schema: StructuralSchema): readonly string[] {
+  const { items, properties, 'x-kubernetes-validations': rules = [] } = schema;
+  if (!items && !properties) return [];
+  const own = rules.filter((rule) => !isAboutChange(rule));
+  return [
+    ...own.map(({ message }) => message.replace(/, such as .*/s, '')),
+    ...(items ? constraintsOf(items) : []),
+  ];
 }

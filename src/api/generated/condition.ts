@@ -1,31 +1,31 @@
 // Generated from crds/ by `npm run generate`. Do not edit.
 
 /**
- * One aspect of the state of this object.
+ * A condition.
  */
 export interface Condition {
   /**
-   * Which aspect it is.
+   * The condition type.
    */
   readonly type: string;
   /**
-   * Whether it holds.
+   * Whether the condition holds.
    */
   readonly status: 'True' | 'False' | 'Unknown';
   /**
-   * The generation of the spec that the condition describes.
+   * The generation that the condition describes.
    */
   readonly observedGeneration?: number;
   /**
-   * When the status of the condition last changed.
+   * When `status` last changed.
    */
   readonly lastTransitionTime: string;
   /**
-   * The reason, as one word of a documented list.
+   * A machine-readable reason.
    */
   readonly reason: string;
   /**
-   * The reason, as a sentence.
+   * A human-readable explanation.
    */
   readonly message: string;
 }

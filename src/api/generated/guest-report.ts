@@ -1,7 +1,7 @@
 // Generated from crds/ by `npm run generate`. Do not edit.
 
 /**
- * A GuestReport says for each guest why it stays on its node, and where else it could go. The operator writes one or more for each BalancePolicy, at its evaluations, and only when something has changed. They are deleted with the policy.
+ * A GuestReport explains why each guest stays on its node, and where else it could go. The operator updates the reports of a BalancePolicy when an evaluation finds a change. They are deleted with the policy.
  */
 export interface GuestReport {
   /**
@@ -13,11 +13,11 @@ export interface GuestReport {
    */
   readonly kind: 'GuestReport';
   /**
-   * The name of the BalancePolicy, in the same namespace. Its `status.lastEvaluationTime` says from when the report is.
+   * The BalancePolicy's name. The report is as recent as that policy's `status.lastEvaluationTime`.
    */
   readonly policy: string;
   /**
-   * How many guests the report has.
+   * The number of guests in the report.
    */
   readonly count?: number;
   /**
@@ -25,11 +25,11 @@ export interface GuestReport {
    */
   readonly nodes: readonly ReportedNode[];
   /**
-   * What keeps guests from some nodes. Guests refer to it by position.
+   * Reasons that keep guests off nodes. Guests refer to them by index.
    */
   readonly obstacles?: readonly ReportedObstacle[];
   /**
-   * The guests, by VMID.
+   * The guests, sorted by VMID.
    */
   readonly guests: readonly ReportedGuest[];
 }
@@ -38,20 +38,20 @@ export interface GuestReport {
  */
 export interface ReportedNode {
   /**
-   * Its name.
+   * The node's name.
    */
   readonly name: string;
   /**
-   * Why it receives no guest at all, as words that follow its name, such as `is being drained`. Missing when it receives guests.
+   * Why the node accepts no guests, such as `is being drained`. Absent if it does.
    */
   readonly closed?: string;
 }
 /**
- * One reason, with the nodes for which it is the same.
+ * A reason and the nodes that it applies to.
  */
 export interface ReportedObstacle {
   /**
-   * The reason, as words that say "it" for the guest and "this node" for each of the nodes, such as `it is not replicated to this node`.
+   * The reason, such as `it is not replicated to this node`.
    */
   readonly detail: string;
   /**
@@ -66,63 +66,63 @@ export interface ReportedObstacle {
  */
 export interface ReportedGuest {
   /**
-   * Its VMID.
+   * The guest's VMID.
    */
   readonly vmid: number;
   /**
-   * A virtual machine (`qemu`) or a container (`lxc`). Missing when the operator cannot read the guest.
+   * The guest's type, if known.
    */
   readonly type?: 'qemu' | 'lxc';
   /**
-   * Its name. Missing when the operator cannot read the guest.
+   * The guest's name, if known.
    */
   readonly name?: string;
   /**
-   * The node that it is on.
+   * The guest's node.
    */
   readonly node: string;
   /**
-   * Its tags.
+   * The guest's tags.
    *
    * Items: A tag.
    */
   readonly tags?: readonly string[];
   /**
-   * The name of the Kubernetes node that it is. Missing for other guests.
+   * The guest's Kubernetes Node, if it is one.
    */
   readonly kubernetesNode?: string;
   /**
-   * Why it stays: one of the reasons in `status.plan.blocked` of a BalancePolicy, or `NotNeeded` (it may migrate, but that is not needed or would gain nothing), `Stopped` (only a drain migrates stopped guests), or `Planned` (it does not stay: the plan migrates it).
+   * A reason as in `status.plan.blocked` of a BalancePolicy, or NotNeeded (migrating would gain nothing), Stopped (only drains move stopped guests), or Planned.
    */
   readonly reason: string;
   /**
-   * The particulars of the reason, such as `locked (backup)`.
+   * Details, such as `locked (backup)`.
    */
   readonly detail?: string;
   /**
-   * True until the operator has read the guest's configuration. Devices, local disks and the like may then rule out more nodes than `obstacles` lists.
+   * True until the guest's configuration has been read. Until then, `obstacles` may be incomplete.
    */
   readonly unexamined?: boolean;
   /**
-   * Where the plan migrates it.
+   * The planned target node.
    */
   readonly target?: string;
   /**
-   * The required placement rules of the policy that apply to it. With `perTag`, the name ends in the tag, such as `apps/web`.
+   * The required placement rules that apply. A `perTag` rule's name ends in the tag, such as `apps/web`.
    *
    * Items: The name of a rule.
    */
   readonly rules?: readonly string[];
   /**
-   * The rules of Proxmox HA that apply to it.
+   * The HA rules that apply.
    *
    * Items: The name of a rule.
    */
   readonly haRules?: readonly string[];
   /**
-   * Positions in the list `obstacles` of the report, beginning with 0: why the guest may not go to some nodes. Unless it is `unexamined`, it could go to every other node that receives guests and has room for it.
+   * Zero-based indexes into the report's `obstacles`. The guest could go to any other open node with enough capacity.
    *
-   * Items: A position.
+   * Items: An index.
    */
   readonly obstacles?: readonly number[];
 }

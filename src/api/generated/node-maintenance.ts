@@ -9,7 +9,7 @@ import type {
 } from './balance-policy.ts';
 
 /**
- * A NodeMaintenance empties the nodes of one Proxmox VE cluster and reboots them, one at a time, or empties one node and keeps it empty.
+ * A NodeMaintenance drains and reboots the nodes of a Proxmox VE cluster one at a time, or drains one node and keeps it empty.
  */
 export interface NodeMaintenance {
   /**
@@ -28,7 +28,7 @@ export interface NodeMaintenance {
  */
 export interface NodeMaintenanceSpec {
   /**
-   * The PveCluster whose nodes these are, in the namespace of this object. It cannot be changed; for another cluster create another NodeMaintenance.
+   * The PveCluster that the nodes belong to, in the same namespace. Immutable.
    */
   readonly clusterRef: {
     /**
@@ -37,87 +37,87 @@ export interface NodeMaintenanceSpec {
     readonly name: string;
   };
   /**
-   * The nodes, one at a time. Names or patterns, such as `pve-rack1-*`; `*` is every node. A node that is being rebooted is followed to its end also when it is taken from the list.
+   * Node names or patterns; `*` matches all. Removing a node does not interrupt its reboot.
    *
-   * Items: A node's name, or a pattern of it.
+   * Items: A node name or pattern.
    */
   readonly nodes: readonly string[];
   /**
-   * Reboot: each node is emptied and rebooted. Drain: the node is emptied, and kept empty until this object is deleted. It cannot be changed.
+   * Reboot drains and reboots each node. Drain keeps one node empty until this object is deleted. Immutable.
    */
   readonly action: 'Reboot' | 'Drain';
   /**
-   * Which nodes are rebooted. KernelOutdated, the default: those on which a newer kernel is installed than the one that runs, whenever that happens. BootedBefore: those that last booted before `bootedBefore`. EachWindow: each node, once in each window. Always: each node, once, and again if this object is recreated without its status.
+   * Which nodes reboot. KernelOutdated (the default): nodes with a newer kernel installed. BootedBefore: nodes that last booted before `bootedBefore`. EachWindow: every node once per window. Always: every node once, and again if this object is recreated without its status.
    */
   readonly onlyIf?: 'KernelOutdated' | 'Always' | 'EachWindow' | 'BootedBefore';
   /**
-   * With `onlyIf: BootedBefore`, the time since which every node has to have booted, such as `2026-12-01T00:00:00Z`. A time in the future takes effect once it has passed.
+   * The cutoff for `onlyIf: BootedBefore`. A future time takes effect once it has passed.
    */
   readonly bootedBefore?: string;
   /**
-   * Nodes that have been up for longer are rebooted as well, whatever `onlyIf` says. In days, from 1d to 3650d, such as `60d`.
+   * Nodes with a longer uptime reboot regardless of `onlyIf`. From 1d to 3650d.
    */
   readonly maxUptime?: string;
   /**
-   * What happens to guests that are bound to their node, such as those with a passed-through device or a local disk. Wait, the default: the node does not reboot until somebody has moved them or shut them down. Shutdown: the reboot shuts them down, and the operator starts them again.
+   * How to handle guests that are bound to their node. Wait (the default) blocks the reboot. With Shutdown, the reboot stops them and the operator starts them again.
    */
   readonly guestsThatCannotMove?: 'Wait' | 'Shutdown';
   /**
-   * What happens to a node with guests that are stopped and have `onboot`, so that its reboot starts them. Start, the default: it reboots, and `status.nodes` names them before. Wait: it does not reboot until somebody has cleared their `onboot`.
+   * How to handle stopped guests that the reboot would start. Start (the default) names them in `status.nodes` and continues. Wait blocks the reboot until `onboot` is cleared.
    */
   readonly stoppedGuestsWithOnboot?: 'Start' | 'Wait';
   /**
-   * What becomes of guests that have left a node for its reboot. Stay, the default: they stay where they are, and policies balance the cluster. Return: they go back to their node before the next one begins, if rules and room allow.
+   * Stay (the default) leaves drained guests where they are. Return moves them back before the next node starts, if rules and capacity allow.
    */
   readonly afterwards?: 'Stay' | 'Return';
   /**
-   * Nodes that may be off or in maintenance mode while another one reboots, as names or patterns. Nothing begins while any other is. The cluster has to keep its quorum in any case. One that is off has its turn when it is back.
+   * Names or patterns of nodes that may be offline or in maintenance mode while others reboot. Quorum must still hold. These nodes get their turn when they return.
    *
-   * Items: A node's name, or a pattern of it.
+   * Items: A node name or pattern.
    */
   readonly nodesThatMayBeOff?: readonly string[];
   /**
-   * Health checks of Ceph that no reboot waits for, such as `SLOW_OPS`. Those that say that copies of data are missing count in any case.
+   * Ceph health checks that do not block reboots, such as `SLOW_OPS`. Missing replicas always block them.
    *
    * Items: The name of a health check.
    */
   readonly ignoredCephWarnings?: readonly string[];
   /**
-   * The times in which nodes may be emptied and rebooted; always when there are none. When a window closes, what is under way ends, and a node that was being emptied is free again until the next one.
+   * When nodes may be drained and rebooted. Defaults to any time. When a window closes, work in flight finishes and a half-drained node is released.
    */
   readonly windows: readonly MigrationWindow[];
   /**
-   * How long it may take to do one node. After that it has failed, and no other node is begun.
+   * The timeouts per node. A node that exceeds one fails, which blocks the others.
    */
   readonly timeouts: {
     /**
-     * Until the node is empty, from 10m to 168h. Time outside the windows does not count.
+     * The drain timeout, from 10m to 168h. Time outside windows does not count.
      */
     readonly drain: string;
     /**
-     * From the reboot until the cluster can use the node again, from 5m to 24h. The guests that it has shut down may take as long again to start.
+     * The time from the reboot until the node is usable, from 5m to 24h. Guests that were shut down get the same time again to start.
      */
     readonly reboot: string;
   };
   /**
-   * When true, no node is begun, and no migration or reboot is asked for; what is under way is still followed to its end.
+   * If true, no migration or reboot starts. Those in flight finish.
    */
   readonly suspend: boolean;
 }
 /**
- * What the operator found and did.
+ * The observed state.
  */
 export interface NodeMaintenanceStatus {
   /**
-   * The generation of the spec that this status describes; -1 until the operator has seen it.
+   * The generation that this status describes, or -1 before the first reconcile.
    */
   readonly observedGeneration?: number;
   /**
-   * The last value of the annotation `pve-cslb.io/retry-nodes` that the operator has handled, its first 256 characters.
+   * The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
    */
   readonly lastHandledRetry?: string;
   /**
-   * The node that is being emptied or rebooted, or that is next once the migrations of BalancePolicies have ended. While there is one, no BalancePolicy migrates anything in the cluster.
+   * The node in progress, or next in line once policies finish their migrations. While it is set, no policy migrates in the cluster.
    */
   readonly node?: string;
   /**
@@ -125,11 +125,11 @@ export interface NodeMaintenanceStatus {
    */
   readonly progress?: string;
   /**
-   * Ready (the maintenance does its job), Reconciling and Stalled (as kstatus understands them) and Complete (no node is left to do).
+   * The conditions Ready, Reconciling, Stalled and Complete.
    */
   readonly conditions?: readonly Condition[];
   /**
-   * The nodes that `spec.nodes` names, by name, at most 64; and those that are under way or have failed.
+   * The nodes that are selected, in progress or failed, sorted by name.
    */
   readonly nodes?: readonly MaintainedNode[];
   /**
@@ -137,7 +137,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly hold?: {
     /**
-     * The name of the node.
+     * The node's name.
      */
     readonly node: string;
     /**
@@ -146,13 +146,13 @@ export interface NodeMaintenanceStatus {
     readonly lockId: string;
   };
   /**
-   * The VMIDs of the guests that leave a node, and return to it after its reboot.
+   * The VMIDs of guests that return after the reboot.
    *
    * Items: A VMID.
    */
   readonly away?: readonly number[];
   /**
-   * The name of that node.
+   * The node that the guests in `away` left.
    */
   readonly awayFrom?: string;
   readonly reboot?: RebootIntent;
@@ -161,21 +161,21 @@ export interface NodeMaintenanceStatus {
    */
   readonly lastEvaluationTime?: string;
   /**
-   * The migrations of this maintenance that are under way. They have at most 64 `companions` together.
+   * The migrations in flight, with at most 64 `companions` in total.
    */
   readonly migrations?: readonly MigrationEntry[];
   /**
-   * Finished migrations of this maintenance, the newest first; at most 50 of them, and no more than have 48 `companions` together.
+   * Finished migrations, newest first, with at most 48 `companions` in total.
    */
   readonly history?: readonly HistoryEntry[];
   /**
-   * VMs that do not migrate merely for balance, because a migration did not converge or paused them for more than a second. The newest come first; if the list is full, the oldest are dropped.
+   * VMs that do not move for balance because a migration did not converge or paused them for over a second. The newest are kept, and come first.
    *
    * Items: A VM that is hard to migrate.
    */
   readonly hardToMigrate?: {
     /**
-     * The VMID of the VM.
+     * The guest's VMID.
      */
     readonly vmid: number;
     /**
@@ -184,11 +184,11 @@ export interface NodeMaintenanceStatus {
     readonly until: string;
   }[];
   /**
-   * Guests that are left alone for a while because they could not be migrated.
+   * Guests in cooldown after a failed migration.
    */
   readonly cooldowns?: readonly CooldownEntry[];
   /**
-   * Nodes to which migrations have failed. A node receives no guests while one is down there after its migration, until a guest starts on the node. After several failures in a row, it receives none for a while. To clear the list, set the annotation `pve-cslb.io/retry-nodes` to any new value.
+   * Nodes to which migrations failed. A node receives no guests during a backoff, or after a migration left a guest down, until a guest starts there. The `pve-cslb.io/retry-nodes` annotation clears the list.
    */
   readonly failingTargets?: readonly FailingTarget[];
 }
@@ -197,55 +197,55 @@ export interface NodeMaintenanceStatus {
  */
 export interface MaintainedNode {
   /**
-   * The name of the node.
+   * The node's name.
    */
   readonly name: string;
   /**
-   * Waiting: not begun. Draining: guests leave it. Drained: none is left that has to leave. Rebooting: its reboot was asked for. Settling: it has booted, and the cluster does not use it again yet. Returning: guests go back to it. Done: nothing is left to do. Failed: the operator begins nothing more until it is well again.
+   * The node's state. Settling means booted but not usable yet. Returning means that guests are moving back. Failed blocks other nodes until this one recovers.
    */
   readonly state: 'Waiting' | 'Draining' | 'Drained' | 'Rebooting' | 'Settling' | 'Returning' | 'Done' | 'Failed';
   /**
-   * Since when it is in this state.
+   * When the node entered this state.
    */
   readonly since: string;
   /**
-   * What it waits for, or why it has failed, as one word of a documented list.
+   * A machine-readable reason for waiting or failing.
    */
   readonly reason?: string;
   /**
-   * The same as sentences, with names and amounts. Without a reason, it says what people should know.
+   * An explanation of the reason, or a notice.
    */
   readonly message?: string;
   /**
-   * How many guests still have to leave it; absent when none has to, or when it is not known.
+   * How many guests still have to leave. Absent if none or unknown.
    */
   readonly guestsLeft?: number;
   /**
-   * The first of them, by VMID.
+   * The first guests that have to leave, sorted by VMID.
    */
   readonly guests?: readonly GuestLeft[];
   /**
-   * When its guests began to leave, or went on to after a pause.
+   * When the drain started or resumed.
    */
   readonly drainTime?: string;
   /**
-   * When its reboot was asked for.
+   * When the reboot was requested.
    */
   readonly rebootTime?: string;
   /**
-   * When the cluster used it again.
+   * When the node was usable again.
    */
   readonly doneTime?: string;
   /**
-   * The kernel that ran before the reboot.
+   * The kernel before the reboot.
    */
   readonly kernelBefore?: string;
   /**
-   * The kernel that runs since.
+   * The kernel after the reboot.
    */
   readonly kernelAfter?: string;
   /**
-   * The newest kernel that was installed when it was rebooted. It is not rebooted for the same one again.
+   * The newest installed kernel at the reboot. The node does not reboot for it again.
    */
   readonly kernelInstalled?: string;
 }
@@ -254,58 +254,58 @@ export interface MaintainedNode {
  */
 export interface GuestLeft {
   /**
-   * The VMID of the guest.
+   * The guest's VMID.
    */
   readonly vmid: number;
   /**
-   * The name of the guest, its first 32 characters.
+   * The guest's name, cut to 32 characters.
    */
   readonly name: string;
   /**
-   * Why it cannot leave at present; absent when it can.
+   * Why the guest cannot leave. Absent if it can.
    */
   readonly reason?: string;
 }
 /**
- * The last reboot that was asked for, until the cluster uses the node again. There is never more than one.
+ * The current reboot, until the node is usable again.
  */
 export interface RebootIntent {
   /**
-   * The name of the node.
+   * The node's name.
    */
   readonly node: string;
   /**
-   * The physical cluster that the node is in, as the PveCluster's `status.identity`.
+   * The PveCluster's `status.identity`.
    */
   readonly identity: string;
   /**
-   * When it was asked for, in the time of the Proxmox cluster.
+   * When the reboot was requested, by Proxmox's clock.
    */
   readonly intentTime: string;
   /**
-   * How often it was asked for. Another request follows only when Proxmox has certainly not received the last one.
+   * The number of requests. A request is repeated only if Proxmox certainly did not receive it.
    */
   readonly requests: number;
   /**
-   * The storages that the node used before; it is back when it uses them again.
+   * The storages that must be active again after the reboot.
    *
    * Items: The name of a storage.
    */
   readonly storages: readonly string[];
   /**
-   * The physical network interfaces that the node had before; it is done when it has them again.
+   * The physical network interfaces that must exist again after the reboot.
    *
    * Items: The name of a network interface.
    */
   readonly interfaces?: readonly string[];
   /**
-   * The running guests that could not leave the node. The reboot shuts them down. Once the node is back, the operator starts those that do not run again, except guests that somebody has stopped.
+   * The VMIDs of guests that the reboot shuts down. The operator starts them afterwards, unless a user has stopped them.
    *
    * Items: The VMID of a guest.
    */
   readonly guests?: readonly number[];
   /**
-   * When the operator last asked to start these guests, in the time of the Proxmox cluster.
+   * When their start was last requested, by Proxmox's clock.
    */
   readonly startTime?: string;
 }

@@ -2,7 +2,7 @@
 import type { Condition } from './condition.ts';
 
 /**
- * A PveCluster says where a Proxmox VE cluster is and how to log in to it. BalancePolicies in the same namespace refer to it by name.
+ * A PveCluster specifies the endpoints and credentials of a Proxmox VE cluster. BalancePolicies and NodeMaintenances in the same namespace refer to it by name.
  */
 export interface PveCluster {
   /**
@@ -17,17 +17,17 @@ export interface PveCluster {
   readonly status?: PveClusterStatus;
 }
 /**
- * Where the cluster is and how to log in to it.
+ * How to connect to the cluster.
  */
 export interface PveClusterSpec {
   /**
-   * The API endpoints of the cluster's nodes, such as `https://pve1.example:8006`, in order of preference. If one does not answer, the operator uses the next, and tries the first again after a while.
+   * The API endpoints in order of preference, as HTTPS URLs without a path, such as `https://pve1.example:8006`. The operator fails over and back automatically.
    *
-   * Items: An https URL with a host and an optional port, and nothing after that.
+   * Items: An HTTPS URL with only a host and an optional port.
    */
   readonly endpoints: readonly string[];
   /**
-   * The Secret with the credentials, in the namespace of this object. It has the type `pve-cslb.io/credentials`. Its keys are `tokenId` (such as `balancer@pve!operator`) and `tokenSecret`, or `username` (such as `balancer@pve`) and `password`. Prefer an API token: a user with a second factor cannot log in by password. The Secret can also limit where its credentials may go: only to its `endpoints`, and only if its `ca.crt` signed the certificate or its `fingerprints` list it. This object cannot weaken these limits.
+   * A Secret of type `pve-cslb.io/credentials` in the same namespace, with `tokenId` and `tokenSecret`, or `username` and `password`. Its optional keys `endpoints`, `ca.crt` and `fingerprints` restrict where the credentials are sent, and take precedence over this object.
    */
   readonly credentialsSecretRef: {
     /**
@@ -36,33 +36,33 @@ export interface PveClusterSpec {
     readonly name: string;
   };
   /**
-   * How to verify the certificates of the endpoints. By default, a public CA must have signed them. With `caRef`, it must be that CA. With `fingerprints`, the list must contain them. With both, they must meet both.
+   * How to verify the endpoints' certificates. Defaults to public CAs. If both `caRef` and `fingerprints` are set, both must match.
    */
   readonly tls?: {
     readonly caRef?: CertificateAuthorityRef;
     /**
-     * The SHA-256 fingerprints of the endpoints' certificates, as `pvenode cert info` shows them. The operator then accepts only these certificates. Their signer, name and dates do not matter, unless there is a `caRef` too. Proxmox renews a node's certificate every two years, or every few months with ACME. The new one has a new fingerprint, so list both for a while.
+     * The accepted SHA-256 fingerprints, as `pvenode cert info` prints them. Without `caRef`, issuer, name and dates are ignored. Renewal (every two years, or every few months with ACME) changes a fingerprint, so list both for a while.
      *
-     * Items: The 32 bytes of the digest as upper case hex digits, with colons between the bytes.
+     * Items: A digest of 32 colon-separated bytes in upper-case hex.
      */
     readonly fingerprints?: readonly string[];
     /**
-     * Accepts any certificate. Anybody between the operator and the endpoint can then read the credentials and use them. Set this only to try something out; `fingerprints` are just as easy.
+     * Accepts any certificate, which exposes the credentials to anyone on the network path. Prefer `fingerprints`.
      */
     readonly insecureSkipVerify: boolean;
   };
   /**
-   * Other Kubernetes clusters whose nodes are guests of this cluster. The operator labels these nodes with their place, keeps them apart, and migrates them with care. It knows the nodes of its own Kubernetes cluster without this.
+   * Other Kubernetes clusters whose nodes are guests of this cluster. The operator's own cluster needs no entry.
    *
    * Items: A Kubernetes cluster.
    */
   readonly kubernetesClusters?: {
     /**
-     * How messages call it, such as `shop`.
+     * The cluster's name in messages.
      */
     readonly name: string;
     /**
-     * The Secret for it, in the namespace of this object. It has the type `pve-cslb.io/kubernetes`. Its keys are `server` (such as `https://k8s.example:6443`), `ca.crt`, and `token`, or `tls.crt` and `tls.key`.
+     * A Secret of type `pve-cslb.io/kubernetes` in the same namespace, with `server`, `ca.crt`, and either `token` or `tls.crt` and `tls.key`.
      */
     readonly secretRef: {
       /**
@@ -72,24 +72,24 @@ export interface PveClusterSpec {
     };
   }[];
   /**
-   * How long the operator waits for an answer, from 1s to 5m. Proxmox itself gives up on a node after 30 seconds, so a shorter time hides its error messages. It refuses wrong credentials after 3 seconds, so a time below 4s hides that too.
+   * The request timeout, from 1s to 5m. Proxmox reports an unreachable node after 30 seconds and wrong credentials after 3, so shorter timeouts hide those errors.
    */
   readonly requestTimeout: string;
   /**
-   * How often the operator checks whether the cluster answers, which version it has and what the credentials may do, from 10s to 1h.
+   * How often the operator checks connectivity, version and privileges, from 10s to 1h.
    */
   readonly probeInterval: string;
 }
 /**
- * The ConfigMap or Secret with the certificate of the CA that signed the endpoints' certificates, in PEM form. It is in the namespace of this object. On a Proxmox node, the certificate is `/etc/pve/pve-root-ca.pem`.
+ * A ConfigMap or Secret in the same namespace with the CA certificate as PEM, usually `/etc/pve/pve-root-ca.pem`.
  */
 export interface CertificateAuthorityRef {
   /**
-   * The kind of the object that holds the certificate.
+   * The object's kind.
    */
   readonly kind: 'ConfigMap' | 'Secret';
   /**
-   * The name of the object that holds the certificate.
+   * The object's name.
    */
   readonly name: string;
   /**
@@ -98,31 +98,31 @@ export interface CertificateAuthorityRef {
   readonly key: string;
 }
 /**
- * What the operator knows about the cluster.
+ * The observed state.
  */
 export interface PveClusterStatus {
   /**
-   * The generation of the spec that this status describes; -1 until the operator has seen it.
+   * The generation that this status describes, or -1 before the first reconcile.
    */
   readonly observedGeneration?: number;
   /**
-   * The last value of the annotation `pve-cslb.io/requested-at` that the operator has handled, its first 256 characters.
+   * The last handled value of the `pve-cslb.io/requested-at` annotation, cut to 256 characters.
    */
   readonly lastHandledReconcileAt?: string;
   /**
-   * Ready (the operator can work with the cluster), Reconciling and Stalled (as kstatus defines them), Reachable (an endpoint answers), Authorized (the credentials are valid and have all needed privileges), Quorate (the cluster has a quorum) and IdentityProven (it is the cluster that it claims to be).
+   * The conditions Ready, Reconciling, Stalled, Reachable, Authorized, Quorate and IdentityProven.
    */
   readonly conditions?: readonly Condition[];
   /**
-   * The identity of the physical cluster: its name, and the fingerprint of its root CA or else of its nodes' certificates. Two PveClusters with the same identity are the same cluster, and the operator uses the older one.
+   * The cluster's name and the fingerprint of its root CA, or else of its node certificates. Of two PveClusters with one identity, the older is used.
    */
   readonly identity?: string;
   /**
-   * The Proxmox VE version of the node that answered.
+   * The endpoint's Proxmox VE version.
    */
   readonly version?: string;
   /**
-   * The endpoint in use. Absent while none answers.
+   * The endpoint in use. Absent if none responds.
    */
   readonly activeEndpoint?: string;
   /**
@@ -130,39 +130,39 @@ export interface PveClusterStatus {
    */
   readonly nodes?: {
     /**
-     * How many nodes the cluster has.
+     * The number of nodes.
      */
     readonly total: number;
     /**
-     * How many of them are online.
+     * The number of online nodes.
      */
     readonly online: number;
   };
   /**
-   * The virtual machines and containers of the cluster that the credentials may see.
+   * The guests that the credentials can see.
    */
   readonly guests?: {
     /**
-     * How many guests the cluster has, without templates.
+     * The number of guests, without templates.
      */
     readonly total: number;
     /**
-     * How many of them run.
+     * The number of running guests.
      */
     readonly running: number;
   };
   /**
-   * What the credentials may not do and should, such as `VM.Migrate on /vms`. Empty when nothing is missing.
+   * Required privileges that the credentials lack, such as `VM.Migrate on /vms`.
    *
    * Items: A privilege and the path it is missing on.
    */
   readonly missingPrivileges?: readonly string[];
   /**
-   * The guests that are Kubernetes nodes, by their system UUIDs. Absent when there are none.
+   * The guests that are Kubernetes nodes, matched by system UUID. Absent if there are none.
    */
   readonly kubernetes?: {
     /**
-     * These nodes, and those that are in doubt.
+     * The matched and the ambiguous Nodes.
      *
      * Items: A node.
      */
@@ -172,25 +172,25 @@ export interface PveClusterStatus {
        */
       readonly name: string;
       /**
-       * The name of its Kubernetes cluster. Absent for the one in which the operator runs.
+       * The Node's Kubernetes cluster. Absent for the operator's own.
        */
       readonly cluster?: string;
       /**
-       * The VMID of its guest. Absent when that is not certain.
+       * The guest's VMID. Absent if ambiguous.
        */
       readonly vmid?: number;
       /**
-       * Why the operator does nothing for the node, as a sentence.
+       * Why the operator does not manage this Node.
        */
       readonly problem?: string;
     }[];
     /**
-     * Why the operator does nothing for any of them, as a sentence.
+     * Why the operator cannot manage the Nodes.
      */
     readonly problem?: string;
   };
   /**
-   * When the cluster was last looked at.
+   * When the cluster was last probed.
    */
   readonly lastProbeTime?: string;
 }

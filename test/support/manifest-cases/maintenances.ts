@@ -62,13 +62,13 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     title: 'a maintenance that drains several nodes',
     manifest: maintenance('nodes: [pve3, pve4], action: Drain'),
     refusedWith:
-      'spec must name one node with the action Drain, such as nodes: [pve3]; empty others with objects of their own',
+      'spec must name one node with the action Drain, such as nodes: [pve3]; create one NodeMaintenance for each node',
   },
   {
     title: 'a maintenance that drains a pattern',
     manifest: maintenance('nodes: ["pve*"], action: Drain'),
     refusedWith:
-      'spec must name one node with the action Drain, such as nodes: [pve3]; empty others with objects of their own',
+      'spec must name one node with the action Drain, such as nodes: [pve3]; create one NodeMaintenance for each node',
   },
   {
     title: 'a maintenance that drains a node only sometimes',

@@ -30,7 +30,7 @@ export const REFUSED_PLACEMENTS: readonly ManifestCase[] = [
   {
     title: 'two rules of one name',
     manifest: policyManifest({ placement: { rules: [PIN, { ...TOGETHER, name: 'here' }] } }),
-    refusedWith: "spec.placement.rules must have another `name` for each rule, such as 'db' and 'web'",
+    refusedWith: "spec.placement.rules must have a unique `name` for each rule, such as 'db' and 'web'",
     kubectlSays: 'spec.placement.rules[1]: Duplicate value',
   },
   {
@@ -47,12 +47,12 @@ export const REFUSED_PLACEMENTS: readonly ManifestCase[] = [
   ...[TOGETHER, PIN].map((rule) => ({
     title: `a rule of the type ${rule.type} across domains`,
     manifest: policyManifest({ placement: { domains: ROOMS, rules: [{ ...rule, across: 'Domains' }] } }),
-    refusedWith: 'spec.placement.rules[0] must have no `across` but with the types Spread and AntiAffinity',
+    refusedWith: 'spec.placement.rules[0] must have type Spread or AntiAffinity to set `across`',
   })),
   {
     title: 'an AntiAffinity with a skew',
     manifest: policyManifest({ placement: { rules: [{ ...APART, maxSkew: 2 }] } }),
-    refusedWith: 'spec.placement.rules[0] must have no `maxSkew` but with the type Spread',
+    refusedWith: 'spec.placement.rules[0] must have type Spread to set `maxSkew`',
   },
   {
     title: 'a Spread without any skew',
@@ -79,7 +79,7 @@ export const REFUSED_PLACEMENTS: readonly ManifestCase[] = [
   {
     title: 'two domains of one name',
     manifest: policyManifest({ placement: { domains: [...ROOMS, { name: 'room-a', nodes: ['pve9'] }] } }),
-    refusedWith: "spec.placement.domains must have another `name` for each domain, such as 'room-a'",
+    refusedWith: "spec.placement.domains must have a unique `name` for each domain, such as 'room-a'",
   },
   {
     title: 'more nodes in domains than there is room for',
@@ -124,7 +124,7 @@ export const REFUSED_PLACEMENTS: readonly ManifestCase[] = [
     title: 'an Affinity with nodes',
     manifest: policyManifest({ placement: { rules: [{ ...TOGETHER, nodes: ['pve1'] }] } }),
     refusedWith:
-      'spec.placement.rules[0] must have no `nodes` but with the type Pin, such as {type: Pin, nodes: [pve1, pve2]}',
+      'spec.placement.rules[0] must have type Pin to set `nodes`, such as {type: Pin, nodes: [pve1, pve2]}',
   },
   {
     title: 'a rule with a name in capitals',

@@ -3,7 +3,6 @@ import { expect } from 'chai';
 import { parseAllDocuments } from 'yaml';
 import { BLOCK_REASONS } from '../../../src/api/block-reasons.ts';
 import { OUTCOMES } from '../../../src/migrations/record/migration-record.ts';
-import { CRD_FILES } from '../../support/crds/crd-files.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const PAGES = globSync('docs/**/*.md', { cwd: ROOT }).toSorted();
@@ -61,42 +60,14 @@ describe('the documentation', () => {
   });
 });
 
-/** Rows of the table of limits, and the field of a BalancePolicy that sets each limit. */
-const LIMITS: readonly (readonly [string, string])[] = [
-  ['Migrations of a run', 'spec.maxMigrations'],
-  ['Migrations at a time', 'spec.migration.concurrency.total'],
-  ['Nodes shown', 'status.nodes'],
-  ['Migrations shown', 'status.plan.migrations'],
-  ['Entries of', 'status.history'],
-  ['Guests in', 'status.cooldowns'],
-  ['Nodes in', 'status.departures'],
-  ['Windows', 'spec.windows'],
-  ['Placement rules', 'spec.placement.rules'],
-  ['Drained nodes', 'spec.placement.drainNodes'],
-];
-
-function limitOf(path: string): number | undefined {
-  const policy = CRD_FILES.find(({ kind }) => kind === 'BalancePolicy')?.schema;
-  const field = path.split('.').reduce((schema, key) => schema?.properties?.[key], policy);
-  return field?.maximum ?? field?.maxItems;
-}
-
 describe('docs/reference/status.md', () => {
   const page = read('docs/reference/status.md');
 
   it('explains each reason why guests stay as its source does, and says what can be done about it', () => {
-    const [, table = ''] = page.split('| Reason | What it means | What you can do |\n| --- | --- | --- |\n');
+    const [, table = ''] = page.split('| Reason | Meaning for the guest | Remedy |\n| --- | --- | --- |\n');
     const rows = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| (.+) \| (\S.*) \|$/gm)];
     const meanings = rows.map(([, reason, meaning]) => [reason, meaning]);
     expect(meanings).to.deep.equal(Object.entries(BLOCK_REASONS));
-  });
-
-  it('has the limits of the CRD', () => {
-    const [, limits = ''] = page.split('## Limits');
-    for (const [title, path] of LIMITS) {
-      const row = limits.split('\n').find((line) => line.startsWith(`| ${title}`));
-      expect(row, title).to.match(new RegExp(`\\b${limitOf(path)}\\b`));
-    }
   });
 
   it('names the Event of each outcome', () => {

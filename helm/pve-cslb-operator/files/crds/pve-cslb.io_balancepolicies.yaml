@@ -27,11 +27,11 @@ spec:
           jsonPath: .spec.clusterRef.name
         - name: Mode
           type: string
-          description: Whether planned migrations are carried out.
+          description: Whether plans are executed.
           jsonPath: .spec.mode
         - name: Ready
           type: string
-          description: Whether the policy does its job.
+          description: Whether the policy is working.
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Balanced
           type: string
@@ -43,31 +43,31 @@ spec:
           jsonPath: .status.imbalance.value
         - name: Migrations
           type: integer
-          description: How many migrations are under way.
+          description: The number of migrations in flight.
           jsonPath: .status.inFlight
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
         - name: Message
           type: string
-          description: What the Ready condition says.
+          description: The message of the Ready condition.
           priority: 1
           jsonPath: .status.conditions[?(@.type=="Ready")].message
         - name: Reason
           type: string
-          description: What the policy does, or what keeps it from its job.
+          description: The reason of the Ready condition.
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
         - name: Evaluated
           type: date
           description: >-
-            How long ago the operator evaluated the cluster. If this is more than twice the interval, check whether
-            the operator runs.
+            The time since the last evaluation. If it exceeds twice the interval, check that the operator is
+            running.
           jsonPath: .status.lastEvaluationTime
       schema:
         openAPIV3Schema:
           description: >-
-            A BalancePolicy says how to balance one Proxmox VE cluster: how uneven the load of its nodes may be, and
-            which guests may migrate, how many, when and how.
+            A BalancePolicy specifies how to balance one Proxmox VE cluster: how uneven the load may be, which
+            guests may migrate, and when.
           type: object
           required: [spec]
           properties:
@@ -107,9 +107,7 @@ spec:
                     {ignoreBelow: 50%, relieveAbove: {memory: 85%, cpu: 90%}}
               properties:
                 clusterRef:
-                  description: >-
-                    The PveCluster to balance, in the namespace of this object. You cannot change it. For another
-                    cluster, create another policy.
+                  description: The PveCluster to balance, in the same namespace. Immutable.
                   type: object
                   required: [name]
                   x-kubernetes-validations:
@@ -126,9 +124,8 @@ spec:
                           message: must be the name of a PveCluster, of lower case letters, digits, '-' and '.', such as 'lab'
                 mode:
                   description: >-
-                    Automatic: the operator carries out its plans. Approve: it shows a plan in `status.plan`, and
-                    carries it out once the annotation `pve-cslb.io/approve` has its id. DryRun: it shows plans and
-                    migrates nothing.
+                    DryRun only shows plans. Approve executes a plan once the `pve-cslb.io/approve` annotation
+                    has its ID. Automatic executes every plan.
                   type: string
                   enum: [Automatic, Approve, DryRun]
                   # The API server must store this default: older operators migrate unless they read DryRun.
@@ -136,13 +133,11 @@ spec:
                   maxLength: 16
                 suspend:
                   description: >-
-                    When true, the policy begins no migration. Migrations under way go on to their end, and the
-                    operator still makes and shows plans.
+                    If true, the policy still plans but starts no migration. Migrations in flight finish.
                   type: boolean
                   default: false
                 interval:
-                  description: >-
-                    How often the operator evaluates the cluster, from 10s to 168h. It varies this by up to a tenth.
+                  description: The time between evaluations, from 10s to 168h, with up to 10% jitter.
                   type: string
                   default: 5m
                   maxLength: 20
@@ -153,18 +148,17 @@ spec:
                       message: must be a duration such as '5m' or '1h30m', at least 10s and at most 168h
                 strategy:
                   description: >-
-                    How the operator plans migrations. Cslb works like pve-cslb: the heaviest nodes each send their
-                    lightest guest to the lightest nodes with room. Optimize evens out CPU and memory together with as
-                    few migrations as possible, and also meets `placement`.
+                    Cslb plans like pve-cslb: each of the heaviest nodes sends its lightest guest to a light
+                    node. Optimize balances CPU and memory with few migrations, and enforces `placement`.
                   type: string
                   enum: [Cslb, Optimize]
                   default: Cslb
                   maxLength: 16
                 tolerance:
                   description: >-
-                    How uneven the load may be before guests migrate, from 0% to 100%. Cslb compares it with the
-                    standard deviation of the nodes' weights, as a share of their mean. Optimize compares it, for each
-                    resource, with the difference between the used shares of the fullest and the emptiest node.
+                    The accepted imbalance, from 0% to 100%. For Cslb, the imbalance is the standard deviation
+                    of the node weights divided by their mean. For Optimize, it is the difference in usage
+                    between the fullest and the emptiest node.
                   type: string
                   default: 20%
                   maxLength: 8
@@ -174,13 +168,13 @@ spec:
                 relieveAbove:
                   # No `default`: these belong to one strategy.
                   description: >-
-                    How full a node may be, however even the load is. Optimize takes guests from a fuller node, as far as others
-                    have room below these marks. Only with the strategy Optimize, and for resources that count (`weights`). With a tolerance
-                    of 100%, Optimize relieves no node unless these marks are given.
+                    The thresholds above which Optimize moves guests off a node, even in a balanced cluster.
+                    Resources with weight 0 are ignored. With a tolerance of 100%, the thresholds apply only
+                    if this field is set.
                   type: object
                   properties:
                     memory:
-                      description: The used share of the memory, from 0% to 100%; 92% when it is not given. 100% relieves no node.
+                      description: The memory usage threshold, from 0% to 100% (off). Defaults to 92%.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -188,8 +182,8 @@ spec:
                           message: must be a percentage from '0%' to '100%', such as '92%' or '87.5%'
                     cpu:
                       description: >-
-                        The busy share of the CPUs, from 0% to 100%; 95% when it is not given. 100% relieves no node. Without this field and
-                        `load.window`, Optimize also relieves a node above 85% if a migration pays off.
+                        The CPU usage threshold, from 0% to 100% (off). Defaults to 95%. If this and
+                        `load.window` are unset, a node above 85% is also relieved if a migration pays off.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -197,16 +191,15 @@ spec:
                           message: must be a percentage from '0%' to '100%', such as '95%' or '87.5%'
                     memoryPressure:
                       description: >-
-                        For which share of the time something on the node may wait for memory, on average over `load.window`, from 0% to 100%.
-                        A node that swaps waits, however much of its memory is free. Without this field, or with 100%, it does not count.
-                        Proxmox VE reports it from version 9 on.
+                        The threshold for memory pressure (PSI), averaged over `load.window`, from 0% to 100%
+                        (off, the default). Requires Proxmox VE 9.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
                         - rule: self.matches('^(100([.]0{1,2})?|[0-9]{1,2}([.][0-9]{1,2})?)%$')
                           message: must be a percentage from '0%' to '100%', such as '10%' or '2.5%'
                     cpuPressure:
-                      description: As `memoryPressure`, but for the CPUs. Guests on such a node run slower than they could.
+                      description: Like `memoryPressure`, for CPU.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -214,8 +207,8 @@ spec:
                           message: must be a percentage from '0%' to '100%', such as '40%' or '12.5%'
                 ignoreBelow:
                   description: >-
-                    While every node uses less than this share of its CPUs and of its memory, the load is not evened out; from 0%
-                    to 100%, and 0% when it is not given. Rules and `drainNodes` still apply. Only with the strategy Optimize.
+                    Optimize does not balance while every node's CPU and memory usage is below this value,
+                    from 0% (the default) to 100%. Rules and drains still apply.
                   type: string
                   maxLength: 8
                   x-kubernetes-validations:
@@ -224,9 +217,8 @@ spec:
                 weights:
                   # No `default`: kubectl would merge a later {cpu: 1} into the stored one.
                   description: >-
-                    How much each resource counts, relative to the other. Without this field, it is {cpu: 40, memory:
-                    60}. Give both, and at least one above 0. With the strategy Optimize, a resource with 0 does not
-                    count, and any other number means the same.
+                    The relative importance of the resources. Defaults to {cpu: 40, memory: 60}. Optimize
+                    ignores a resource with weight 0, and treats all other weights alike.
                   type: object
                   x-kubernetes-validations:
                     - rule: has(self.cpu) && has(self.memory)
@@ -235,24 +227,24 @@ spec:
                       message: "must have `cpu` or `memory` above 0, such as {cpu: 40, memory: 60}"
                   properties:
                     cpu:
-                      description: The weight of the CPU load, from 0 to 1000.
+                      description: The CPU weight.
                       type: integer
                       minimum: 0
                       maximum: 1000
                     memory:
-                      description: The weight of the memory in use, from 0 to 1000.
+                      description: The memory weight.
                       type: integer
                       minimum: 0
                       maximum: 1000
                 load:
-                  description: What counts as the load of a node.
+                  description: How load is measured.
                   type: object
                   properties:
                     window:
                       # No `default`: it belongs to one strategy.
                       description: >-
-                        Optimize evens out the average loads of this time, from 0s to 1h, CPU bursts included. With 0s it compares the present
-                        loads. When it is not given, Optimize averages over 15m and evens out only CPU load that lasts. Only with the strategy Optimize.
+                        The period over which Optimize averages load, CPU bursts included, from 0s (current
+                        load) to 1h. If unset, Optimize averages over 15m and ignores CPU bursts.
                       type: string
                       maxLength: 20
                       x-kubernetes-validations:
@@ -261,8 +253,8 @@ spec:
                           message: must be a duration such as '15m' or '0s', at most 1h
                     zfsCache:
                       description: >-
-                        How much memory ZFS takes for its cache on each node, from 1Mi to 9999Gi. It counts as free memory. Nodes with Proxmox
-                        VE 9 tell its size themselves; there this is not used.
+                        The size of each node's ZFS cache (ARC), from 1Mi to 9999Gi, which counts as free
+                        memory. Ignored on Proxmox VE 9, which reports the size.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -270,8 +262,7 @@ spec:
                           message: must be a size such as '16Gi' or '512Mi', at least 1Mi
                     cpuSpeeds:
                       description: >-
-                        How much a CPU of some nodes does compared with a CPU of the others. The first entry that matches a node
-                        counts. Only with the strategy Optimize.
+                        The relative CPU speeds of nodes, for Optimize. The first matching entry applies.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: atomic
@@ -281,18 +272,18 @@ spec:
                         required: [nodes, speed]
                         properties:
                           nodes:
-                            description: Names or patterns of nodes, such as `laptop`.
+                            description: Node names or patterns.
                             type: array
                             minItems: 1
                             maxItems: 32
                             x-kubernetes-list-type: atomic
                             items:
-                              description: A node's name, or a pattern of it.
+                              description: A node name or pattern.
                               type: string
                               minLength: 1
                               maxLength: 63
                           speed:
-                            description: What one of their CPUs does, from 10% to 1000%.
+                            description: The speed of one CPU, from 10% to 1000%. Other nodes have 100%.
                             type: string
                             maxLength: 5
                             x-kubernetes-validations:
@@ -300,27 +291,26 @@ spec:
                                 message: must be a percentage from '10%' to '1000%', such as '40%'
                 exclusions:
                   description: >-
-                    What the policy leaves alone. In nodes, names, tags and pools, `*` stands for any characters and `?` for
-                    one. Guests with the tag `pve-cslb-ignore` never migrate, and those with `pve-cslb-stay` only leave a
-                    drained node.
+                    Nodes and guests that the policy leaves alone. In patterns, `*` matches any characters,
+                    including `/`, and `?` matches one.
                   type: object
                   default: {}
                   properties:
                     nodes:
                       description: >-
-                        Nodes that take no part. No guest migrates from or to them, and their load does not count.
-                        Names or patterns, such as `pve-test*`.
+                        Node names or patterns. No guest migrates from or to these nodes, and their load is
+                        ignored.
                       type: array
                       default: []
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                       items:
-                        description: A node's name, or a pattern of it.
+                        description: A node name or pattern.
                         type: string
                         minLength: 1
                         maxLength: 63
                     vmids:
-                      description: The VMIDs of guests that do not migrate.
+                      description: VMIDs.
                       type: array
                       default: []
                       maxItems: 1000
@@ -331,63 +321,59 @@ spec:
                         minimum: 100
                         maximum: 999999999
                     names:
-                      description: >-
-                        Guests with one of these names do not migrate. Names or patterns, such as `db-*`. Case does not matter.
+                      description: Guest names or patterns, case-insensitive.
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                       items:
-                        description: A guest's name, or a pattern of it.
+                        description: A guest name or pattern.
                         type: string
                         minLength: 1
                         maxLength: 128
                     types:
-                      description: Types of guests that do not migrate, qemu (virtual machines) or lxc (containers).
+                      description: >-
+                        Guest types: qemu (VMs) or lxc (containers).
                       type: array
                       default: []
                       maxItems: 2
                       x-kubernetes-list-type: atomic
                       items:
-                        description: A type of guest.
+                        description: A guest type.
                         type: string
                         enum: [qemu, lxc]
                         maxLength: 4
                     tags:
-                      description: >-
-                        Guests with one of these tags do not migrate. Tags or patterns, such as `pinned-*`. Upper and
-                        lower case differ only if the cluster's `tag-style` says so.
+                      description: Tags or patterns. The cluster's `tag-style` decides whether case matters.
                       type: array
                       default: []
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                       items:
-                        description: A tag, or a pattern of it.
+                        description: A tag or pattern.
                         type: string
                         minLength: 1
                         maxLength: 64
                     pools:
-                      description: >-
-                        Guests in one of these resource pools do not migrate. Pools or patterns, such as `prod/*`; `*`
-                        also stands for `/`.
+                      description: Resource pools or patterns.
                       type: array
                       default: []
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                       items:
-                        description: A pool, or a pattern of it.
+                        description: A pool or pattern.
                         type: string
                         minLength: 1
                         maxLength: 128
                 maxMigrations:
-                  description: The most migrations of one run, from 1 to 1000.
+                  description: The maximum number of migrations per run.
                   type: integer
                   default: 5
                   minimum: 1
                   maximum: 1000
                 maxMigrationsPerDay:
                   description: >-
-                    The most migrations that even out the load within any 24 hours, from 1 to 10000; no limit when it is not given.
-                    Migrations for rules, drains and the relief of full or contended nodes are exempt.
+                    The maximum number of balancing migrations in any 24 hours. Unlimited by default.
+                    Migrations for rules, drains and overloaded nodes are exempt.
                   type: integer
                   minimum: 1
                   maximum: 10000
@@ -398,50 +384,47 @@ spec:
                   properties:
                     concurrency:
                       description: >-
-                        How many guests may migrate at the same time. Migrations that people or HA started count too.
-                        Guests that Proxmox HA moves together count one by one. A group that is larger than this limit
-                        migrates when nothing else does.
+                        Limits on concurrent migrations, including those that users or HA started. An HA
+                        affinity group that exceeds a limit migrates when nothing else does.
                       type: object
                       default: {}
                       properties:
                         total:
-                          description: In the whole cluster, from 1 to 64.
+                          description: The limit for the cluster.
                           type: integer
                           default: 2
                           minimum: 1
                           maximum: 64
                         perNode:
-                          description: On each node, as source or target, from 1 to 64.
+                          description: The limit for each node, as source or target.
                           type: integer
                           default: 1
                           minimum: 1
                           maximum: 64
                     containers:
                       description: >-
-                        Never: containers stay where they are. Restart: a running container stops, migrates, and
-                        starts on the target, because Proxmox cannot migrate it live.
+                        Never leaves running containers in place. Restart stops, migrates and starts them,
+                        because Proxmox cannot migrate them live.
                       type: string
                       enum: [Never, Restart]
                       default: Never
                       maxLength: 16
                     localDisks:
                       description: >-
-                        Whether guests with disks on local storage migrate too. Proxmox then copies their disks. This
-                        can take hours, and needs room on the storage of the same name on the target. A guest with
-                        snapshots on such a disk stays, unless it is replicated to the target.
+                        Whether guests with local disks migrate. Proxmox copies the disks to the target's
+                        storage of the same name, which can take hours.
                       type: boolean
                       default: false
                     replicatedDisks:
                       description: >-
-                        Whether guests migrate to nodes that have replicas of all their local disks, also without `localDisks`.
-                        Proxmox then copies only what has changed since the last replication.
+                        Whether guests migrate to nodes that have replicas of all their local disks, even
+                        without `localDisks`.
                       type: boolean
                     ignoreTies:
                       description: >-
-                        Ties to a node despite which guests migrate, without a warning. `BackupJob`: no job would back
-                        the guest up on the target. `Snippet`: its `hookscript` or `cicustom` file is not known to be on
-                        the target. `LocalNetwork`: it uses a bridge without ports, or a VNet of a simple zone.
-                        `HostResource`: it uses other files or settings of its node, such as a path in `args`.
+                        Node ties to ignore. BackupJob: no job backs the guest up on the target. Snippet: the
+                        target may lack its `hookscript` or `cicustom` file. LocalNetwork: it uses a portless
+                        bridge or a simple zone. HostResource: it uses other host files or settings.
                       type: array
                       maxItems: 4
                       x-kubernetes-list-type: atomic
@@ -452,9 +435,8 @@ spec:
                         maxLength: 12
                     bandwidthLimit:
                       description: >-
-                        How much each migration may transfer per second, such as `100Mi`, from 1Mi to 9999Gi. The
-                        limits of Proxmox apply in any case. For guests that its HA manages, only those apply, because
-                        HA accepts no limit for a migration.
+                        The bytes per second for each migration, from 1Mi to 9999Gi. Proxmox's own limits
+                        still apply. HA ignores this limit.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -462,8 +444,8 @@ spec:
                           message: must be a size per second such as '100Mi' or '1Gi', at least 1Mi
                     timeout:
                       description: >-
-                        After this time, a migration counts as overdue, from 1m to 168h. The operator does not abort
-                        it, but begins nothing new until it has ended.
+                        The time after which a migration is overdue, from 1m to 168h. An overdue migration is
+                        not aborted, but blocks new ones.
                       type: string
                       default: 2h
                       maxLength: 20
@@ -473,9 +455,7 @@ spec:
                             && duration(self) >= duration('1m') && duration(self) <= duration('168h')
                           message: must be a duration such as '2h' or '1h30m', at least 1m and at most 168h
                 approvalTimeout:
-                  description: >-
-                    In mode Approve: how long a plan waits for approval before the operator makes a new one, from 1m
-                    to 168h.
+                  description: How long a plan waits for approval before it is replaced, from 1m to 168h.
                   type: string
                   default: 24h
                   maxLength: 20
@@ -485,14 +465,14 @@ spec:
                         && duration(self) >= duration('1m') && duration(self) <= duration('168h')
                       message: must be a duration such as '24h' or '90m', at least 1m and at most 168h
                 stabilization:
-                  description: What keeps guests from migrating too often.
+                  description: Settings that prevent needless migrations.
                   type: object
                   default: {}
                   properties:
                     window:
                       description: >-
-                        How long the imbalance must stay above the tolerance, at every evaluation, before guests
-                        migrate, from 0s to 168h.
+                        How long the imbalance must exceed the tolerance before guests migrate, from 0s to
+                        168h.
                       type: string
                       default: 0s
                       maxLength: 20
@@ -502,8 +482,8 @@ spec:
                           message: must be a duration such as '15m' or '0s', at most 168h
                     guestCooldown:
                       description: >-
-                        How long a guest stays where it is after a migration, from 0s to 720h. After a failed
-                        migration it stays longer, and longer still after each further failure.
+                        How long a guest stays in place after a migration, from 0s to 720h. Failures extend
+                        the cooldown.
                       type: string
                       default: 1h
                       maxLength: 20
@@ -513,8 +493,8 @@ spec:
                           message: must be a duration such as '1h' or '30m', at most 720h
                     minimumGain:
                       description: >-
-                        By how many points a plan must lower the imbalance, from 0% to 100%. With 0%, any improvement
-                        is enough. Migrations that restore placement rules or drain nodes need no gain.
+                        The percentage points by which a plan must lower the imbalance, from 0% to 100%. Rules
+                        and drains are exempt.
                       type: string
                       default: 1%
                       maxLength: 8
@@ -523,8 +503,8 @@ spec:
                           message: must be a percentage from '0%' to '100%', such as '5%' or '2.5%'
                 placement:
                   description: >-
-                    Where guests may be. No strategy breaks a required rule, fills the reserve or sends guests to a
-                    drained node. Optimize also restores broken rules and empties drained nodes, before it balances.
+                    Where guests may run. Both strategies respect these constraints. Only Optimize repairs
+                    broken rules and drains nodes.
                   type: object
                   default: {}
                   x-kubernetes-validations:
@@ -551,8 +531,8 @@ spec:
                   properties:
                     domains:
                       description: >-
-                        Rooms, racks or whatever else fails as a whole, for rules `across: Domains`. Such a rule brings no guest to a node
-                        that is in none of them.
+                        Failure domains, such as rooms or racks, for rules with `across: Domains`. Those rules
+                        send no guest to a node without a domain.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: atomic
@@ -560,7 +540,8 @@ spec:
                         - rule: self.map(each, size(each.nodes)).sum() <= 64
                           message: "must have at most 64 nodes or patterns together; use patterns, such as 'pve-a*'"
                         - rule: self.all(one, self.exists_one(other, other.name == one.name))
-                          message: "must have another `name` for each domain, such as 'room-a' and 'room-b'"
+                          message: >-
+                            must have a unique `name` for each domain, such as 'room-a' and 'room-b'
                         - rule: self.all(one, one.nodes.all(node, self.exists_one(other, node in other.nodes)))
                           message: "must have each node in one domain only, such as [{name: a, nodes: [pve1]}, {name: b, nodes: [pve2]}]"
                       items:
@@ -569,7 +550,7 @@ spec:
                         required: [name, nodes]
                         properties:
                           name:
-                            description: How messages call it, such as `room-a`.
+                            description: The domain's name.
                             type: string
                             minLength: 1
                             maxLength: 40
@@ -577,18 +558,18 @@ spec:
                               - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                                 message: must be a name of lower case letters, digits and '-', such as 'room-a'
                           nodes:
-                            description: Its nodes. Names or patterns, such as `pve-a*`.
+                            description: Node names or patterns.
                             type: array
                             minItems: 1
                             maxItems: 32
                             x-kubernetes-list-type: atomic
                             items:
-                              description: A node's name, or a pattern of it.
+                              description: A node name or pattern.
                               type: string
                               minLength: 1
                               maxLength: 63
                     rules:
-                      description: Which guests are to be together, apart, spread evenly, or on certain nodes. Each has another name.
+                      description: The placement rules.
                       type: array
                       default: []
                       maxItems: 16
@@ -597,7 +578,7 @@ spec:
                       x-kubernetes-list-map-keys: [name]
                       x-kubernetes-validations:
                         - rule: self.all(one, self.exists_one(other, other.name == one.name))
-                          message: "must have another `name` for each rule, such as 'db' and 'web'"
+                          message: must have a unique `name` for each rule, such as 'db' and 'web'
                       items:
                         description: A rule.
                         type: object
@@ -606,13 +587,17 @@ spec:
                           - rule: has(self.guests) != has(self.perTag)
                             message: "must have either `guests` or `perTag`, such as guests: {tags: [db]}, or perTag: app-*"
                           - rule: "!has(self.across) || self.type == 'Spread' || self.type == 'AntiAffinity'"
-                            message: "must have no `across` but with the types Spread and AntiAffinity, such as {type: Spread, across: Domains}"
+                            message: >-
+                              must have type Spread or AntiAffinity to set `across`, such as {type: Spread,
+                              across: Domains}
                           - rule: "!has(self.maxSkew) || self.type == 'Spread'"
-                            message: "must have no `maxSkew` but with the type Spread, such as {type: Spread, maxSkew: 1}"
+                            message: >-
+                              must have type Spread to set `maxSkew`, such as {type: Spread, maxSkew: 1}
                           - rule: self.type != 'Pin' || has(self.nodes) && size(self.nodes) > 0
                             message: "must have `nodes` with the type Pin, such as nodes: [pve1, pve2]"
                           - rule: self.type == 'Pin' || !has(self.nodes) || size(self.nodes) == 0
-                            message: "must have no `nodes` but with the type Pin, such as {type: Pin, nodes: [pve1, pve2]}"
+                            message: >-
+                              must have type Pin to set `nodes`, such as {type: Pin, nodes: [pve1, pve2]}
                           - rule: >-
                               self.type == 'Pin' || !has(self.guests) || has(self.guests.tags) && size(self.guests.tags) > 0
                               || has(self.guests.pools) && size(self.guests.pools) > 0
@@ -622,7 +607,7 @@ spec:
                             message: "must name two guests or more with this type, such as guests: {vmids: [101, 102]}"
                         properties:
                           name:
-                            description: The name of the rule in messages, such as `db`.
+                            description: The rule's name.
                             type: string
                             minLength: 1
                             maxLength: 40
@@ -631,14 +616,13 @@ spec:
                                 message: must be a name of lower case letters, digits and '-', such as 'db-replicas'
                           type:
                             description: >-
-                              Affinity: the guests are to be on one node. AntiAffinity: no two of them are to be on one node. Spread:
-                              every node that takes guests is to have about as many of them. Pin: they are to be on one of `nodes`.
+                              Affinity keeps the guests on one node, AntiAffinity on different nodes, Spread
+                              evenly distributed, and Pin on `nodes`.
                             type: string
                             enum: [Affinity, AntiAffinity, Spread, Pin]
                             maxLength: 16
                           guests:
-                            description: >-
-                              The rule applies to every guest that `vmids`, `names`, `tags` or `pools` match, except templates.
+                            description: Selects the guests that match any of these fields, except templates.
                             type: object
                             x-kubernetes-validations:
                               - rule: >-
@@ -657,87 +641,79 @@ spec:
                                   minimum: 100
                                   maximum: 999999999
                               names:
-                                description: >-
-                                  Guests with one of these names. Names or patterns, such as `db-*`. Case does not matter.
+                                description: Guest names or patterns, case-insensitive.
                                 type: array
                                 maxItems: 8
                                 x-kubernetes-list-type: atomic
                                 items:
-                                  description: A guest's name, or a pattern of it.
+                                  description: A guest name or pattern.
                                   type: string
                                   minLength: 1
                                   maxLength: 63
                               tags:
-                                description: Guests with one of these tags. Tags or patterns, such as `db-*`.
+                                description: Tags or patterns.
                                 type: array
                                 maxItems: 8
                                 x-kubernetes-list-type: atomic
                                 items:
-                                  description: A tag, or a pattern of it.
+                                  description: A tag or pattern.
                                   type: string
                                   minLength: 1
                                   maxLength: 64
                               pools:
-                                description: Guests in one of these resource pools. Pools or patterns, such as `prod/*`.
+                                description: Resource pools or patterns.
                                 type: array
                                 maxItems: 3
                                 x-kubernetes-list-type: atomic
                                 items:
-                                  description: A pool, or a pattern of it.
+                                  description: A pool or pattern.
                                   type: string
                                   minLength: 1
                                   maxLength: 128
                           perTag:
                             description: >-
-                              Instead of `guests`: makes a rule of its own for each tag that this pattern matches, such as `app-*`; for 64 tags at
-                              most.
+                              A tag pattern, such as `app-*`. Each of up to 64 matching tags gets its own
+                              rule.
                             type: string
                             minLength: 1
                             maxLength: 64
                           across:
-                            description: >-
-                              With the types Spread and AntiAffinity: whether the guests are counted by node, as when this is absent, or by the
-                              domains of `domains`.
+                            description: Whether guests are counted per node (the default) or per domain.
                             type: string
                             enum: [Nodes, Domains]
                             maxLength: 16
                           maxSkew:
                             description: >-
-                              With the type Spread: how many more of the guests one node or domain may have than another, from 1 to 100; 1 when
-                              it is absent.
+                              The maximum difference in guest count between two nodes or domains. Defaults to
+                              1.
                             type: integer
                             minimum: 1
                             maximum: 100
                           nodes:
-                            description: >-
-                              For the type Pin: the nodes on which the guests may be. Names or patterns, such as
-                              `pve-gpu*`.
+                            description: The nodes that a Pin allows, as names or patterns.
                             type: array
                             maxItems: 12
                             x-kubernetes-list-type: atomic
                             items:
-                              description: A node's name, or a pattern of it.
+                              description: A node name or pattern.
                               type: string
                               minLength: 1
                               maxLength: 63
                           enforcement:
                             description: >-
-                              Required, the default: no migration of the operator breaks the rule, and Optimize
-                              restores it before it balances. Preferred: Optimize follows the rule if it can, and if the load
-                              can come within the tolerance.
+                              Required (the default) rules are never broken. Optimize follows Preferred rules
+                              if the tolerance can still be met.
                             type: string
                             enum: [Required, Preferred]
                             maxLength: 16
                     proxlbTags:
                       description: >-
-                        If true, the tags of ProxLB count as exclusions and required rules: `plb_ignore*`, `plb_pin_NODE`,
-                        `plb_affinity*` and `plb_anti_affinity*`. If it is absent, `Ready` warns about such tags. If false, they are
-                        ignored silently.
+                        Whether ProxLB's `plb_*` tags act as exclusions and required rules. If unset, `Ready`
+                        warns about such tags.
                       type: boolean
                     drainNodes:
                       description: >-
-                        Nodes to empty. All their guests leave, stopped ones too, and no guest migrates to them. Names
-                        or patterns, such as `pve3`.
+                        Nodes to drain, as names or patterns. All guests leave, including stopped ones.
                       type: array
                       default: []
                       maxItems: 32
@@ -746,34 +722,32 @@ spec:
                         - rule: "!self.exists(node, node.contains('*') && node.matches('^[*]*[?]?[*]*$'))"
                           message: must leave nodes for the guests; '*' is every node, name those to drain, such as 'pve3'
                       items:
-                        description: A node's name, or a pattern of it.
+                        description: A node name or pattern.
                         type: string
                         minLength: 1
                         maxLength: 63
                     kubernetesNodes:
                       description: >-
-                        Apart: the operator keeps the control planes of a Kubernetes cluster on different nodes, or spreads them
-                        evenly where there are more of them than nodes, and does the same with the workers of each MachineDeployment. It
-                        does so as for a preferred Spread, and across `domains` where there are any. Your own rules come first.
-                        Without this field, the condition Ready names control planes that are on one node.
+                        Apart spreads the control-plane nodes of each Kubernetes cluster, and the workers of
+                        each MachineDeployment, like a preferred Spread rule. It uses `domains` if set.
+                        Explicit rules take precedence.
                       type: string
                       enum: [Apart]
                       maxLength: 16
                     overfill:
                       description: >-
-                        What happens when other nodes would be above `relieveAbove` without the drained ones. Allow, also without this
-                        field: the guests leave all the same. Never: they wait until there is enough memory. A NodeMaintenance waits
-                        unless this is Allow.
+                        Whether a drain may fill other nodes' memory above `relieveAbove`. Defaults to Allow
+                        for `drainNodes`, and to Never for a NodeMaintenance.
                       type: string
                       enum: [Allow, Never]
                       maxLength: 16
                     reserve:
-                      description: What stays free on each node when guests migrate to it.
+                      description: Capacity that migrations leave free on each node.
                       type: object
                       default: {}
                       properties:
                         memory:
-                          description: The share of a target's memory that stays free, from 0% to 90%.
+                          description: The reserved memory, from 0% to 90%.
                           type: string
                           default: 0%
                           maxLength: 8
@@ -781,16 +755,17 @@ spec:
                             - rule: self.matches('^(90([.]0{1,2})?|[1-8]?[0-9]([.][0-9]{1,2})?)%$')
                               message: must be a percentage from '0%' to '90%', such as '10%' or '12.5%'
                     overcommit:
-                      description: How much more memory and how many more CPUs the guests of a node may be configured with than the node has.
+                      description: >-
+                        Limits on the configured resources of a target's running guests, relative to its size.
+                        They apply only to migrations for balance.
                       type: object
                       default: {}
                       properties:
                         memory:
                           description: >-
-                            No migration that only evens out the load gives a node running guests with more configured memory than this
-                            share of its own, from 10% to 1000%. If a node has more already, its share is the limit. Where that
-                            leaves the load uneven, guests that have run for a day count with the memory that they use.
-                            Unlimited: any amount.
+                            The memory limit, from 10% to 1000%, or Unlimited. If a node already exceeds it,
+                            that node's ratio is the limit. If the load then stays uneven, guests that have
+                            run for a day count with their actual usage.
                           type: string
                           default: 100%
                           maxLength: 9
@@ -798,10 +773,7 @@ spec:
                             - rule: self.matches('^(1000|[1-9][0-9]{1,2})%$|^Unlimited$')
                               message: must be a percentage from '10%' to '1000%', such as '150%', or 'Unlimited'
                         cpu:
-                          description: >-
-                            No migration that only evens out the load gives a node running guests with more configured CPUs than this
-                            share of its own, from 10% to 10000%. A node that has more already gets no further ones. Without this
-                            field, any number.
+                          description: The vCPU limit, from 10% to 10000%. Unlimited by default.
                           type: string
                           maxLength: 9
                           x-kubernetes-validations:
@@ -809,16 +781,15 @@ spec:
                               message: must be a percentage from '10%' to '10000%', such as '400%'
                     failures:
                       description: >-
-                        How many nodes may fail at once while every running guest still has a place. The condition SurvivesNodeLoss tells
-                        whether that is so. While it is, no migration that only evens out the load changes that. Without this field,
-                        nobody looks at it.
+                        How many simultaneous node failures the cluster should survive (1 for N+1). Enables
+                        the SurvivesNodeLoss condition. Balancing preserves this capacity.
                       type: integer
                       minimum: 1
                       maximum: 2
                 windows:
                   description: >-
-                    When migrations may begin. Without windows, they may always begin. When a window closes,
-                    migrations under way go on, and the operator drops those that have not begun.
+                    When migrations may start. Defaults to any time. When a window closes, migrations in
+                    flight finish and the rest are dropped.
                   type: array
                   default: []
                   maxItems: 32
@@ -830,8 +801,7 @@ spec:
                     properties:
                       schedule:
                         description: >-
-                          When the window opens: a cron schedule of five fields (minute, hour, day of the month,
-                          month, day of the week), such as `0 22 * * 1-5`.
+                          When the window opens, as a five-field cron schedule such as `0 22 * * 1-5`.
                         type: string
                         minLength: 9
                         maxLength: 128
@@ -848,8 +818,7 @@ spec:
                               && duration(self) >= duration('1m') && duration(self) <= duration('168h')
                             message: must be a duration such as '6h' or '90m', at least 1m and at most 168h
                       timeZone:
-                        description: >-
-                          The time zone of the schedule, such as `Europe/Berlin`. Without this field, it is UTC.
+                        description: The schedule's time zone, such as `Europe/Berlin`. Defaults to UTC.
                         type: string
                         minLength: 1
                         maxLength: 64
@@ -862,85 +831,80 @@ spec:
                               || timestamp('2000-01-01T00:00:00Z').getFullYear(self) > 0)
                             message: must be the name of a time zone, such as 'Europe/Berlin' or 'UTC'
                 historyLimit:
-                  description: How many finished migrations `status.history` keeps, from 0 to 200.
+                  description: How many migrations `status.history` keeps.
                   type: integer
                   default: 50
                   minimum: 0
                   maximum: 200
             status:
-              description: What the operator found and did.
+              description: The observed state.
               type: object
               # Who judges objects by kstatus takes one without any status for one that is done.
               default: { observedGeneration: -1 }
               properties:
                 observedGeneration:
-                  description: The generation of the spec that this status describes; -1 until the operator has seen it.
+                  description: The generation that this status describes, or -1 before the first reconcile.
                   type: integer
                   minimum: -1
                   maximum: 9007199254740991
                 lastHandledReconcileAt:
                   description: >-
-                    The last value of the annotation `pve-cslb.io/requested-at` that the operator has handled, its
-                    first 256 characters.
+                    The last handled value of the `pve-cslb.io/requested-at` annotation, cut to 256
+                    characters.
                   type: string
                   maxLength: 256
                 lastHandledRetry:
                   description: >-
-                    The last value of the annotation `pve-cslb.io/retry-nodes` that the operator has handled, its
-                    first 256 characters.
+                    The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
                   type: string
                   maxLength: 256
                 lastHandledApproval:
-                  description: The id of the last approved plan that the operator has begun.
+                  description: The ID of the last approved plan that was started.
                   type: string
                   maxLength: 64
                 lastEvaluationTime:
-                  description: When the operator last evaluated the cluster.
+                  description: When the cluster was last evaluated.
                   type: string
                   format: date-time
                   maxLength: 20
                 nextEvaluationTime:
-                  description: When the operator will evaluate the cluster next.
+                  description: When the next evaluation is due.
                   type: string
                   format: date-time
                   maxLength: 20
                 activity:
                   description: >-
-                    What the policy does now. Migrating: it carries out a plan. Settling: it waits until the cluster's
-                    statistics show its migrations. Idle: there is nothing to migrate. Any other word says what keeps
-                    it from migrating; the condition Ready explains it.
+                    What the policy is doing: Idle, Migrating, or Settling (waiting for fresh statistics).
+                    Other values say what blocks it, as the Ready condition explains.
                   type: string
                   maxLength: 32
                 evaluation:
-                  description: What the last evaluation found; absent after one that failed.
+                  description: The last evaluation. Absent if it failed.
                   type: object
                   required: [result]
                   properties:
                     result:
                       description: >-
-                        Balanced: the imbalance is within the tolerance. Imbalanced: it is above the tolerance, and
-                        migrations can help. Exhausted: it is above the tolerance, and the strategy finds no migration
-                        that helps. Undecided: too little is known of the cluster.
+                        Imbalanced means that migrations can help, Exhausted that none can, and Undecided that
+                        too little is known.
                       type: string
                       enum: [Balanced, Imbalanced, Exhausted, Undecided]
                       maxLength: 16
                     imbalancedSince:
-                      description: Since when every evaluation has found the imbalance above the tolerance.
+                      description: Since when the imbalance has exceeded the tolerance.
                       type: string
                       format: date-time
                       maxLength: 20
                     ruleConflict:
-                      description: What `spec.placement` asks for and cannot have.
+                      description: The parts of `spec.placement` that cannot be met.
                       type: string
                       maxLength: 1024
                     notDrained:
-                      description: >-
-                        Why the nodes of `spec.placement.drainNodes` are not drained yet. Absent when they are, or
-                        when it is not known.
+                      description: Why `drainNodes` are not empty yet, if known.
                       type: string
                       maxLength: 1024
                 dailyMigrations:
-                  description: The migrations that count towards `maxMigrationsPerDay`, by hour, newest first.
+                  description: Hourly counts for `maxMigrationsPerDay`, newest first.
                   type: array
                   maxItems: 25
                   x-kubernetes-list-type: atomic
@@ -950,100 +914,95 @@ spec:
                     required: [time, count]
                     properties:
                       time:
-                        description: When the last of them was requested. The entry expires 24 hours later.
+                        description: The time of the hour's last request. The entry expires 24 hours later.
                         type: string
                         format: date-time
                         maxLength: 20
                       count:
-                        description: How many migrations were requested in that hour.
+                        description: The number of requests.
                         type: integer
                         minimum: 1
                         maximum: 10000
                 balancingSince:
                   description: >-
-                    Since when Optimize evens out the load, in the mode Automatic. It continues below the tolerance until the
-                    imbalance is half of it, or no plan gains enough. Absent when it does not.
+                    Since when Optimize has been working towards half the tolerance in Automatic mode.
                   type: string
                   format: date-time
                   maxLength: 20
                 conditions:
                   description: >-
-                    Ready (the policy does its job), Reconciling and Stalled (as kstatus defines them), Balanced (the
-                    imbalance is within the tolerance), Drained (no guest is left on the nodes of `drainNodes`; absent
-                    without such nodes), DataComplete (the operator could read every node) and SurvivesNodeLoss (there is room for the
-                    guests of lost nodes; absent without `failures`).
+                    The conditions Ready, Reconciling, Stalled, Balanced, DataComplete, Drained (with
+                    `drainNodes`) and SurvivesNodeLoss (with `failures`).
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One aspect of the state of this object.
+                    description: A condition.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: Which aspect it is.
+                        description: The condition type.
                         type: string
                         minLength: 1
                         maxLength: 64
                       status:
-                        description: Whether it holds.
+                        description: Whether the condition holds.
                         type: string
                         enum: ["True", "False", Unknown]
                         maxLength: 7
                       observedGeneration:
-                        description: The generation of the spec that the condition describes.
+                        description: The generation that the condition describes.
                         type: integer
                         minimum: 0
                         maximum: 9007199254740991
                       lastTransitionTime:
-                        description: When the status of the condition last changed.
+                        description: When `status` last changed.
                         type: string
                         format: date-time
                         maxLength: 40
                       reason:
-                        description: The reason, as one word of a documented list.
+                        description: A machine-readable reason.
                         type: string
                         minLength: 1
                         maxLength: 128
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The reason, as a sentence.
+                        description: A human-readable explanation.
                         type: string
                         maxLength: 1024
                 imbalance:
-                  description: How uneven the load was at the last evaluation.
+                  description: The imbalance at the last evaluation.
                   type: object
                   required: [tolerance]
                   properties:
                     value:
                       description: >-
-                        The value to compare with the tolerance, such as `23.4%`. With Cslb, it is the deviation as a
-                        share of the mean; with Optimize, the largest spread of a resource. Absent with fewer than two
+                        The value compared with the tolerance, such as `23.4%`. Absent with fewer than two
                         nodes.
                       type: string
                       maxLength: 16
                     tolerance:
-                      description: The tolerance at that time, such as `20.0%`.
+                      description: The tolerance at that time.
                       type: string
                       maxLength: 16
                     mean:
-                      description: The mean of the nodes' weights. Only with Cslb.
+                      description: The mean node weight (Cslb only).
                       type: string
                       maxLength: 16
                     deviation:
-                      description: The standard deviation of the nodes' weights. Only with Cslb.
+                      description: The standard deviation of the node weights (Cslb only).
                       type: string
                       maxLength: 16
                     unmet:
                       description: >-
-                        How many required rules are broken, plus how many guests are still on drained nodes. Only with
-                        Optimize.
+                        The number of broken required rules plus guests on drained nodes (Optimize only).
                       type: integer
                       minimum: 0
                       maximum: 1000000
                     resources:
-                      description: How uneven the use of each resource is. Only with Optimize.
+                      description: The imbalance per resource (Optimize only).
                       type: array
                       maxItems: 2
                       x-kubernetes-list-type: atomic
@@ -1053,17 +1012,16 @@ spec:
                         required: [name, spread]
                         properties:
                           name:
-                            description: The name of the resource.
+                            description: The resource.
                             type: string
                             enum: [cpu, memory]
                             maxLength: 16
                           spread:
-                            description: >-
-                              How far apart the used shares of the fullest and the emptiest node are, in points, such as `23.4%`.
+                            description: The percentage points between the fullest and the emptiest node.
                             type: string
                             maxLength: 16
                 nodes:
-                  description: The nodes of the cluster at the last evaluation, by name; at most 128 of them.
+                  description: The nodes at the last evaluation, sorted by name.
                   type: array
                   maxItems: 128
                   x-kubernetes-list-type: atomic
@@ -1073,110 +1031,104 @@ spec:
                     required: [name, guests, role]
                     properties:
                       name:
-                        description: The name of the node.
+                        description: The node's name.
                         type: string
                         maxLength: 63
                       weight:
                         description: >-
-                          Its load as the strategy weighs it: 200 is twice as heavy as 100. Absent when the load is
-                          unknown or the node is overloaded.
+                          The node's load as the strategy weighs it, on a linear scale. Absent if unknown or
+                          overloaded.
                         type: integer
                         minimum: 0
                         maximum: 9007199254740991
                       cpu:
-                        description: >-
-                          The busy share of its CPUs, such as `63.2%`; with Optimize on average over `load.window`. Absent when it is unknown.
+                        description: The CPU usage, such as `63.2%`, if known. Optimize reports an average.
                         type: string
                         maxLength: 16
                       memory:
                         description: >-
-                          The used share of its memory without the cache of ZFS, such as `71.0%`; with Optimize on average over `load.window`.
-                          Absent when it is unknown.
+                          The memory usage without the ZFS cache, if known. Optimize reports an average.
                         type: string
                         maxLength: 16
                       presentCpu:
-                        description: As `cpu`, but of the moment of the evaluation; absent when it is the same.
+                        description: The current CPU usage, if different.
                         type: string
                         maxLength: 16
                       presentMemory:
-                        description: As `memory`, but of the moment of the evaluation; absent when it is the same.
+                        description: The current memory usage, if different.
                         type: string
                         maxLength: 16
                       plannedWeight:
-                        description: As `weight`, but after the plan; absent when the plan does not change it.
+                        description: The weight after the plan, if different.
                         type: integer
                         minimum: 0
                         maximum: 9007199254740991
                       plannedCpu:
-                        description: As `cpu`, but after the plan; absent when the plan does not change it.
+                        description: The CPU usage after the plan, if different.
                         type: string
                         maxLength: 16
                       plannedMemory:
-                        description: As `memory`, but after the plan; absent when the plan does not change it.
+                        description: The memory usage after the plan, if different.
                         type: string
                         maxLength: 16
                       memoryPressure:
                         description: >-
-                          For which share of the time something on it waited for memory, such as `2.5%`; on average over `load.window`, and with
-                          Cslb over 15 minutes. Absent when the node does not report it.
+                          The memory pressure (PSI), if reported, averaged over `load.window` or 15 minutes.
                         type: string
                         maxLength: 16
                       cpuPressure:
-                        description: As `memoryPressure`, but for the CPUs.
+                        description: Like `memoryPressure`, for CPU.
                         type: string
                         maxLength: 16
                       guests:
-                        description: How many guests run on it.
+                        description: The number of running guests.
                         type: integer
                         minimum: 0
                         maximum: 1000000
                       role:
-                        description: Its part in the plan.
+                        description: The node's role in the plan.
                         type: string
                         enum: [Source, Target, Neutral, Overloaded, Excluded, Maintenance, Offline, Unknown]
                         maxLength: 16
                 plan:
-                  description: >-
-                    The plan of the last evaluation. Absent when nothing has to migrate and every guest could.
+                  description: The latest plan. Absent if no guest is planned or blocked.
                   type: object
                   required: [id, time, strategy, migrationCount, migrations]
                   properties:
                     id:
-                      description: The id of the plan.
+                      description: The plan's ID.
                       type: string
                       maxLength: 64
                     time:
-                      description: When it was made.
+                      description: When the plan was made.
                       type: string
                       format: date-time
                       maxLength: 20
                     specDigest:
                       description: >-
-                        In mode Approve: a digest of the spec that it is for. The plan stays valid when a tool stores the same
-                        spec in another form.
+                        In Approve mode, a digest of the spec, so that reapplying an equivalent spec keeps the
+                        plan valid.
                       type: string
                       maxLength: 12
                     strategy:
-                      description: The strategy that made it.
+                      description: The strategy that made the plan.
                       type: string
                       enum: [Cslb, Optimize]
                       maxLength: 16
                     predictedImbalance:
-                      description: The expected imbalance after its migrations, such as `8.1%`.
+                      description: The expected imbalance after the plan.
                       type: string
                       maxLength: 16
                     countsTowardsDailyLimit:
-                      description: Whether the plan's migrations count towards `maxMigrationsPerDay`.
+                      description: Whether the plan counts towards `maxMigrationsPerDay`.
                       type: boolean
                     migrationCount:
-                      description: How many migrations it has.
+                      description: The total number of planned migrations.
                       type: integer
                       minimum: 0
                       maximum: 1000
                     migrations:
-                      description: >-
-                        Its migrations, in order. At most the first 100, and no more than have 40 `companions`
-                        together.
+                      description: The first migrations, in order, with at most 40 `companions` in total.
                       type: array
                       maxItems: 100
                       x-kubernetes-list-type: atomic
@@ -1189,65 +1141,64 @@ spec:
                         required: [vmid, type, name, source, target, memory, reason]
                         properties:
                           vmid:
-                            description: The VMID of the guest.
+                            description: The guest's VMID.
                             type: integer
                             minimum: 1
                             maximum: 999999999
                           type:
-                            description: The type of the guest.
+                            description: The guest's type.
                             type: string
                             enum: [qemu, lxc]
                             maxLength: 4
                           name:
-                            description: The name of the guest, its first 64 characters.
+                            description: The guest's name, cut to 64 characters.
                             type: string
                             maxLength: 64
                           source:
-                            description: The node it is on.
+                            description: The source node.
                             type: string
                             maxLength: 63
                           target:
-                            description: The node it will go to.
+                            description: The target node.
                             type: string
                             maxLength: 63
                           memory:
-                            description: The memory that it and its companions take along, such as `8Gi`.
+                            description: The memory of the guest and its companions, such as `8Gi`.
                             type: string
                             maxLength: 16
                           companions:
-                            description: >-
-                              Guests that Proxmox HA moves along with it, because its rules keep them on one node.
-                              Absent when there are none.
+                            description: Guests that an HA affinity rule moves with this guest.
                             type: array
                             maxItems: 16
                             x-kubernetes-list-type: atomic
                             items:
-                              description: A guest that moves along.
+                              description: A companion.
                               type: object
                               required: [vmid, type, name]
                               properties:
                                 vmid:
-                                  description: The VMID of the guest.
+                                  description: The guest's VMID.
                                   type: integer
                                   minimum: 1
                                   maximum: 999999999
                                 type:
-                                  description: The type of the guest.
+                                  description: The guest's type.
                                   type: string
                                   enum: [qemu, lxc]
                                   maxLength: 4
                                 name:
-                                  description: The name of the guest, its first 20 characters.
+                                  description: The guest's name, cut to 20 characters.
                                   type: string
                                   maxLength: 20
                           reason:
-                            description: Why this guest migrates from this source to this target.
+                            description: Why the migration was planned.
                             type: string
                             maxLength: 256
                     blocked:
                       description: >-
-                        Running guests that may not be migrated at present, and stopped ones that were to leave a drained node,
-                        counted by the first reason that holds; the most frequent reason first. Guests that no target may take are counted where the plan looked for one.
+                        Guests that cannot migrate, grouped by their first reason, most frequent first.
+                        Stopped guests count only on drained nodes, and a missing target only if the plan
+                        looked for one.
                       type: array
                       maxItems: 52
                       x-kubernetes-list-type: atomic
@@ -1257,16 +1208,16 @@ spec:
                         required: [reason, count]
                         properties:
                           reason:
-                            description: Why, as one word of a documented list, such as `Locked`.
+                            description: A machine-readable reason, such as `Locked`.
                             type: string
                             maxLength: 64
                           count:
-                            description: How many guests.
+                            description: The number of guests.
                             type: integer
                             minimum: 0
                             maximum: 1000000
                           examples:
-                            description: Those of them with the lowest VMIDs.
+                            description: The guests with the lowest VMIDs.
                             type: array
                             maxItems: 5
                             x-kubernetes-list-type: atomic
@@ -1276,22 +1227,21 @@ spec:
                               required: [vmid, name]
                               properties:
                                 vmid:
-                                  description: The VMID of the guest.
+                                  description: The guest's VMID.
                                   type: integer
                                   minimum: 1
                                   maximum: 999999999
                                 name:
-                                  description: The name of the guest, its first 48 characters.
+                                  description: The guest's name, cut to 48 characters.
                                   type: string
                                   maxLength: 48
                 inFlight:
-                  description: How many migrations of this policy are under way.
+                  description: The number of migrations in flight.
                   type: integer
                   minimum: 0
                   maximum: 64
                 migrations:
-                  description: >-
-                    The migrations of this policy that are under way. They have at most 64 `companions` together.
+                  description: The migrations in flight, with at most 64 `companions` in total.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -1299,123 +1249,120 @@ spec:
                     - rule: "self.map(each, has(each.companions) ? size(each.companions) : 0).sum() <= 64"
                       message: must have at most 64 companions together, such as 4 groups of 16
                   items:
-                    description: A migration under way.
+                    description: A migration in flight.
                     type: object
                     required: [id, vmid, type, name, source, target, state, identity, intentTime]
                     properties:
                       id:
-                        description: The id of the migration.
+                        description: The migration's ID.
                         type: string
                         maxLength: 48
                       vmid:
-                        description: The VMID of the guest.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
                       type:
-                        description: The type of the guest.
+                        description: The guest's type.
                         type: string
                         enum: [qemu, lxc]
                         maxLength: 4
                       name:
-                        description: The name of the guest, its first 64 characters.
+                        description: The guest's name, cut to 64 characters.
                         type: string
                         maxLength: 64
                       source:
-                        description: The node it comes from.
+                        description: The source node.
                         type: string
                         maxLength: 63
                       target:
-                        description: The node it goes to.
+                        description: The target node.
                         type: string
                         maxLength: 63
                       reason:
                         description: >-
-                          Why it was planned, the first 160 characters. Absent if the operator has lost its record.
+                          Why the migration was planned, cut to 160 characters. Absent if the record was lost.
                         type: string
                         maxLength: 160
                       memory:
-                        description: The memory that it and its companions take along, such as `8Gi`.
+                        description: The memory of the guest and its companions, such as `8Gi`.
                         type: string
                         maxLength: 16
                       companions:
-                        description: >-
-                          Guests that Proxmox HA moves along with it, because its rules keep them on one node. Absent
-                          when there are none.
+                        description: Guests that an HA affinity rule moves with this guest.
                         type: array
                         maxItems: 16
                         x-kubernetes-list-type: atomic
                         items:
-                          description: A guest that moves along.
+                          description: A companion.
                           type: object
                           required: [vmid, type, name]
                           properties:
                             vmid:
-                              description: The VMID of the guest.
+                              description: The guest's VMID.
                               type: integer
                               minimum: 1
                               maximum: 999999999
                             type:
-                              description: The type of the guest.
+                              description: The guest's type.
                               type: string
                               enum: [qemu, lxc]
                               maxLength: 4
                             name:
-                              description: The name of the guest, its first 20 characters.
+                              description: The guest's name, cut to 20 characters.
                               type: string
                               maxLength: 20
                       state:
                         description: >-
-                          Pending: the operator does not know yet whether it runs. Running: its task runs. Queued:
-                          Proxmox's HA manager will carry it out. Overdue: it takes longer than `migration.timeout`.
+                          Pending: not confirmed yet. Running: the task is running. Queued: HA has the
+                          request. Overdue: `migration.timeout` has passed.
                         type: string
                         enum: [Pending, Running, Queued, Overdue]
                         maxLength: 16
                       identity:
-                        description: The physical cluster, as in `status.identity` of the PveCluster.
+                        description: The PveCluster's `status.identity`.
                         type: string
                         maxLength: 160
                       identityProven:
                         description: >-
-                          Whether the cluster had proven its identity. If so, policies of other namespaces take this
-                          migration into account.
+                          Whether the identity was proven. If so, policies in other namespaces respect this
+                          migration.
                         type: boolean
                       intentTime:
-                        description: When the operator decided to begin it, in the time of the Proxmox cluster.
+                        description: When the operator decided to migrate, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       afterUpid:
-                        description: >-
-                          The guest's newest migration task before this migration. Absent when there was none.
+                        description: The guest's previous migration task, if any.
                         type: string
                         maxLength: 256
                       upid:
-                        description: The Proxmox task that carries it out. Absent until it is known.
+                        description: The Proxmox task, once known.
                         type: string
                         maxLength: 256
                       startTime:
-                        description: When the task started, in the time of the Proxmox cluster.
+                        description: When the task started, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       progress:
-                        description: How much of the guest has been transferred, such as `63%`. Absent with `notConverging`.
+                        description: The transferred fraction, such as `63%`. Absent with `notConverging`.
                         type: string
                         maxLength: 16
                       notConverging:
-                        description: True once the VM has changed its memory faster than the migration could copy it.
+                        description: Whether the VM has changed its memory faster than it could be copied.
                         type: boolean
                       allowedDowntime:
                         description: >-
-                          The longest pause of the VM that Proxmox VE accepts now, such as `12.8s`. Proxmox VE doubles it until the
-                          migration can finish.
+                          The longest pause that Proxmox currently accepts, such as `12.8s`. It doubles until
+                          the migration can finish.
                         type: string
                         maxLength: 16
                 history:
                   description: >-
-                    Finished migrations of this policy, the newest first. At most `spec.historyLimit`, and no more
-                    than have 48 `companions` together. When the whole status exceeds 480 KiB, the oldest go first.
+                    Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total.
+                    The oldest are dropped if the status exceeds 480 KiB.
                   type: array
                   maxItems: 200
                   x-kubernetes-list-type: atomic
@@ -1428,102 +1375,101 @@ spec:
                     required: [id, vmid, type, name, source, target, outcome, endTime]
                     properties:
                       id:
-                        description: The id of the migration.
+                        description: The migration's ID.
                         type: string
                         maxLength: 48
                       vmid:
-                        description: The VMID of the guest.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
                       type:
-                        description: The type of the guest.
+                        description: The guest's type.
                         type: string
                         enum: [qemu, lxc]
                         maxLength: 4
                       name:
-                        description: The name of the guest, its first 64 characters.
+                        description: The guest's name, cut to 64 characters.
                         type: string
                         maxLength: 64
                       source:
-                        description: The node it came from.
+                        description: The source node.
                         type: string
                         maxLength: 63
                       target:
-                        description: The node it was to go to.
+                        description: The target node.
                         type: string
                         maxLength: 63
                       reason:
                         description: >-
-                          Why it was planned, the first 160 characters. Absent if the operator has lost its record.
+                          Why the migration was planned, cut to 160 characters. Absent if the record was lost.
                         type: string
                         maxLength: 160
                       memory:
-                        description: The memory that it and its companions took along, such as `8Gi`.
+                        description: The memory of the guest and its companions, such as `8Gi`.
                         type: string
                         maxLength: 16
                       companions:
-                        description: >-
-                          Guests that Proxmox HA had to move along with it, because its rules keep them on one node.
-                          Absent when there are none.
+                        description: Guests that an HA affinity rule moves with this guest.
                         type: array
                         maxItems: 16
                         x-kubernetes-list-type: atomic
                         items:
-                          description: A guest that moves along.
+                          description: A companion.
                           type: object
                           required: [vmid, type, name]
                           properties:
                             vmid:
-                              description: The VMID of the guest.
+                              description: The guest's VMID.
                               type: integer
                               minimum: 1
                               maximum: 999999999
                             type:
-                              description: The type of the guest.
+                              description: The guest's type.
                               type: string
                               enum: [qemu, lxc]
                               maxLength: 4
                             name:
-                              description: The name of the guest, its first 20 characters.
+                              description: The guest's name, cut to 20 characters.
                               type: string
                               maxLength: 20
                       outcome:
                         description: >-
-                          Succeeded: the guest is on the target. Failed: its task failed. Refused: Proxmox refused the
-                          request. NotStarted: Proxmox started no task. Superseded: somebody else migrated the guest.
-                          Unknown: the operator can no longer find out.
+                          Succeeded: the guest is on the target. Failed: the task failed or left the guest
+                          down. Refused: Proxmox rejected the request. NotStarted: no task appeared.
+                          Superseded: another client migrated the guest. Unknown: the outcome cannot be
+                          determined.
                         type: string
                         enum: [Succeeded, Failed, Refused, NotStarted, Superseded, Unknown]
                         maxLength: 16
                       message:
-                        description: What Proxmox said about it, its first 160 characters.
+                        description: Details of the outcome, cut to 160 characters.
                         type: string
                         maxLength: 160
                       upid:
-                        description: The Proxmox task that carried it out.
+                        description: The Proxmox task, once known.
                         type: string
                         maxLength: 256
                       startTime:
-                        description: When the task started, in the time of the Proxmox cluster.
+                        description: When the task started, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       endTime:
-                        description: When it ended, in the time of the Proxmox cluster.
+                        description: When the migration ended, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       downtime:
                         description: >-
-                          How long the VM was paused or the container was stopped, by the task log, such as `45ms`. With companions,
-                          the longest pause. Absent if the log does not say.
+                          How long the guest was paused or stopped, such as `45ms`, if the task log says. With
+                          companions, the longest pause.
                         type: string
                         maxLength: 16
                 hardToMigrate:
                   description: >-
-                    VMs that do not migrate merely for balance, because a migration did not converge or paused them for more than a
-                    second. The newest come first; if the list is full, the oldest are dropped.
+                    VMs that do not move for balance because a migration did not converge or paused them for
+                    over a second. The newest are kept, and come first.
                   type: array
                   maxItems: 128
                   x-kubernetes-list-type: atomic
@@ -1533,7 +1479,7 @@ spec:
                     required: [vmid, until]
                     properties:
                       vmid:
-                        description: The VMID of the VM.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
@@ -1544,40 +1490,39 @@ spec:
                         maxLength: 20
                 cooldowns:
                   description: >-
-                    Guests that stay where they are for a while, because they have migrated or could not. When the
-                    list is full, nothing migrates.
+                    Guests in cooldown after a migration or failure. Nothing migrates while the list is full.
                   type: array
                   maxItems: 1000
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A guest that stays for a while.
+                    description: A guest in cooldown.
                     type: object
                     required: [vmid, until, failures]
                     properties:
                       vmid:
-                        description: The VMID of the guest.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
                       type:
-                        description: The type of the guest. Absent when it was not known.
+                        description: The guest's type, if known.
                         type: string
                         enum: [qemu, lxc]
                         maxLength: 4
                       until:
-                        description: Until when the guest stays.
+                        description: When the cooldown ends.
                         type: string
                         format: date-time
                         maxLength: 20
                       failures:
-                        description: How many of its migrations have failed in a row.
+                        description: The number of consecutive failed migrations.
                         type: integer
                         minimum: 0
                         maximum: 1000
                 departures:
                   description: >-
-                    Nodes that guests have left within a day, the newest first. Optimize brings a guest back there only for a rule, a
-                    drain or a full node. When there is no room for more, the oldest are forgotten.
+                    The nodes that guests left in the last day. Optimize returns a guest only for a rule, a
+                    drain or a full node. The newest are kept, and come first.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -1587,7 +1532,7 @@ spec:
                     required: [vmid, node, time]
                     properties:
                       vmid:
-                        description: The VMID of the guest.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
@@ -1596,15 +1541,15 @@ spec:
                         type: string
                         maxLength: 63
                       time:
-                        description: When it left.
+                        description: When the guest left.
                         type: string
                         format: date-time
                         maxLength: 20
                 failingTargets:
                   description: >-
-                    Nodes to which migrations have failed. A node receives no guests while one is down there after its
-                    migration, until a guest starts on the node. After several failures in a row, it receives none for
-                    a while. To clear the list, set the annotation `pve-cslb.io/retry-nodes` to any new value.
+                    Nodes to which migrations failed. A node receives no guests during a backoff, or after a
+                    migration left a guest down, until a guest starts there. The `pve-cslb.io/retry-nodes`
+                    annotation clears the list.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
@@ -1614,37 +1559,37 @@ spec:
                     required: [node, since, failures]
                     properties:
                       node:
-                        description: The name of the node.
+                        description: The node's name.
                         type: string
                         minLength: 1
                         maxLength: 63
                       since:
-                        description: When the last of these migrations ended, by the clock of the cluster.
+                        description: When the last failure ended, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       failures:
-                        description: How many migrations to it have failed in a row.
+                        description: The number of consecutive failed migrations.
                         type: integer
                         minimum: 1
                         maximum: 1000
                       downGuest:
-                        description: The VMID of a guest that is down on the node after its migration.
+                        description: The VMID of a guest that its migration left down.
                         type: integer
                         minimum: 1
                         maximum: 999999999
                 totals:
-                  description: How many migrations this policy has made.
+                  description: The policy's migration counts.
                   type: object
                   required: [succeeded, failed]
                   properties:
                     succeeded:
-                      description: Those with the outcome Succeeded.
+                      description: The number of Succeeded migrations.
                       type: integer
                       minimum: 0
                       maximum: 9007199254740991
                     failed:
-                      description: Those with the outcome Failed or Refused.
+                      description: The number of Failed or Refused migrations.
                       type: integer
                       minimum: 0
                       maximum: 9007199254740991

@@ -23,7 +23,7 @@ spec:
           jsonPath: .policy
         - name: Guests
           type: integer
-          description: How many guests the report has.
+          description: The number of guests in the report.
           jsonPath: .count
         - name: Age
           type: date
@@ -31,9 +31,9 @@ spec:
       schema:
         openAPIV3Schema:
           description: >-
-            A GuestReport says for each guest why it stays on its node, and where else it could go. The operator writes
-            one or more for each BalancePolicy, at its evaluations, and only when something has changed. They are
-            deleted with the policy.
+            A GuestReport explains why each guest stays on its node, and where else it could go. The operator
+            updates the reports of a BalancePolicy when an evaluation finds a change. They are deleted with
+            the policy.
           type: object
           required: [policy, nodes, guests]
           properties:
@@ -49,12 +49,12 @@ spec:
               type: object
             policy:
               description: >-
-                The name of the BalancePolicy, in the same namespace. Its `status.lastEvaluationTime` says from when the
-                report is.
+                The BalancePolicy's name. The report is as recent as that policy's
+                `status.lastEvaluationTime`.
               type: string
               maxLength: 253
             count:
-              description: How many guests the report has.
+              description: The number of guests in the report.
               type: integer
               minimum: 0
               maximum: 1000
@@ -69,29 +69,26 @@ spec:
                 required: [name]
                 properties:
                   name:
-                    description: Its name.
+                    description: The node's name.
                     type: string
                     maxLength: 63
                   closed:
                     description: >-
-                      Why it receives no guest at all, as words that follow its name, such as `is being drained`.
-                      Missing when it receives guests.
+                      Why the node accepts no guests, such as `is being drained`. Absent if it does.
                     type: string
                     maxLength: 512
             obstacles:
-              description: What keeps guests from some nodes. Guests refer to it by position.
+              description: Reasons that keep guests off nodes. Guests refer to them by index.
               type: array
               maxItems: 10000
               x-kubernetes-list-type: atomic
               items:
-                description: One reason, with the nodes for which it is the same.
+                description: A reason and the nodes that it applies to.
                 type: object
                 required: [detail, nodes]
                 properties:
                   detail:
-                    description: >-
-                      The reason, as words that say "it" for the guest and "this node" for each of the nodes, such as
-                      `it is not replicated to this node`.
+                    description: The reason, such as `it is not replicated to this node`.
                     type: string
                     maxLength: 512
                   nodes:
@@ -104,7 +101,7 @@ spec:
                       type: string
                       maxLength: 63
             guests:
-              description: The guests, by VMID.
+              description: The guests, sorted by VMID.
               type: array
               maxItems: 1000
               x-kubernetes-list-type: atomic
@@ -114,25 +111,25 @@ spec:
                 required: [vmid, node, reason]
                 properties:
                   vmid:
-                    description: Its VMID.
+                    description: The guest's VMID.
                     type: integer
                     minimum: 1
                     maximum: 999999999
                   type:
-                    description: A virtual machine (`qemu`) or a container (`lxc`). Missing when the operator cannot read the guest.
+                    description: The guest's type, if known.
                     type: string
                     enum: [qemu, lxc]
                     maxLength: 4
                   name:
-                    description: Its name. Missing when the operator cannot read the guest.
+                    description: The guest's name, if known.
                     type: string
                     maxLength: 255
                   node:
-                    description: The node that it is on.
+                    description: The guest's node.
                     type: string
                     maxLength: 63
                   tags:
-                    description: Its tags.
+                    description: The guest's tags.
                     type: array
                     maxItems: 64
                     x-kubernetes-list-type: atomic
@@ -141,33 +138,32 @@ spec:
                       type: string
                       maxLength: 128
                   kubernetesNode:
-                    description: The name of the Kubernetes node that it is. Missing for other guests.
+                    description: The guest's Kubernetes Node, if it is one.
                     type: string
                     maxLength: 253
                   reason:
                     description: >-
-                      Why it stays: one of the reasons in `status.plan.blocked` of a BalancePolicy, or `NotNeeded` (it
-                      may migrate, but that is not needed or would gain nothing), `Stopped` (only a drain migrates
-                      stopped guests), or `Planned` (it does not stay: the plan migrates it).
+                      A reason as in `status.plan.blocked` of a BalancePolicy, or NotNeeded (migrating would
+                      gain nothing), Stopped (only drains move stopped guests), or Planned.
                     type: string
                     maxLength: 64
                   detail:
-                    description: The particulars of the reason, such as `locked (backup)`.
+                    description: Details, such as `locked (backup)`.
                     type: string
                     maxLength: 512
                   unexamined:
                     description: >-
-                      True until the operator has read the guest's configuration. Devices, local disks and the like may
-                      then rule out more nodes than `obstacles` lists.
+                      True until the guest's configuration has been read. Until then, `obstacles` may be
+                      incomplete.
                     type: boolean
                   target:
-                    description: Where the plan migrates it.
+                    description: The planned target node.
                     type: string
                     maxLength: 63
                   rules:
                     description: >-
-                      The required placement rules of the policy that apply to it. With `perTag`, the name ends in the
-                      tag, such as `apps/web`.
+                      The required placement rules that apply. A `perTag` rule's name ends in the tag, such as
+                      `apps/web`.
                     type: array
                     maxItems: 512
                     x-kubernetes-list-type: atomic
@@ -176,7 +172,7 @@ spec:
                       type: string
                       maxLength: 256
                   haRules:
-                    description: The rules of Proxmox HA that apply to it.
+                    description: The HA rules that apply.
                     type: array
                     maxItems: 512
                     x-kubernetes-list-type: atomic
@@ -186,14 +182,13 @@ spec:
                       maxLength: 256
                   obstacles:
                     description: >-
-                      Positions in the list `obstacles` of the report, beginning with 0: why the guest may not go to some
-                      nodes. Unless it is `unexamined`, it could go to every other node that receives guests and has room
-                      for it.
+                      Zero-based indexes into the report's `obstacles`. The guest could go to any other open
+                      node with enough capacity.
                     type: array
                     maxItems: 512
                     x-kubernetes-list-type: atomic
                     items:
-                      description: A position.
+                      description: An index.
                       type: integer
                       minimum: 0
                       maximum: 9999

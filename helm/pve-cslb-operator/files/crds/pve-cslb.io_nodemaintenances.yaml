@@ -22,7 +22,7 @@ spec:
       additionalPrinterColumns:
         - name: Cluster
           type: string
-          description: The PveCluster whose nodes these are.
+          description: The PveCluster that the nodes belong to.
           jsonPath: .spec.clusterRef.name
         - name: Action
           type: string
@@ -30,7 +30,7 @@ spec:
           jsonPath: .spec.action
         - name: Node
           type: string
-          description: The node that it works on.
+          description: The node in progress.
           jsonPath: .status.node
         - name: Progress
           type: string
@@ -38,25 +38,25 @@ spec:
           jsonPath: .status.progress
         - name: Complete
           type: string
-          description: Whether no node is left to do.
+          description: Whether all nodes are done.
           jsonPath: .status.conditions[?(@.type=="Complete")].status
         - name: Reason
           type: string
-          description: What it is doing, or what it waits for.
+          description: The reason of the Ready condition.
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
         - name: Message
           type: string
-          description: What the Ready condition says.
+          description: The message of the Ready condition.
           priority: 1
           jsonPath: .status.conditions[?(@.type=="Ready")].message
       schema:
         openAPIV3Schema:
           description: >-
-            A NodeMaintenance empties the nodes of one Proxmox VE cluster and reboots them, one at a time, or empties one node and
-            keeps it empty.
+            A NodeMaintenance drains and reboots the nodes of a Proxmox VE cluster one at a time, or drains
+            one node and keeps it empty.
           type: object
           required: [spec]
           properties:
@@ -77,7 +77,9 @@ spec:
               x-kubernetes-validations:
                 - rule: >-
                     self.action != 'Drain' || size(self.nodes) == 1 && !self.nodes[0].contains('*') && !self.nodes[0].contains('?')
-                  message: "must name one node with the action Drain, such as nodes: [pve3]; empty others with objects of their own"
+                  message: >-
+                    must name one node with the action Drain, such as nodes: [pve3]; create one
+                    NodeMaintenance for each node
                 - rule: self.action != 'Drain' || !has(self.onlyIf)
                   message: "must have `onlyIf` only with the action Reboot, such as {action: Reboot, onlyIf: Always}"
                 - rule: self.action != 'Drain' || !has(self.afterwards)
@@ -104,9 +106,7 @@ spec:
                     together, such as {schedule: '0 1 * * 6', duration: 5h}
               properties:
                 clusterRef:
-                  description: >-
-                    The PveCluster whose nodes these are, in the namespace of this object. It cannot be changed; for another cluster
-                    create another NodeMaintenance.
+                  description: The PveCluster that the nodes belong to, in the same namespace. Immutable.
                   type: object
                   required: [name]
                   x-kubernetes-validations:
@@ -123,21 +123,20 @@ spec:
                           message: must be the name of a PveCluster, of lower case letters, digits, '-' and '.', such as 'lab'
                 nodes:
                   description: >-
-                    The nodes, one at a time. Names or patterns, such as `pve-rack1-*`; `*` is every node. A node that is being rebooted
-                    is followed to its end also when it is taken from the list.
+                    Node names or patterns; `*` matches all. Removing a node does not interrupt its reboot.
                   type: array
                   minItems: 1
                   maxItems: 64
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A node's name, or a pattern of it.
+                    description: A node name or pattern.
                     type: string
                     minLength: 1
                     maxLength: 63
                 action:
                   description: >-
-                    Reboot: each node is emptied and rebooted. Drain: the node is emptied, and kept empty until this object is deleted.
-                    It cannot be changed.
+                    Reboot drains and reboots each node. Drain keeps one node empty until this object is
+                    deleted. Immutable.
                   type: string
                   enum: [Reboot, Drain]
                   maxLength: 16
@@ -147,23 +146,21 @@ spec:
                 onlyIf:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
-                    Which nodes are rebooted. KernelOutdated, the default: those on which a newer kernel is installed than the one that
-                    runs, whenever that happens. BootedBefore: those that last booted before `bootedBefore`. EachWindow: each node,
-                    once in each window. Always: each node, once, and again if this object is recreated without its status.
+                    Which nodes reboot. KernelOutdated (the default): nodes with a newer kernel installed.
+                    BootedBefore: nodes that last booted before `bootedBefore`. EachWindow: every node once
+                    per window. Always: every node once, and again if this object is recreated without its
+                    status.
                   type: string
                   enum: [KernelOutdated, Always, EachWindow, BootedBefore]
                   maxLength: 16
                 bootedBefore:
                   description: >-
-                    With `onlyIf: BootedBefore`, the time since which every node has to have booted, such as `2026-12-01T00:00:00Z`. A
-                    time in the future takes effect once it has passed.
+                    The cutoff for `onlyIf: BootedBefore`. A future time takes effect once it has passed.
                   type: string
                   format: date-time
                   maxLength: 40
                 maxUptime:
-                  description: >-
-                    Nodes that have been up for longer are rebooted as well, whatever `onlyIf` says. In days, from 1d to 3650d, such as
-                    `60d`.
+                  description: Nodes with a longer uptime reboot regardless of `onlyIf`. From 1d to 3650d.
                   type: string
                   maxLength: 5
                   x-kubernetes-validations:
@@ -172,46 +169,44 @@ spec:
                 guestsThatCannotMove:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
-                    What happens to guests that are bound to their node, such as those with a passed-through device or a local disk. Wait,
-                    the default: the node does not reboot until somebody has moved them or shut them down. Shutdown: the reboot shuts them
-                    down, and the operator starts them again.
+                    How to handle guests that are bound to their node. Wait (the default) blocks the reboot.
+                    With Shutdown, the reboot stops them and the operator starts them again.
                   type: string
                   enum: [Wait, Shutdown]
                   maxLength: 16
                 stoppedGuestsWithOnboot:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
-                    What happens to a node with guests that are stopped and have `onboot`, so that its reboot starts them. Start, the
-                    default: it reboots, and `status.nodes` names them before. Wait: it does not reboot until somebody has cleared their
-                    `onboot`.
+                    How to handle stopped guests that the reboot would start. Start (the default) names them
+                    in `status.nodes` and continues. Wait blocks the reboot until `onboot` is cleared.
                   type: string
                   enum: [Start, Wait]
                   maxLength: 16
                 afterwards:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
-                    What becomes of guests that have left a node for its reboot. Stay, the default: they stay where they are, and policies
-                    balance the cluster. Return: they go back to their node before the next one begins, if rules and room allow.
+                    Stay (the default) leaves drained guests where they are. Return moves them back before the
+                    next node starts, if rules and capacity allow.
                   type: string
                   enum: [Stay, Return]
                   maxLength: 16
                 nodesThatMayBeOff:
                   # No `default`, as in the fields above: older versions of this CRD know none of these.
                   description: >-
-                    Nodes that may be off or in maintenance mode while another one reboots, as names or patterns. Nothing begins while
-                    any other is. The cluster has to keep its quorum in any case. One that is off has its turn when it is back.
+                    Names or patterns of nodes that may be offline or in maintenance mode while others reboot.
+                    Quorum must still hold. These nodes get their turn when they return.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A node's name, or a pattern of it.
+                    description: A node name or pattern.
                     type: string
                     minLength: 1
                     maxLength: 63
                 ignoredCephWarnings:
                   description: >-
-                    Health checks of Ceph that no reboot waits for, such as `SLOW_OPS`. Those that say that copies of data are missing
-                    count in any case.
+                    Ceph health checks that do not block reboots, such as `SLOW_OPS`. Missing replicas always
+                    block them.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
@@ -222,8 +217,8 @@ spec:
                     maxLength: 64
                 windows:
                   description: >-
-                    The times in which nodes may be emptied and rebooted; always when there are none. When a window closes, what is
-                    under way ends, and a node that was being emptied is free again until the next one.
+                    When nodes may be drained and rebooted. Defaults to any time. When a window closes, work
+                    in flight finishes and a half-drained node is released.
                   type: array
                   default: []
                   maxItems: 32
@@ -235,8 +230,7 @@ spec:
                     properties:
                       schedule:
                         description: >-
-                          When the window opens: a cron schedule of five fields (minute, hour, day of the month,
-                          month, day of the week), such as `0 22 * * 1-5`.
+                          When the window opens, as a five-field cron schedule such as `0 22 * * 1-5`.
                         type: string
                         minLength: 9
                         maxLength: 128
@@ -253,8 +247,7 @@ spec:
                               && duration(self) >= duration('1m') && duration(self) <= duration('168h')
                             message: must be a duration such as '6h' or '90m', at least 1m and at most 168h
                       timeZone:
-                        description: >-
-                          The time zone of the schedule, such as `Europe/Berlin`. Without this field, it is UTC.
+                        description: The schedule's time zone, such as `Europe/Berlin`. Defaults to UTC.
                         type: string
                         minLength: 1
                         maxLength: 64
@@ -267,12 +260,12 @@ spec:
                               || timestamp('2000-01-01T00:00:00Z').getFullYear(self) > 0)
                             message: must be the name of a time zone, such as 'Europe/Berlin' or 'UTC'
                 timeouts:
-                  description: How long it may take to do one node. After that it has failed, and no other node is begun.
+                  description: The timeouts per node. A node that exceeds one fails, which blocks the others.
                   type: object
                   default: {}
                   properties:
                     drain:
-                      description: Until the node is empty, from 10m to 168h. Time outside the windows does not count.
+                      description: The drain timeout, from 10m to 168h. Time outside windows does not count.
                       type: string
                       default: 2h
                       maxLength: 20
@@ -283,8 +276,8 @@ spec:
                           message: must be a duration such as '2h' or '1h30m', at least 10m and at most 168h
                     reboot:
                       description: >-
-                        From the reboot until the cluster can use the node again, from 5m to 24h. The guests that it has shut down may
-                        take as long again to start.
+                        The time from the reboot until the node is usable, from 5m to 24h. Guests that were
+                        shut down get the same time again to start.
                       type: string
                       default: 20m
                       maxLength: 20
@@ -294,31 +287,29 @@ spec:
                             && duration(self) >= duration('5m') && duration(self) <= duration('24h')
                           message: must be a duration such as '20m' or '1h30m', at least 5m and at most 24h
                 suspend:
-                  description: >-
-                    When true, no node is begun, and no migration or reboot is asked for; what is under way is still followed to its end.
+                  description: If true, no migration or reboot starts. Those in flight finish.
                   type: boolean
                   default: false
             status:
-              description: What the operator found and did.
+              description: The observed state.
               type: object
               # Who judges objects by kstatus takes one without any status for one that is done.
               default: { observedGeneration: -1 }
               properties:
                 observedGeneration:
-                  description: The generation of the spec that this status describes; -1 until the operator has seen it.
+                  description: The generation that this status describes, or -1 before the first reconcile.
                   type: integer
                   minimum: -1
                   maximum: 9007199254740991
                 lastHandledRetry:
                   description: >-
-                    The last value of the annotation `pve-cslb.io/retry-nodes` that the operator has handled, its
-                    first 256 characters.
+                    The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
                   type: string
                   maxLength: 256
                 node:
                   description: >-
-                    The node that is being emptied or rebooted, or that is next once the migrations of BalancePolicies have ended. While
-                    there is one, no BalancePolicy migrates anything in the cluster.
+                    The node in progress, or next in line once policies finish their migrations. While it is
+                    set, no policy migrates in the cluster.
                   type: string
                   maxLength: 63
                 progress:
@@ -326,50 +317,49 @@ spec:
                   type: string
                   maxLength: 16
                 conditions:
-                  description: >-
-                    Ready (the maintenance does its job), Reconciling and Stalled (as kstatus understands them) and Complete (no node
-                    is left to do).
+                  description: The conditions Ready, Reconciling, Stalled and Complete.
                   type: array
                   maxItems: 4
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One aspect of the state of this object.
+                    description: A condition.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: Which aspect it is.
+                        description: The condition type.
                         type: string
                         minLength: 1
                         maxLength: 64
                       status:
-                        description: Whether it holds.
+                        description: Whether the condition holds.
                         type: string
                         enum: ["True", "False", Unknown]
                         maxLength: 7
                       observedGeneration:
-                        description: The generation of the spec that the condition describes.
+                        description: The generation that the condition describes.
                         type: integer
                         minimum: 0
                         maximum: 9007199254740991
                       lastTransitionTime:
-                        description: When the status of the condition last changed.
+                        description: When `status` last changed.
                         type: string
                         format: date-time
                         maxLength: 40
                       reason:
-                        description: The reason, as one word of a documented list.
+                        description: A machine-readable reason.
                         type: string
                         minLength: 1
                         maxLength: 128
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The reason, as a sentence.
+                        description: A human-readable explanation.
                         type: string
                         maxLength: 1024
                 nodes:
-                  description: The nodes that `spec.nodes` names, by name, at most 64; and those that are under way or have failed.
+                  description: >-
+                    The nodes that are selected, in progress or failed, sorted by name.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -379,37 +369,36 @@ spec:
                     required: [name, state, since]
                     properties:
                       name:
-                        description: The name of the node.
+                        description: The node's name.
                         type: string
                         maxLength: 63
                       state:
                         description: >-
-                          Waiting: not begun. Draining: guests leave it. Drained: none is left that has to leave. Rebooting: its reboot was
-                          asked for. Settling: it has booted, and the cluster does not use it again yet. Returning: guests go back to it. Done: nothing is left to do. Failed:
-                          the operator begins nothing more until it is well again.
+                          The node's state. Settling means booted but not usable yet. Returning means that
+                          guests are moving back. Failed blocks other nodes until this one recovers.
                         type: string
                         enum: [Waiting, Draining, Drained, Rebooting, Settling, Returning, Done, Failed]
                         maxLength: 16
                       since:
-                        description: Since when it is in this state.
+                        description: When the node entered this state.
                         type: string
                         format: date-time
                         maxLength: 20
                       reason:
-                        description: What it waits for, or why it has failed, as one word of a documented list.
+                        description: A machine-readable reason for waiting or failing.
                         type: string
                         maxLength: 64
                       message:
-                        description: The same as sentences, with names and amounts. Without a reason, it says what people should know.
+                        description: An explanation of the reason, or a notice.
                         type: string
                         maxLength: 512
                       guestsLeft:
-                        description: How many guests still have to leave it; absent when none has to, or when it is not known.
+                        description: How many guests still have to leave. Absent if none or unknown.
                         type: integer
                         minimum: 1
                         maximum: 1000000
                       guests:
-                        description: The first of them, by VMID.
+                        description: The first guests that have to leave, sorted by VMID.
                         type: array
                         maxItems: 8
                         x-kubernetes-list-type: atomic
@@ -419,43 +408,44 @@ spec:
                           required: [vmid, name]
                           properties:
                             vmid:
-                              description: The VMID of the guest.
+                              description: The guest's VMID.
                               type: integer
                               minimum: 1
                               maximum: 999999999
                             name:
-                              description: The name of the guest, its first 32 characters.
+                              description: The guest's name, cut to 32 characters.
                               type: string
                               maxLength: 32
                             reason:
-                              description: Why it cannot leave at present; absent when it can.
+                              description: Why the guest cannot leave. Absent if it can.
                               type: string
                               maxLength: 160
                       drainTime:
-                        description: When its guests began to leave, or went on to after a pause.
+                        description: When the drain started or resumed.
                         type: string
                         format: date-time
                         maxLength: 20
                       rebootTime:
-                        description: When its reboot was asked for.
+                        description: When the reboot was requested.
                         type: string
                         format: date-time
                         maxLength: 20
                       doneTime:
-                        description: When the cluster used it again.
+                        description: When the node was usable again.
                         type: string
                         format: date-time
                         maxLength: 20
                       kernelBefore:
-                        description: The kernel that ran before the reboot.
+                        description: The kernel before the reboot.
                         type: string
                         maxLength: 64
                       kernelAfter:
-                        description: The kernel that runs since.
+                        description: The kernel after the reboot.
                         type: string
                         maxLength: 64
                       kernelInstalled:
-                        description: The newest kernel that was installed when it was rebooted. It is not rebooted for the same one again.
+                        description: >-
+                          The newest installed kernel at the reboot. The node does not reboot for it again.
                         type: string
                         maxLength: 64
                 hold:
@@ -465,7 +455,7 @@ spec:
                   required: [node, lockId]
                   properties:
                     node:
-                      description: The name of the node.
+                      description: The node's name.
                       type: string
                       maxLength: 63
                     lockId:
@@ -473,7 +463,7 @@ spec:
                       type: string
                       maxLength: 64
                 away:
-                  description: The VMIDs of the guests that leave a node, and return to it after its reboot.
+                  description: The VMIDs of guests that return after the reboot.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: atomic
@@ -484,35 +474,36 @@ spec:
                     maximum: 999999999
                 awayFrom:
                   # No `default`: older versions of this CRD do not know it.
-                  description: The name of that node.
+                  description: The node that the guests in `away` left.
                   type: string
                   maxLength: 63
                 reboot:
-                  description: >-
-                    The last reboot that was asked for, until the cluster uses the node again. There is never more than one.
+                  description: The current reboot, until the node is usable again.
                   type: object
                   required: [node, identity, intentTime, requests, storages]
                   properties:
                     node:
-                      description: The name of the node.
+                      description: The node's name.
                       type: string
                       maxLength: 63
                     identity:
-                      description: The physical cluster that the node is in, as the PveCluster's `status.identity`.
+                      description: The PveCluster's `status.identity`.
                       type: string
                       maxLength: 160
                     intentTime:
-                      description: When it was asked for, in the time of the Proxmox cluster.
+                      description: When the reboot was requested, by Proxmox's clock.
                       type: string
                       format: date-time
                       maxLength: 20
                     requests:
-                      description: How often it was asked for. Another request follows only when Proxmox has certainly not received the last one.
+                      description: >-
+                        The number of requests. A request is repeated only if Proxmox certainly did not
+                        receive it.
                       type: integer
                       minimum: 1
                       maximum: 3
                     storages:
-                      description: The storages that the node used before; it is back when it uses them again.
+                      description: The storages that must be active again after the reboot.
                       type: array
                       maxItems: 128
                       x-kubernetes-list-type: atomic
@@ -522,7 +513,7 @@ spec:
                         maxLength: 100
                     interfaces:
                       # No `default`: older versions of this CRD do not know it.
-                      description: The physical network interfaces that the node had before; it is done when it has them again.
+                      description: The physical network interfaces that must exist again after the reboot.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
@@ -532,8 +523,8 @@ spec:
                         maxLength: 32
                     guests:
                       description: >-
-                        The running guests that could not leave the node. The reboot shuts them down. Once the node is back, the operator
-                        starts those that do not run again, except guests that somebody has stopped.
+                        The VMIDs of guests that the reboot shuts down. The operator starts them afterwards,
+                        unless a user has stopped them.
                       type: array
                       maxItems: 256
                       x-kubernetes-list-type: atomic
@@ -543,7 +534,7 @@ spec:
                         minimum: 1
                         maximum: 999999999
                     startTime:
-                      description: When the operator last asked to start these guests, in the time of the Proxmox cluster.
+                      description: When their start was last requested, by Proxmox's clock.
                       type: string
                       format: date-time
                       maxLength: 20
@@ -553,8 +544,7 @@ spec:
                   format: date-time
                   maxLength: 20
                 migrations:
-                  description: >-
-                    The migrations of this maintenance that are under way. They have at most 64 `companions` together.
+                  description: The migrations in flight, with at most 64 `companions` in total.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -562,123 +552,118 @@ spec:
                     - rule: "self.map(each, has(each.companions) ? size(each.companions) : 0).sum() <= 64"
                       message: must have at most 64 companions together, such as 4 groups of 16
                   items:
-                    description: A migration under way.
+                    description: A migration in flight.
                     type: object
                     required: [id, vmid, type, name, source, target, state, identity, intentTime]
                     properties:
                       id:
-                        description: The id of the migration.
+                        description: The migration's ID.
                         type: string
                         maxLength: 48
                       vmid:
-                        description: The VMID of the guest.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
                       type:
-                        description: The type of the guest.
+                        description: The guest's type.
                         type: string
                         enum: [qemu, lxc]
                         maxLength: 4
                       name:
-                        description: The name of the guest, its first 64 characters.
+                        description: The guest's name, cut to 64 characters.
                         type: string
                         maxLength: 64
                       source:
-                        description: The node it comes from.
+                        description: The source node.
                         type: string
                         maxLength: 63
                       target:
-                        description: The node it goes to.
+                        description: The target node.
                         type: string
                         maxLength: 63
                       reason:
                         description: >-
-                          Why it was planned, the first 160 characters. Absent if the operator has lost its record.
+                          Why the migration was planned, cut to 160 characters. Absent if the record was lost.
                         type: string
                         maxLength: 160
                       memory:
-                        description: The memory that it and its companions take along, such as `8Gi`.
+                        description: The memory of the guest and its companions, such as `8Gi`.
                         type: string
                         maxLength: 16
                       companions:
-                        description: >-
-                          Guests that Proxmox HA moves along with it, because its rules keep them on one node. Absent
-                          when there are none.
+                        description: Guests that an HA affinity rule moves with this guest.
                         type: array
                         maxItems: 16
                         x-kubernetes-list-type: atomic
                         items:
-                          description: A guest that moves along.
+                          description: A companion.
                           type: object
                           required: [vmid, type, name]
                           properties:
                             vmid:
-                              description: The VMID of the guest.
+                              description: The guest's VMID.
                               type: integer
                               minimum: 1
                               maximum: 999999999
                             type:
-                              description: The type of the guest.
+                              description: The guest's type.
                               type: string
                               enum: [qemu, lxc]
                               maxLength: 4
                             name:
-                              description: The name of the guest, its first 20 characters.
+                              description: The guest's name, cut to 20 characters.
                               type: string
                               maxLength: 20
                       state:
                         description: >-
-                          Pending: the operator does not know yet whether it runs. Running: its task runs. Queued:
-                          Proxmox's HA manager will carry it out. Overdue: it takes longer than `migration.timeout`.
+                          Pending: not confirmed yet. Running: the task is running. Queued: HA has the
+                          request. Overdue: `migration.timeout` has passed.
                         type: string
                         enum: [Pending, Running, Queued, Overdue]
                         maxLength: 16
                       identity:
-                        description: The physical cluster, as in `status.identity` of the PveCluster.
+                        description: The PveCluster's `status.identity`.
                         type: string
                         maxLength: 160
                       identityProven:
                         description: >-
-                          Whether the cluster had proven its identity. If so, policies of other namespaces take this
-                          migration into account.
+                          Whether the identity was proven. If so, policies in other namespaces respect this
+                          migration.
                         type: boolean
                       intentTime:
-                        description: When the operator decided to begin it, in the time of the Proxmox cluster.
+                        description: When the operator decided to migrate, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       afterUpid:
-                        description: >-
-                          The guest's newest migration task before this migration. Absent when there was none.
+                        description: The guest's previous migration task, if any.
                         type: string
                         maxLength: 256
                       upid:
-                        description: The Proxmox task that carries it out. Absent until it is known.
+                        description: The Proxmox task, once known.
                         type: string
                         maxLength: 256
                       startTime:
-                        description: When the task started, in the time of the Proxmox cluster.
+                        description: When the task started, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       progress:
-                        description: How much of the guest has been transferred, such as `63%`. Absent with `notConverging`.
+                        description: The transferred fraction, such as `63%`. Absent with `notConverging`.
                         type: string
                         maxLength: 16
                       notConverging:
-                        description: True once the VM has changed its memory faster than the migration could copy it.
+                        description: Whether the VM has changed its memory faster than it could be copied.
                         type: boolean
                       allowedDowntime:
                         description: >-
-                          The longest pause of the VM that Proxmox VE accepts now, such as `12.8s`. Proxmox VE doubles it until the
-                          migration can finish.
+                          The longest pause that Proxmox currently accepts, such as `12.8s`. It doubles until
+                          the migration can finish.
                         type: string
                         maxLength: 16
                 history:
-                  description: >-
-                    Finished migrations of this maintenance, the newest first; at most 50 of them, and no more than have 48
-                    `companions` together.
+                  description: Finished migrations, newest first, with at most 48 `companions` in total.
                   type: array
                   maxItems: 50
                   x-kubernetes-list-type: atomic
@@ -691,102 +676,101 @@ spec:
                     required: [id, vmid, type, name, source, target, outcome, endTime]
                     properties:
                       id:
-                        description: The id of the migration.
+                        description: The migration's ID.
                         type: string
                         maxLength: 48
                       vmid:
-                        description: The VMID of the guest.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
                       type:
-                        description: The type of the guest.
+                        description: The guest's type.
                         type: string
                         enum: [qemu, lxc]
                         maxLength: 4
                       name:
-                        description: The name of the guest, its first 64 characters.
+                        description: The guest's name, cut to 64 characters.
                         type: string
                         maxLength: 64
                       source:
-                        description: The node it came from.
+                        description: The source node.
                         type: string
                         maxLength: 63
                       target:
-                        description: The node it was to go to.
+                        description: The target node.
                         type: string
                         maxLength: 63
                       reason:
                         description: >-
-                          Why it was planned, the first 160 characters. Absent if the operator has lost its record.
+                          Why the migration was planned, cut to 160 characters. Absent if the record was lost.
                         type: string
                         maxLength: 160
                       memory:
-                        description: The memory that it and its companions took along, such as `8Gi`.
+                        description: The memory of the guest and its companions, such as `8Gi`.
                         type: string
                         maxLength: 16
                       companions:
-                        description: >-
-                          Guests that Proxmox HA had to move along with it, because its rules keep them on one node.
-                          Absent when there are none.
+                        description: Guests that an HA affinity rule moves with this guest.
                         type: array
                         maxItems: 16
                         x-kubernetes-list-type: atomic
                         items:
-                          description: A guest that moves along.
+                          description: A companion.
                           type: object
                           required: [vmid, type, name]
                           properties:
                             vmid:
-                              description: The VMID of the guest.
+                              description: The guest's VMID.
                               type: integer
                               minimum: 1
                               maximum: 999999999
                             type:
-                              description: The type of the guest.
+                              description: The guest's type.
                               type: string
                               enum: [qemu, lxc]
                               maxLength: 4
                             name:
-                              description: The name of the guest, its first 20 characters.
+                              description: The guest's name, cut to 20 characters.
                               type: string
                               maxLength: 20
                       outcome:
                         description: >-
-                          Succeeded: the guest is on the target. Failed: its task failed. Refused: Proxmox refused the
-                          request. NotStarted: Proxmox started no task. Superseded: somebody else migrated the guest.
-                          Unknown: the operator can no longer find out.
+                          Succeeded: the guest is on the target. Failed: the task failed or left the guest
+                          down. Refused: Proxmox rejected the request. NotStarted: no task appeared.
+                          Superseded: another client migrated the guest. Unknown: the outcome cannot be
+                          determined.
                         type: string
                         enum: [Succeeded, Failed, Refused, NotStarted, Superseded, Unknown]
                         maxLength: 16
                       message:
-                        description: What Proxmox said about it, its first 160 characters.
+                        description: Details of the outcome, cut to 160 characters.
                         type: string
                         maxLength: 160
                       upid:
-                        description: The Proxmox task that carried it out.
+                        description: The Proxmox task, once known.
                         type: string
                         maxLength: 256
                       startTime:
-                        description: When the task started, in the time of the Proxmox cluster.
+                        description: When the task started, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       endTime:
-                        description: When it ended, in the time of the Proxmox cluster.
+                        description: When the migration ended, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       downtime:
                         description: >-
-                          How long the VM was paused or the container was stopped, by the task log, such as `45ms`. With companions,
-                          the longest pause. Absent if the log does not say.
+                          How long the guest was paused or stopped, such as `45ms`, if the task log says. With
+                          companions, the longest pause.
                         type: string
                         maxLength: 16
                 hardToMigrate:
                   description: >-
-                    VMs that do not migrate merely for balance, because a migration did not converge or paused them for more than a
-                    second. The newest come first; if the list is full, the oldest are dropped.
+                    VMs that do not move for balance because a migration did not converge or paused them for
+                    over a second. The newest are kept, and come first.
                   type: array
                   maxItems: 128
                   x-kubernetes-list-type: atomic
@@ -796,7 +780,7 @@ spec:
                     required: [vmid, until]
                     properties:
                       vmid:
-                        description: The VMID of the VM.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
@@ -806,41 +790,40 @@ spec:
                         format: date-time
                         maxLength: 20
                 cooldowns:
-                  description: >-
-                    Guests that are left alone for a while because they could not be migrated.
+                  description: Guests in cooldown after a failed migration.
                   type: array
                   maxItems: 1000
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A guest that stays for a while.
+                    description: A guest in cooldown.
                     type: object
                     required: [vmid, until, failures]
                     properties:
                       vmid:
-                        description: The VMID of the guest.
+                        description: The guest's VMID.
                         type: integer
                         minimum: 1
                         maximum: 999999999
                       type:
-                        description: The type of the guest. Absent when it was not known.
+                        description: The guest's type, if known.
                         type: string
                         enum: [qemu, lxc]
                         maxLength: 4
                       until:
-                        description: Until when the guest stays.
+                        description: When the cooldown ends.
                         type: string
                         format: date-time
                         maxLength: 20
                       failures:
-                        description: How many of its migrations have failed in a row.
+                        description: The number of consecutive failed migrations.
                         type: integer
                         minimum: 0
                         maximum: 1000
                 failingTargets:
                   description: >-
-                    Nodes to which migrations have failed. A node receives no guests while one is down there after its
-                    migration, until a guest starts on the node. After several failures in a row, it receives none for
-                    a while. To clear the list, set the annotation `pve-cslb.io/retry-nodes` to any new value.
+                    Nodes to which migrations failed. A node receives no guests during a backoff, or after a
+                    migration left a guest down, until a guest starts there. The `pve-cslb.io/retry-nodes`
+                    annotation clears the list.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
@@ -850,22 +833,22 @@ spec:
                     required: [node, since, failures]
                     properties:
                       node:
-                        description: The name of the node.
+                        description: The node's name.
                         type: string
                         minLength: 1
                         maxLength: 63
                       since:
-                        description: When the last of these migrations ended, by the clock of the cluster.
+                        description: When the last failure ended, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       failures:
-                        description: How many migrations to it have failed in a row.
+                        description: The number of consecutive failed migrations.
                         type: integer
                         minimum: 1
                         maximum: 1000
                       downGuest:
-                        description: The VMID of a guest that is down on the node after its migration.
+                        description: The VMID of a guest that its migration left down.
                         type: integer
                         minimum: 1
                         maximum: 999999999

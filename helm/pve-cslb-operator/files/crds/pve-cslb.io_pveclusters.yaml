@@ -34,26 +34,26 @@ spec:
           jsonPath: .status.nodes.online
         - name: Endpoint
           type: string
-          description: The endpoint that answers.
+          description: The endpoint in use.
           jsonPath: .status.activeEndpoint
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
         - name: Guests
           type: integer
-          description: How many guests run.
+          description: The number of running guests.
           priority: 1
           jsonPath: .status.guests.running
         - name: Message
           type: string
-          description: What the Ready condition says.
+          description: The message of the Ready condition.
           priority: 1
           jsonPath: .status.conditions[?(@.type=="Ready")].message
       schema:
         openAPIV3Schema:
           description: >-
-            A PveCluster says where a Proxmox VE cluster is and how to log in to it. BalancePolicies in the same
-            namespace refer to it by name.
+            A PveCluster specifies the endpoints and credentials of a Proxmox VE cluster. BalancePolicies and
+            NodeMaintenances in the same namespace refer to it by name.
           type: object
           required: [spec]
           properties:
@@ -68,21 +68,20 @@ spec:
             metadata:
               type: object
             spec:
-              description: Where the cluster is and how to log in to it.
+              description: How to connect to the cluster.
               type: object
               required: [endpoints, credentialsSecretRef]
               properties:
                 endpoints:
                   description: >-
-                    The API endpoints of the cluster's nodes, such as `https://pve1.example:8006`, in order of
-                    preference. If one does not answer, the operator uses the next, and tries the first again after a
-                    while.
+                    The API endpoints in order of preference, as HTTPS URLs without a path, such as
+                    `https://pve1.example:8006`. The operator fails over and back automatically.
                   type: array
                   minItems: 1
                   maxItems: 10
                   x-kubernetes-list-type: atomic
                   items:
-                    description: An https URL with a host and an optional port, and nothing after that.
+                    description: An HTTPS URL with only a host and an optional port.
                     type: string
                     minLength: 1
                     maxLength: 270
@@ -94,12 +93,10 @@ spec:
                           without user, path, query or trailing slash
                 credentialsSecretRef:
                   description: >-
-                    The Secret with the credentials, in the namespace of this object. It has the type
-                    `pve-cslb.io/credentials`. Its keys are `tokenId` (such as `balancer@pve!operator`) and
-                    `tokenSecret`, or `username` (such as `balancer@pve`) and `password`. Prefer an API token: a user
-                    with a second factor cannot log in by password. The Secret can also limit where its credentials
-                    may go: only to its `endpoints`, and only if its `ca.crt` signed the certificate or its
-                    `fingerprints` list it. This object cannot weaken these limits.
+                    A Secret of type `pve-cslb.io/credentials` in the same namespace, with `tokenId` and
+                    `tokenSecret`, or `username` and `password`. Its optional keys `endpoints`, `ca.crt` and
+                    `fingerprints` restrict where the credentials are sent, and take precedence over this
+                    object.
                   type: object
                   required: [name]
                   properties:
@@ -113,9 +110,8 @@ spec:
                           message: must be the name of a Secret, of lower case letters, digits, '-' and '.', such as 'lab-pve'
                 tls:
                   description: >-
-                    How to verify the certificates of the endpoints. By default, a public CA must have signed them.
-                    With `caRef`, it must be that CA. With `fingerprints`, the list must contain them. With both, they
-                    must meet both.
+                    How to verify the endpoints' certificates. Defaults to public CAs. If both `caRef` and
+                    `fingerprints` are set, both must match.
                   type: object
                   x-kubernetes-validations:
                     - rule: >-
@@ -127,19 +123,18 @@ spec:
                   properties:
                     caRef:
                       description: >-
-                        The ConfigMap or Secret with the certificate of the CA that signed the endpoints'
-                        certificates, in PEM form. It is in the namespace of this object. On a Proxmox node, the
-                        certificate is `/etc/pve/pve-root-ca.pem`.
+                        A ConfigMap or Secret in the same namespace with the CA certificate as PEM, usually
+                        `/etc/pve/pve-root-ca.pem`.
                       type: object
                       required: [kind, name]
                       properties:
                         kind:
-                          description: The kind of the object that holds the certificate.
+                          description: The object's kind.
                           type: string
                           enum: [ConfigMap, Secret]
                           maxLength: 16
                         name:
-                          description: The name of the object that holds the certificate.
+                          description: The object's name.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -159,15 +154,14 @@ spec:
                               message: must be a key of letters, digits, '-', '_' and '.', such as 'ca.crt'
                     fingerprints:
                       description: >-
-                        The SHA-256 fingerprints of the endpoints' certificates, as `pvenode cert info` shows them.
-                        The operator then accepts only these certificates. Their signer, name and dates do not matter,
-                        unless there is a `caRef` too. Proxmox renews a node's certificate every two years, or every
-                        few months with ACME. The new one has a new fingerprint, so list both for a while.
+                        The accepted SHA-256 fingerprints, as `pvenode cert info` prints them. Without
+                        `caRef`, issuer, name and dates are ignored. Renewal (every two years, or every few
+                        months with ACME) changes a fingerprint, so list both for a while.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                       items:
-                        description: The 32 bytes of the digest as upper case hex digits, with colons between the bytes.
+                        description: A digest of 32 colon-separated bytes in upper-case hex.
                         type: string
                         maxLength: 95
                         x-kubernetes-validations:
@@ -177,14 +171,14 @@ spec:
                               'AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89'
                     insecureSkipVerify:
                       description: >-
-                        Accepts any certificate. Anybody between the operator and the endpoint can then read the
-                        credentials and use them. Set this only to try something out; `fingerprints` are just as easy.
+                        Accepts any certificate, which exposes the credentials to anyone on the network path.
+                        Prefer `fingerprints`.
                       type: boolean
                       default: false
                 kubernetesClusters:
                   description: >-
-                    Other Kubernetes clusters whose nodes are guests of this cluster. The operator labels these nodes with their
-                    place, keeps them apart, and migrates them with care. It knows the nodes of its own Kubernetes cluster without this.
+                    Other Kubernetes clusters whose nodes are guests of this cluster. The operator's own
+                    cluster needs no entry.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
@@ -194,7 +188,7 @@ spec:
                     required: [name, secretRef]
                     properties:
                       name:
-                        description: How messages call it, such as `shop`.
+                        description: The cluster's name in messages.
                         type: string
                         minLength: 1
                         maxLength: 40
@@ -203,8 +197,8 @@ spec:
                             message: must be a name of lower case letters, digits and '-', such as 'shop'
                       secretRef:
                         description: >-
-                          The Secret for it, in the namespace of this object. It has the type `pve-cslb.io/kubernetes`. Its keys are
-                          `server` (such as `https://k8s.example:6443`), `ca.crt`, and `token`, or `tls.crt` and `tls.key`.
+                          A Secret of type `pve-cslb.io/kubernetes` in the same namespace, with `server`,
+                          `ca.crt`, and either `token` or `tls.crt` and `tls.key`.
                         type: object
                         required: [name]
                         properties:
@@ -218,9 +212,8 @@ spec:
                                 message: must be the name of a Secret, of lower case letters, digits, '-' and '.', such as 'shop-nodes'
                 requestTimeout:
                   description: >-
-                    How long the operator waits for an answer, from 1s to 5m. Proxmox itself gives up on a node after
-                    30 seconds, so a shorter time hides its error messages. It refuses wrong credentials after 3
-                    seconds, so a time below 4s hides that too.
+                    The request timeout, from 1s to 5m. Proxmox reports an unreachable node after 30 seconds
+                    and wrong credentials after 3, so shorter timeouts hide those errors.
                   type: string
                   default: 35s
                   maxLength: 20
@@ -231,8 +224,7 @@ spec:
                       message: must be a duration such as '35s' or '1m30s', at least 1s and at most 5m
                 probeInterval:
                   description: >-
-                    How often the operator checks whether the cluster answers, which version it has and what the
-                    credentials may do, from 10s to 1h.
+                    How often the operator checks connectivity, version and privileges, from 10s to 1h.
                   type: string
                   default: 60s
                   maxLength: 20
@@ -242,80 +234,77 @@ spec:
                         && duration(self) >= duration('10s') && duration(self) <= duration('1h')
                       message: must be a duration such as '60s' or '5m', at least 10s and at most 1h
             status:
-              description: What the operator knows about the cluster.
+              description: The observed state.
               type: object
               # Who judges objects by kstatus takes one without any status for one that is done.
               default: { observedGeneration: -1 }
               properties:
                 observedGeneration:
-                  description: The generation of the spec that this status describes; -1 until the operator has seen it.
+                  description: The generation that this status describes, or -1 before the first reconcile.
                   type: integer
                   minimum: -1
                   maximum: 9007199254740991
                 lastHandledReconcileAt:
                   description: >-
-                    The last value of the annotation `pve-cslb.io/requested-at` that the operator has handled, its
-                    first 256 characters.
+                    The last handled value of the `pve-cslb.io/requested-at` annotation, cut to 256
+                    characters.
                   type: string
                   maxLength: 256
                 conditions:
                   description: >-
-                    Ready (the operator can work with the cluster), Reconciling and Stalled (as kstatus defines them),
-                    Reachable (an endpoint answers), Authorized (the credentials are valid and have all needed
-                    privileges), Quorate (the cluster has a quorum) and IdentityProven (it is the cluster that it
-                    claims to be).
+                    The conditions Ready, Reconciling, Stalled, Reachable, Authorized, Quorate and
+                    IdentityProven.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
-                    description: One aspect of the state of this object.
+                    description: A condition.
                     type: object
                     required: [type, status, reason, message, lastTransitionTime]
                     properties:
                       type:
-                        description: Which aspect it is.
+                        description: The condition type.
                         type: string
                         minLength: 1
                         maxLength: 64
                       status:
-                        description: Whether it holds.
+                        description: Whether the condition holds.
                         type: string
                         enum: ["True", "False", Unknown]
                         maxLength: 7
                       observedGeneration:
-                        description: The generation of the spec that the condition describes.
+                        description: The generation that the condition describes.
                         type: integer
                         minimum: 0
                         maximum: 9007199254740991
                       lastTransitionTime:
-                        description: When the status of the condition last changed.
+                        description: When `status` last changed.
                         type: string
                         format: date-time
                         maxLength: 40
                       reason:
-                        description: The reason, as one word of a documented list.
+                        description: A machine-readable reason.
                         type: string
                         minLength: 1
                         maxLength: 128
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: The reason, as a sentence.
+                        description: A human-readable explanation.
                         type: string
                         maxLength: 1024
                 identity:
                   description: >-
-                    The identity of the physical cluster: its name, and the fingerprint of its root CA or else of its
-                    nodes' certificates. Two PveClusters with the same identity are the same cluster, and the operator
-                    uses the older one.
+                    The cluster's name and the fingerprint of its root CA, or else of its node certificates.
+                    Of two PveClusters with one identity, the older is used.
                   type: string
                   maxLength: 160
                 version:
-                  description: The Proxmox VE version of the node that answered.
+                  description: The endpoint's Proxmox VE version.
                   type: string
                   maxLength: 64
                 activeEndpoint:
-                  description: The endpoint in use. Absent while none answers.
+                  description: The endpoint in use. Absent if none responds.
                   type: string
                   maxLength: 270
                 nodes:
@@ -324,34 +313,32 @@ spec:
                   required: [total, online]
                   properties:
                     total:
-                      description: How many nodes the cluster has.
+                      description: The number of nodes.
                       type: integer
                       minimum: 0
                       maximum: 100000
                     online:
-                      description: How many of them are online.
+                      description: The number of online nodes.
                       type: integer
                       minimum: 0
                       maximum: 100000
                 guests:
-                  description: The virtual machines and containers of the cluster that the credentials may see.
+                  description: The guests that the credentials can see.
                   type: object
                   required: [total, running]
                   properties:
                     total:
-                      description: How many guests the cluster has, without templates.
+                      description: The number of guests, without templates.
                       type: integer
                       minimum: 0
                       maximum: 10000000
                     running:
-                      description: How many of them run.
+                      description: The number of running guests.
                       type: integer
                       minimum: 0
                       maximum: 10000000
                 missingPrivileges:
-                  description: >-
-                    What the credentials may not do and should, such as `VM.Migrate on /vms`. Empty when nothing is
-                    missing.
+                  description: Required privileges that the credentials lack, such as `VM.Migrate on /vms`.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -361,11 +348,11 @@ spec:
                     maxLength: 256
                 kubernetes:
                   description: >-
-                    The guests that are Kubernetes nodes, by their system UUIDs. Absent when there are none.
+                    The guests that are Kubernetes nodes, matched by system UUID. Absent if there are none.
                   type: object
                   properties:
                     nodes:
-                      description: These nodes, and those that are in doubt.
+                      description: The matched and the ambiguous Nodes.
                       type: array
                       maxItems: 300
                       x-kubernetes-list-type: atomic
@@ -380,24 +367,24 @@ spec:
                             minLength: 1
                             maxLength: 253
                           cluster:
-                            description: The name of its Kubernetes cluster. Absent for the one in which the operator runs.
+                            description: The Node's Kubernetes cluster. Absent for the operator's own.
                             type: string
                             maxLength: 127
                           vmid:
-                            description: The VMID of its guest. Absent when that is not certain.
+                            description: The guest's VMID. Absent if ambiguous.
                             type: integer
                             minimum: 100
                             maximum: 999999999
                           problem:
-                            description: Why the operator does nothing for the node, as a sentence.
+                            description: Why the operator does not manage this Node.
                             type: string
                             maxLength: 256
                     problem:
-                      description: Why the operator does nothing for any of them, as a sentence.
+                      description: Why the operator cannot manage the Nodes.
                       type: string
                       maxLength: 256
                 lastProbeTime:
-                  description: When the cluster was last looked at.
+                  description: When the cluster was last probed.
                   type: string
                   format: date-time
                   maxLength: 40

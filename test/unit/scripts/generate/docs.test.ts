@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { generateDocs } from '../../../../scripts/generate/docs/api-page.ts';
 import { fieldsOf } from '../../../../scripts/generate/docs/field.ts';
-import { kindSection } from '../../../../scripts/generate/docs/kind-section.ts';
 import { SECRET_KEYS } from '../../../../scripts/generate/docs/other-names.ts';
+import { sharedTypesOf } from '../../../../scripts/generate/docs/shared-types.ts';
 import { code, table } from '../../../../scripts/generate/docs/table.ts';
+import { staleFiles } from '../../../../scripts/generate/generated-file.ts';
 import { CONDITION, CONDITION_MEANINGS } from '../../../../src/api/conditions.ts';
 import { MAINTENANCE_REASONS, REASONS } from '../../../../src/api/reasons.ts';
 import type { StructuralSchema } from '../../../../src/api/validation/structural-schema.ts';
@@ -13,7 +13,7 @@ import { CRD_FILES } from '../../../support/crds/crd-files.ts';
 
 const ROOT = new URL('../../../../', import.meta.url);
 
-/** Leaf by leaf, by another way than the generator's. */
+/** Lists all paths of a schema, independently of the generator. */
 function pathsOf(schema: StructuralSchema, path: string): readonly string[] {
   const inside: readonly [string, StructuralSchema][] = [
     ...(schema.items ? [[`${path}[]`, schema.items] as [string, StructuralSchema]] : []),
@@ -26,8 +26,8 @@ function pathsOf(schema: StructuralSchema, path: string): readonly string[] {
 }
 
 function section(text: string, heading: string): string {
-  const [, after = ''] = text.split(`\n## ${heading}\n`);
-  return after.split('\n## ')[0] ?? '';
+  const [, after = ''] = text.split(`## ${heading}\n`);
+  return after.split('\n##')[0] ?? '';
 }
 
 function rowsOf(text: string): readonly (readonly string[])[] {
@@ -42,25 +42,33 @@ function rowsOf(text: string): readonly (readonly string[])[] {
     );
 }
 
-describe('docs/reference/api.md', () => {
-  const { path, text } = generateDocs(ROOT);
+describe('the API reference', () => {
+  const files = generateDocs(ROOT);
+  const pageOf = (name: string) =>
+    files.find(({ path }) => path.endsWith(`/${name.toLowerCase()}.md`))?.text ?? '';
+  const text = pageOf('api');
 
-  it('is what the CRDs and the reasons say', () => {
-    const committed = readFileSync(new URL(path, ROOT), 'utf8');
-    expect(committed === text, `${path} is out of date: run \`npm run generate\``).to.equal(true);
+  it('is up to date', () => {
+    expect(staleFiles(ROOT, files), 'run `npm run generate`').to.deep.equal([]);
   });
 
   for (const { kind, schema } of CRD_FILES) {
-    it(`has every field of ${kind} once, with what it is`, () => {
-      const rows = rowsOf(section(text, kind)).filter((row) => row.length !== 3);
-      const expected = pathsOf(schema, '').filter((each) => each !== 'metadata');
-      expect(rows.map(([name]) => name)).to.deep.equal(expected.map(code));
+    it(`has every field of ${kind} once, on its page or in a linked type`, () => {
+      const rows = rowsOf(pageOf(kind)).filter((row) => row.length === 3);
+      const paths = rows.flatMap(([path = '', type = '']) => {
+        const [, linked = ''] = /^\[(\w+)\]/.exec(type) ?? [];
+        return [path, ...rowsOf(section(text, linked)).map(([name]) => `${path}[].${name}`)];
+      });
+      const expected = pathsOf(schema, '').filter(
+        (path) => !/^(apiVersion|kind|metadata|spec|status)$|\]$/.test(path),
+      );
+      expect(paths.map((path) => path.replaceAll('`', ''))).to.have.members(expected);
       for (const row of rows) expect(row.at(-1), row[0]).to.match(/^[A-Z].*\.$/);
     });
   }
 
   it('has every reason of a condition', () => {
-    const rows = rowsOf(section(text, 'Reasons of conditions'));
+    const rows = rowsOf(section(text, 'Condition reasons'));
     const words = Object.keys({ ...REASONS, ...MAINTENANCE_REASONS });
     expect(rows.map(([name]) => name)).to.deep.equal(words.map(code));
   });
@@ -73,9 +81,7 @@ describe('docs/reference/api.md', () => {
         // These two are there only while they are True.
         const momentary = type === 'Reconciling' || type === 'Stalled';
         expect(Object.keys(statuses)).to.deep.equal(momentary ? ['True'] : ['True', 'False', 'Unknown']);
-        for (const [status, meaning] of Object.entries(statuses)) {
-          expect(section(text, kind)).to.include(`| \`${type}\` | ${status} | ${meaning} |`);
-        }
+        expect(pageOf(kind)).to.include([code(type), ...Object.values(statuses)].join(' | '));
       }
     }
   });
@@ -95,7 +101,7 @@ describe('the documentation of a field', () => {
     required: ['name', 'mode'],
     description: 'All of it.',
     properties: {
-      name: { type: 'string', maxLength: 8, description: 'Its name.' },
+      name: { type: 'string', minLength: 1, maxLength: 8, description: 'Its name.' },
       mode: { type: 'string', enum: ['On', 'Off'], default: 'On', description: 'How.' },
       limits: {
         type: 'array',
@@ -106,6 +112,7 @@ describe('the documentation of a field', () => {
       share: {
         type: 'object',
         default: { cpu: 4 },
+        properties: {},
         'x-kubernetes-validations': [
           { rule: 'has(self.cpu)', message: 'must have `cpu`' },
           { rule: 'self.cpu > 0', message: 'must be above 0' },
@@ -115,49 +122,31 @@ describe('the documentation of a field', () => {
   };
   const fields = fieldsOf(schema, 'spec');
 
-  it('is found by path, entries of lists included', () => {
-    expect(fields.map(({ path }) => path)).to.deep.equal([
-      'spec',
-      'spec.name',
-      'spec.mode',
-      'spec.limits',
-      'spec.limits[]',
-      'spec.share',
+  it('has the type with its bounds, and the default or that it is required', () => {
+    expect(fields.map(({ path, type, description }) => [path, type, description.trim()])).to.deep.equal([
+      ['spec.name', 'string(1..8)', 'Its name. Required.'],
+      ['spec.mode', 'On, Off', 'How. Defaults to `On`.'],
+      ['spec.limits', 'integer(1..9)[0..3]', 'Defaults to `[ 1, 2 ]`.'],
+      ['spec.share', 'object', 'Defaults to `{ cpu: 4 }`.'],
     ]);
   });
 
-  it('says what a manifest has to have: with a default it needs nothing', () => {
-    expect(fields.filter(({ required }) => required).map(({ path }) => path)).to.deep.equal(['spec.name']);
-    expect(fields.flatMap((field) => field.default ?? [])).to.deep.equal(['On', '[ 1, 2 ]', '{ cpu: 4 }']);
+  it('has the validation rules of an object', () => {
+    expect(fields.flatMap(({ constraints }) => constraints)).to.deep.equal([
+      'must have `cpu`',
+      'must be above 0',
+    ]);
   });
 
-  it('says what is allowed by bounds, words and the messages of rules', () => {
-    expect(fields.map(({ allowed }) => allowed)).to.deep.equal([
-      [],
-      ['at most 8 characters'],
-      ["'On' or 'Off'"],
-      ['at most 3 items'],
-      ['from 1 to 9'],
-      ['must have `cpu`', 'above 0'],
-    ]);
-    expect(fields.map(({ type }) => type)).to.deep.equal([
-      'object',
-      'string',
-      'string',
-      'list of integers',
-      'integer',
-      'object',
-    ]);
+  it('is shared only if it is the same in every kind', () => {
+    const one = fieldsOf(schema, 'spec.windows[]');
+    const other = one.map((field, index) => (index === 0 ? { ...field, type: 'integer' } : field));
+    expect(sharedTypesOf([one, other]).flatMap((type) => type.fields)).to.deep.equal(one.slice(1));
   });
 
   it('stays in its cell', () => {
     expect(table(['A', 'B'], [['one | two', 'three\nfour']])).to.equal(
       '| A | B |\n| --- | --- |\n| one \\| two | three four |',
     );
-  });
-
-  it('is not made up for a CRD without spec or status', () => {
-    const definition = { kind: 'Widget', plural: 'widgets', shortNames: [], columns: [], schema };
-    expect(() => kindSection(definition, {})).to.throw('Widget');
   });
 });
