@@ -3,9 +3,8 @@ import type { Guest } from './cluster.ts';
 import type { WeightImbalance } from './imbalance.ts';
 import { skippedGuest } from './movable-guests.ts';
 import { compareGuests, compareNames } from './order.ts';
-import type { Participant } from './participant.ts';
 import type { BalanceSettings, SkippedGuest } from './plan.ts';
-import { cpuMhz, freeOf, guestCpuMhz, guestWeight, type WeightShares } from './weight.ts';
+import { cpuMhz, freeOf, guestCpuMhz, guestWeight, type Participant, type WeightShares } from './weight.ts';
 
 export interface CslbMove {
   readonly guest: Guest;

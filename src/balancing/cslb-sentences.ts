@@ -3,9 +3,8 @@ import { type CslbMove, type CslbSituation, isAboveLimit, limitOf } from './cslb
 import type { WeightImbalance } from './imbalance.ts';
 import { RESOURCE_NAMES } from './load-sentences.ts';
 import { describeSlightGain } from './minimum-gain.ts';
-import type { Participant } from './participant.ts';
 import type { SkippedGuest } from './plan.ts';
-import { freeOf } from './weight.ts';
+import { freeOf, type Participant } from './weight.ts';
 import type { CslbChoice } from './worthwhile-moves.ts';
 
 /** Explains the choice of guest, source and target. */

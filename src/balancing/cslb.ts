@@ -15,16 +15,14 @@ import { imbalanceOf, isBalanced } from './imbalance.ts';
 import { sortGuests } from './movable-guests.ts';
 import { assessNodes, type NodePart } from './node-assessment.ts';
 import { measureOvercommitment, overcommitmentBlock } from './overcommitment.ts';
-import { findParticipants, type Participant } from './participant.ts';
 import { findPlacementProblems } from './placement-problems.ts';
 import type { BalanceSettings, NodeRole, Plan } from './plan.ts';
-import { plannedLoads } from './prediction.ts';
 import { dependsOnOtherGuests } from './rules/rule-types.ts';
 import { whatIsUndecided } from './sufficiency.ts';
 import { targetBlock, whyNotATarget } from './target-block.ts';
 import { findViolations } from './violations.ts';
-import { weightShares } from './weight.ts';
-import { chooseWorthwhileMoves } from './worthwhile-moves.ts';
+import { findParticipants, type Participant, weightShares } from './weight.ts';
+import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
 
 /**
  * Plans one run of CSLB. The order of the lists in the cluster and in the settings does not change the plan.

@@ -1,16 +1,18 @@
 import {
   type Cluster,
+  type ClusterNode,
   type Guest,
+  guestRoomBytes,
   hasHugepages,
   type Load,
   type OnlineNode,
   withFigures,
 } from './cluster.ts';
-import { memoryDemandBytes } from './optimize/unit.ts';
 
 const NO_LOAD: Load = { busyCpus: 0, memoryBytes: 0 };
-/** A cap far above any real machine, which keeps sums finite whatever Proxmox reports. */
+/** These caps are far above any real machine. They keep sums finite whatever Proxmox reports. */
 const MOST_CPUS = 1e9;
+export const MOST_BYTES = 1e18;
 
 export function presentLoad(guest: Guest): Load {
   if (guest.status === 'stopped') return NO_LOAD;
@@ -55,4 +57,36 @@ export function withSwappedMemory(cluster: Cluster): Cluster {
   return withFigures(cluster, ({ figures: { memoryUsedBytes, swappedBytes = 0 } }) => ({
     memoryUsedBytes: memoryUsedBytes + swappedBytes,
   }));
+}
+
+/** Returns the memory that the guest frees on its source and uses on its target, or 0 if it is stopped. */
+export function memoryDemandBytes(guest: Guest): number {
+  if (guest.status === 'stopped') return 0;
+  if (hasHugepages(guest)) return roomDemandBytes(guest);
+  return Math.min(MOST_BYTES, guest.memoryHostBytes > 0 ? guest.memoryHostBytes : guest.memoryBytes);
+}
+
+/** Returns the memory that must be free on the guest's target, or 0 if the guest is stopped. */
+export function roomDemandBytes(guest: Guest): number {
+  return guest.status === 'stopped' ? 0 : Math.min(MOST_BYTES, guestRoomBytes(guest));
+}
+
+/** Returns the nodes with the load of the given guests added. */
+export function nodesWith(guests: readonly Guest[], nodes: readonly ClusterNode[]): readonly ClusterNode[] {
+  const byNode = Map.groupBy(guests, ({ node }) => node);
+  return nodes.map((node) =>
+    (byNode.get(node.name) ?? []).reduce((loaded, guest) => loadedWith(guest, loaded), node),
+  );
+}
+
+/** Returns the node with the guest's load added. */
+export function loadedWith(guest: Guest, node: ClusterNode): ClusterNode {
+  if (node.availability !== 'Online') return node;
+  const { cpuUsedShare, cpuThreads, memoryUsedBytes } = node.figures;
+  const figures = {
+    ...node.figures,
+    cpuUsedShare: cpuUsedShare + (guest.cpuUsedShare * guest.cpuCount) / Math.max(1, cpuThreads),
+    memoryUsedBytes: memoryUsedBytes + guest.memoryBytes,
+  };
+  return { ...node, figures };
 }

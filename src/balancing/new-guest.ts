@@ -1,6 +1,7 @@
 import { cloneRefusals } from './clone.ts';
-import { type Cluster, type ClusterNode, examined, type Guest, onlineNodes } from './cluster.ts';
+import { type Cluster, examined, type Guest, onlineNodes } from './cluster.ts';
 import type { ExaminedGuest } from './guest-examination.ts';
+import { nodesWith } from './load.ts';
 import { compareGuests, compareNames } from './order.ts';
 import type { BalanceSettings } from './plan.ts';
 
@@ -120,26 +121,6 @@ export function withStoppedRunning(expected: ExpectedGuest): ExpectedGuest {
     .filter(({ status, template }) => status === 'stopped' && !template)
     .map((guest) => ({ ...guest, cpuUsedShare, memoryBytes: guest.memoryMaxBytes }));
   return { ...expected, cluster: { ...cluster, nodes: nodesWith(stopped, cluster.nodes) } };
-}
-
-/** Returns the nodes with the load of the given guests added. */
-export function nodesWith(guests: readonly Guest[], nodes: readonly ClusterNode[]): readonly ClusterNode[] {
-  const byNode = Map.groupBy(guests, ({ node }) => node);
-  return nodes.map((node) =>
-    (byNode.get(node.name) ?? []).reduce((loaded, guest) => loadedWith(guest, loaded), node),
-  );
-}
-
-/** Returns the node with the guest's load added. */
-export function loadedWith(guest: Guest, node: ClusterNode): ClusterNode {
-  if (node.availability !== 'Online') return node;
-  const { cpuUsedShare, cpuThreads, memoryUsedBytes } = node.figures;
-  const figures = {
-    ...node.figures,
-    cpuUsedShare: cpuUsedShare + (guest.cpuUsedShare * guest.cpuCount) / Math.max(1, cpuThreads),
-    memoryUsedBytes: memoryUsedBytes + guest.memoryBytes,
-  };
-  return { ...node, figures };
 }
 
 /** Returns a VMID that no guest, rule or exclusion uses. */

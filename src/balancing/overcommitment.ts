@@ -2,7 +2,7 @@ import type { TargetBlock } from './block.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from './cluster.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 import { isOpen } from './exclusions.ts';
-import { memoryDemandBytes } from './optimize/unit.ts';
+import { memoryDemandBytes } from './load.ts';
 import type { BalanceSettings, PlacementSettings } from './plan.ts';
 
 /**

@@ -1,9 +1,9 @@
 import type { Guest } from './cluster.ts';
 import { indexCluster } from './cluster-index.ts';
+import { memoryDemandBytes } from './load.ts';
 import type { ExpectedGuest } from './new-guest.ts';
 import { chooseNodes, type NodeChoice } from './optimize/choose-node.ts';
 import type { TimeCheck } from './optimize/search.ts';
-import { memoryDemandBytes } from './optimize/unit.ts';
 import type { BalanceSettings } from './plan.ts';
 import { dependsOnOtherGuests } from './rules/rule-types.ts';
 

@@ -2,10 +2,10 @@ import { standsFor } from '../lib/shortened-text.ts';
 import { describeGuestBlock, describeTargetBlock } from './block.ts';
 import { type Cluster, type Guest, hasHugepages } from './cluster.ts';
 import { indexCluster } from './cluster-index.ts';
-import { copiedBytes } from './disk-room.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from './plan.ts';
 import { ownTargetBlock, targetBlock } from './target-block.ts';
+import { copiedBytes } from './volumes.ts';
 import { withoutZfsCache } from './zfs-cache.ts';
 
 /**

@@ -1,8 +1,9 @@
 import { withoutRepairs } from './capacity/find-room.ts';
 import { type Cluster, type Guest, onlineNodes } from './cluster.ts';
 import { indexCluster } from './cluster-index.ts';
+import { loadedWith } from './load.ts';
 import { sortGuests } from './movable-guests.ts';
-import { type ExpectedGuest, loadedWith } from './new-guest.ts';
+import type { ExpectedGuest } from './new-guest.ts';
 import { currentAssignment, moveUnit } from './optimize/assignment.ts';
 import { at } from './optimize/figures.ts';
 import { overfullOf } from './optimize/full-nodes.ts';

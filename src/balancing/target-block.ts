@@ -10,7 +10,6 @@ import {
 } from './cluster.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 import { cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
-import { fullStorage } from './disk-room.ts';
 import { isDrained, isExcludedNode } from './exclusions.ts';
 import type { ExaminedGuest, HardwareNeeds } from './guest-examination.ts';
 import { haTargetBlock } from './ha-placement.ts';
@@ -19,7 +18,7 @@ import type { Placement } from './placement.ts';
 import { placementTargetBlock } from './placement-block.ts';
 import type { BalanceSettings } from './plan.ts';
 import { vouchesForNode } from './rules/rule-types.ts';
-import { isLocal } from './volumes.ts';
+import { fullStorage, isLocal } from './volumes.ts';
 
 /** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
 export const TARGET_UPTIME_SECONDS = 300;

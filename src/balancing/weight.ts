@@ -1,4 +1,7 @@
 import type { Guest, NodeFigures } from './cluster.ts';
+import { type Cluster, type OnlineNode, onlineNodes } from './cluster.ts';
+import { isExcludedNode } from './exclusions.ts';
+import { compareNames } from './order.ts';
 import type { BalanceSettings, Resource } from './plan.ts';
 
 /** How much CPU and memory count in a weight. The two add up to 1. */
@@ -124,4 +127,26 @@ export function roundHalfEven(value: number): number {
   if (fraction < 0.5) return below;
   if (fraction > 0.5) return below + 1;
   return below % 2 === 0 ? below : below + 1;
+}
+
+/** A node that takes part in balancing: it is online, has stats and is not excluded. */
+export interface Participant extends NodeWeight {
+  readonly node: OnlineNode;
+  readonly load: NodeLoad;
+  /** The node's running guests that may move. */
+  readonly movable: readonly Guest[];
+}
+
+/** Returns the participating nodes with their weights, sorted by name. */
+export function findParticipants(
+  cluster: Cluster,
+  { exclusions }: BalanceSettings,
+  movable: ReadonlyMap<string, readonly Guest[]>,
+  shares: WeightShares,
+): readonly Participant[] {
+  const participants = onlineNodes(cluster)
+    .filter(({ name }) => !isExcludedNode(name, exclusions))
+    .sort((left, right) => compareNames(left.name, right.name))
+    .map((node) => ({ node, load: nodeLoad(node.figures), movable: movable.get(node.name) ?? [] }));
+  return weighNodes(participants, shares);
 }

@@ -1,7 +1,11 @@
-import { type CslbMove, type CslbSituation, chooseMoves } from './cslb-moves.ts';
+import { guestRoomBytes } from './cluster.ts';
+import { type CslbMove, type CslbSituation, chooseMoves, isAboveLimit } from './cslb-moves.ts';
 import type { WeightImbalance } from './imbalance.ts';
+import { imbalanceOf, isBalanced } from './imbalance.ts';
 import { isSlightGain } from './minimum-gain.ts';
-import { type Outlook, withoutSetbacks } from './prediction.ts';
+import { usedShares } from './node-assessment.ts';
+import type { PlannedLoad, Resource } from './plan.ts';
+import { cpuMhz, guestCpuMhz, type NodeLoad, type Participant, weighNodes } from './weight.ts';
 
 /** The moves that CSLB makes. If there are none, the other fields describe the rejected moves. */
 export interface CslbChoice extends Outlook {
@@ -39,4 +43,93 @@ export function chooseWorthwhileMoves(situation: CslbSituation): CslbChoice {
     }));
   }
   return { moves: [], predicted: imbalance, slight, setbacks: first };
+}
+
+/** A list of moves and the imbalance that they would leave. */
+interface Outlook {
+  readonly moves: readonly CslbMove[];
+  readonly predicted: WeightImbalance;
+}
+
+/**
+ * If a move turns its target into a source for the next plan, the target's new weight must be below this
+ * fraction of the source's old weight. Loads vary between evaluations, so a larger fraction would let a guest
+ * bounce between equal nodes forever.
+ */
+const RELIEF_SHARE = 0.5;
+
+/**
+ * Removes moves that only shift the load to another node, or all moves if they would not lower the imbalance.
+ * This prevents the next plan from reverting them.
+ */
+function withoutSetbacks(moves: readonly CslbMove[], situation: CslbSituation): Outlook {
+  const { imbalance } = situation;
+  if (moves.length === 0) return { moves, predicted: imbalance };
+  const after = predictNodes(moves, situation);
+  const predicted = imbalanceOf(after, imbalance.tolerance);
+  const isHeavy = (node: Participant) =>
+    !isBalanced(predicted) && isAboveLimit(node, predicted, after.length);
+  const heavy = new Map(after.filter(isHeavy).map(({ node, weight }) => [node.name, weight]));
+  const lasting = moves.filter(
+    ({ source, target }) => (heavy.get(target.node.name) ?? 0) < source.weight * RELIEF_SHARE,
+  );
+  if (lasting.length < moves.length) return withoutSetbacks(lasting, situation);
+  const falls = (predicted.value ?? 0) < (imbalance.value ?? 0);
+  return falls ? { moves, predicted } : { moves: [], predicted: imbalance };
+}
+
+/** Returns the predicted load of each source and target, by node name. */
+export function plannedLoads(
+  moves: readonly CslbMove[],
+  situation: CslbSituation,
+): ReadonlyMap<string, PlannedLoad> {
+  const moved = new Set(moves.flatMap(({ source, target }) => [source.node.name, target.node.name]));
+  const planned = predictNodes(moves, situation).flatMap(({ node, load, weight }, position) => {
+    const known = situation.participants[position]?.load;
+    if (known === undefined || !moved.has(node.name)) return [];
+    const { cpuUsedShare, memoryUsedShare } = usedShares(node);
+    const { cpuThreads, memoryTotalBytes } = node.figures;
+    const after = (share: number | undefined, resource: Resource, capacity: number) =>
+      share === undefined
+        ? undefined
+        : Math.max(0, share + (load[resource].used - known[resource].used) / capacity);
+    const shares = {
+      cpuUsedShare: after(cpuUsedShare, 'cpu', cpuMhz(node.figures) * cpuThreads),
+      memoryUsedShare: after(memoryUsedShare, 'memory', memoryTotalBytes),
+    };
+    return [[node.name, { ...shares, weight }] as const];
+  });
+  return new Map(planned);
+}
+
+/**
+ * Predicts the nodes after the moves. Each move shifts the guest's memory and all its busy CPUs, at the
+ * source's clock speed, although CSLB's own formula counts every guest as one CPU. The KSM stats stay
+ * unchanged, because it is unknown which pages the guest shares.
+ */
+function predictNodes(
+  moves: readonly CslbMove[],
+  { participants, shares }: CslbSituation,
+): readonly Participant[] {
+  const loads = new Map(participants.map(({ node, load }) => [node.name, load]));
+  for (const { guest, source, target } of moves) {
+    const cpu = guest.cpuCount * guestCpuMhz(guest, cpuMhz(source.node.figures));
+    const memory = guestRoomBytes(guest);
+    const add = ({ node, load }: Participant, sign: number) =>
+      loads.set(node.name, changed(loads.get(node.name) ?? load, { cpu: sign * cpu, memory: sign * memory }));
+    add(source, -1);
+    add(target, 1);
+  }
+  return weighNodes(
+    participants.map((each) => ({ ...each, load: loads.get(each.node.name) ?? each.load })),
+    shares,
+  );
+}
+
+// The result is clamped at 0, because node and guest loads are measured differently.
+function changed({ cpu, memory }: NodeLoad, more: Readonly<Record<Resource, number>>): NodeLoad {
+  return {
+    cpu: { ...cpu, used: Math.max(0, cpu.used + more.cpu) },
+    memory: { ...memory, used: Math.max(0, memory.used + more.memory) },
+  };
 }

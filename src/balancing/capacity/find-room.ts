@@ -1,5 +1,6 @@
 import { type Cluster, type Guest, onlineNodes } from '../cluster.ts';
 import { type ClusterIndex, indexCluster } from '../cluster-index.ts';
+import { roomDemandBytes } from '../load.ts';
 import { sortGuests } from '../movable-guests.ts';
 import { type Assignment, currentAssignment } from '../optimize/assignment.ts';
 import { complete } from '../optimize/complete.ts';
@@ -10,7 +11,7 @@ import type { Step } from '../optimize/migration-order.ts';
 import { buildProblem, type Problem } from '../optimize/problem.ts';
 import { createSearch, type TimeCheck } from '../optimize/search.ts';
 import { searchRound } from '../optimize/search-round.ts';
-import { formUnits, roomDemandBytes, type Unit, unitGuests } from '../optimize/unit.ts';
+import { formUnits, type Unit, unitGuests } from '../optimize/unit.ts';
 import type { BalanceSettings } from '../plan.ts';
 import { isExclusive, keepsTogether } from '../rules/rule-types.ts';
 import type { PriorMigration, Restart } from './verdict.ts';

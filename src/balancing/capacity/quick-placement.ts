@@ -1,7 +1,8 @@
 import { describeTargetBlock } from '../block.ts';
 import { type Guest, guestRoomBytes, type OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
-import { memoryDemandBytes, unitGuests } from '../optimize/unit.ts';
+import { memoryDemandBytes } from '../load.ts';
+import { unitGuests } from '../optimize/unit.ts';
 import { placementTargetBlock, ruleForbidding } from '../placement-block.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { ownTargetBlock } from '../target-block.ts';

@@ -1,6 +1,6 @@
 import { someOf } from '../../lib/listing.ts';
 import { guestRoomBytes } from '../cluster.ts';
-import { memoryDemandBytes } from '../optimize/unit.ts';
+import { memoryDemandBytes } from '../load.ts';
 import { placementTargetBlock } from '../placement-block.ts';
 import type { KnownCluster } from './known-cluster.ts';
 import { lastingObstacle, openNodes } from './quick-placement.ts';

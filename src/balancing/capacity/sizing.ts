@@ -1,5 +1,5 @@
 import { type Cluster, type Guest, guestRoomBytes, onlineNodes, withFigures } from '../cluster.ts';
-import { memoryDemandBytes } from '../optimize/unit.ts';
+import { memoryDemandBytes } from '../load.ts';
 
 /** How much memory the failover check assumes for each guest. */
 export interface Sizing {

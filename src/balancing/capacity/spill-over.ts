@@ -1,7 +1,7 @@
 import { type Cluster, guestRoomBytes, type OnlineNode, onlineNodes } from '../cluster.ts';
 import { indexCluster } from '../cluster-index.ts';
 import { guestBlock } from '../guest-block.ts';
-import { memoryDemandBytes } from '../optimize/unit.ts';
+import { memoryDemandBytes } from '../load.ts';
 import type { BalanceSettings } from '../plan.ts';
 import { memoryRoomBytes, targetBlock } from '../target-block.ts';
 import type { PriorMigration } from './verdict.ts';

@@ -1,10 +1,9 @@
 import { type Cluster, type ClusterNode, type Guest, guestRoomBytes, onlineNodes } from '../cluster.ts';
 import { isOpen } from '../exclusions.ts';
 import type { HaSchedulerName } from '../high-availability.ts';
-import { nodesWith } from '../new-guest.ts';
+import { memoryDemandBytes, nodesWith } from '../load.ts';
 import { hasCapacity } from '../optimize/problem.ts';
 import { createSearch, type TimeCheck } from '../optimize/search.ts';
-import { memoryDemandBytes } from '../optimize/unit.ts';
 import { findRoom } from './find-room.ts';
 import { recoverByHa } from './ha-recovery.ts';
 import type { HaCounting } from './ha-scheduler.ts';

@@ -7,7 +7,7 @@ import {
   onlineNodes,
   withFigures,
 } from '../cluster.ts';
-import { memoryDemandBytes } from '../optimize/unit.ts';
+import { memoryDemandBytes } from '../load.ts';
 
 export interface NewNode {
   readonly memoryBytes: number;

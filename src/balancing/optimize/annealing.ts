@@ -1,9 +1,9 @@
 import { type Assignment, cloneAssignment, copyAssignment, currentAssignment } from './assignment.ts';
 import { at } from './figures.ts';
 import type { LoadGoal } from './load-goal.ts';
+import { totalPenalty } from './load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, type Worth, worthOf } from './objective.ts';
 import { changeAtRandom, movedUnits, type Walk } from './random-change.ts';
-import { totalPenalty } from './relief.ts';
 import type { Search } from './search.ts';
 
 /**

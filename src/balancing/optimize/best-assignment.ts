@@ -1,11 +1,10 @@
 import { type Assignment, currentAssignment, moveUnit } from './assignment.ts';
 import { at, columnOf } from './figures.ts';
-import { findLoadGoal } from './load-goal.ts';
+import { findLoadGoal, totalPenalty } from './load-goal.ts';
 import { type Migration, type MigrationOrder, orderMigrations, reachedBy } from './migration-order.ts';
 import { holdContainers, withoutNeedlessRestarts } from './needless-restarts.ts';
 import { isBetter, isSatisfied, isWorthwhile, worthOf } from './objective.ts';
 import { aimAbove, type Problem } from './problem.ts';
-import { totalPenalty } from './relief.ts';
 import { createSearch, type Search, type TimeCheck } from './search.ts';
 import { searchRound } from './search-round.ts';
 import { smallestSpread } from './smallest-spread.ts';

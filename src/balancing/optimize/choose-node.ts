@@ -2,14 +2,9 @@ import type { TargetBlock } from '../block.ts';
 import { describeTargetBlock } from '../block.ts';
 import type { ClusterNode, OnlineNode } from '../cluster.ts';
 import { indexCluster } from '../cluster-index.ts';
+import { loadedWith } from '../load.ts';
 import { sortGuests } from '../movable-guests.ts';
-import {
-  type ExpectedGuest,
-  expectAnother,
-  loadedWith,
-  withGuestOn,
-  withStoppedRunning,
-} from '../new-guest.ts';
+import { type ExpectedGuest, expectAnother, withGuestOn, withStoppedRunning } from '../new-guest.ts';
 import { usedShares } from '../node-assessment.ts';
 import { compareNames, inOrder } from '../order.ts';
 import { placementTargetBlock } from '../placement-block.ts';

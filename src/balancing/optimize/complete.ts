@@ -2,10 +2,10 @@ import { brokenSeparation, isMisplaced, moveUnit, unmetChange, unpreferredChange
 import { countBroken } from './counted-rules.ts';
 import { at } from './figures.ts';
 import { type Completion, makeBestMove, type ScoredMove } from './greedy-move.ts';
+import { reliefOf } from './load-goal.ts';
 import { placeByMakingRoom } from './make-room.ts';
 import { mayMoveUnit } from './may-move.ts';
 import { isTolerable, isWithinAims } from './objective.ts';
-import { reliefOf } from './relief.ts';
 
 /**
  * Improves an assignment with greedy moves. It moves guests off forbidden nodes, separates guests that must

@@ -1,6 +1,6 @@
 import type { OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
-import { copiedBytes, diskRoomBytes } from '../disk-room.ts';
+import { copiedBytes, diskRoomBytes } from '../volumes.ts';
 import { at } from './figures.ts';
 import { type Unit, unitGuests } from './unit.ts';
 

@@ -1,7 +1,7 @@
 import { type Assignment, moveUnit, unpreferredChange } from './assignment.ts';
 import { at } from './figures.ts';
+import { type Balancing, mostReliefOf, penaltyOf, penaltyWith } from './load-goal.ts';
 import { mayMoveUnit } from './may-move.ts';
-import { type Balancing, mostReliefOf, penaltyOf, penaltyWith } from './relief.ts';
 import type { Search } from './search.ts';
 import { MIGRATION_COST_BYTES } from './unit.ts';
 

@@ -1,5 +1,6 @@
 import type { Cluster, OnlineNode } from '../cluster.ts';
 import { indexCluster } from '../cluster-index.ts';
+import { memoryDemandBytes } from '../load.ts';
 import { sortGuests } from '../movable-guests.ts';
 import { assessNodes, type NodePart } from '../node-assessment.ts';
 import { whyDrainImpossible } from '../node-problems.ts';
@@ -30,7 +31,7 @@ import {
   wasWellWithinTolerance,
 } from './spread.ts';
 import { explainStayingGuests } from './staying-guests.ts';
-import { formUnits, memoryDemandBytes } from './unit.ts';
+import { formUnits } from './unit.ts';
 
 /**
  * Plans the cheapest migrations that repair rules, drain nodes, relieve full nodes and bring all weighted

@@ -1,6 +1,7 @@
 import type { Cluster, OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
 import { isDrained, isExcludedNode } from '../exclusions.ts';
+import { memoryDemandBytes, roomDemandBytes } from '../load.ts';
 import { compareGuests, compareNames } from '../order.ts';
 import { measureOvercommitment } from '../overcommitment.ts';
 import type { BalanceSettings } from '../plan.ts';
@@ -13,14 +14,7 @@ import { countMisplaced, ruleAgainst } from './must-leave.ts';
 import { loadsWithStopped, type ResourceLoad, reliefMarks, resourceLoads } from './resource-load.ts';
 import { findRules, type Rules } from './rules.ts';
 import { smallestSpread } from './smallest-spread.ts';
-import {
-  memoryDemandBytes,
-  migrationCostBytes,
-  roomDemandBytes,
-  sumsOf,
-  type Unit,
-  unitGuests,
-} from './unit.ts';
+import { migrationCostBytes, sumsOf, type Unit, unitGuests } from './unit.ts';
 
 /**
  * The input of the search. Nodes and units are identified by their indexes in `nodes` and `units`, and most

@@ -1,9 +1,8 @@
 import { type Assignment, moveUnit, unmetChange, unpreferredChange } from './assignment.ts';
 import { at } from './figures.ts';
-import { type LoadGoal, setLevel } from './load-goal.ts';
+import { type LoadGoal, reliefOf, setLevel, totalPenalty } from './load-goal.ts';
 import { mayMoveUnit } from './may-move.ts';
 import type { Step } from './migration-order.ts';
-import { reliefOf, totalPenalty } from './relief.ts';
 import { type Random, randomBelow } from './search.ts';
 
 /** The probabilities of a level change and of an exchange. All other changes move a single unit. */

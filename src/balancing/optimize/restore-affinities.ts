@@ -2,9 +2,9 @@ import { isMisplaced, moveUnit } from './assignment.ts';
 import { type CountedRule, countBroken, guestsOf } from './counted-rules.ts';
 import { at } from './figures.ts';
 import type { Completion } from './greedy-move.ts';
+import { reliefOf } from './load-goal.ts';
 import { gatherByMakingRoom } from './make-room.ts';
 import { mayBeWithoutRoom, mayMoveUnit } from './may-move.ts';
-import { reliefOf } from './relief.ts';
 import type { Rule } from './rules.ts';
 
 /**

@@ -1,7 +1,8 @@
-import { type Guest, guestRoomBytes, hasHugepages } from '../cluster.ts';
+import type { Guest } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
-import { copiedBytes } from '../disk-room.ts';
+import { MOST_BYTES, memoryDemandBytes } from '../load.ts';
 import { compareGuests } from '../order.ts';
+import { copiedBytes } from '../volumes.ts';
 
 /** The guests that one migration moves: a guest and the companions that Proxmox HA moves along. */
 export interface Unit {
@@ -40,21 +41,6 @@ const RESTART_COST_BYTES = 4 * 2 ** 30;
 /** Whether the guest is down while it migrates. */
 export function mustRestart({ type, status }: Guest): boolean {
   return type === 'lxc' && status !== 'stopped';
-}
-
-/** A cap far above any real machine, which keeps sums finite whatever Proxmox reports. */
-const MOST_BYTES = 1e18;
-
-/** Returns the memory that the guest frees on its source and uses on its target, or 0 if it is stopped. */
-export function memoryDemandBytes(guest: Guest): number {
-  if (guest.status === 'stopped') return 0;
-  if (hasHugepages(guest)) return roomDemandBytes(guest);
-  return Math.min(MOST_BYTES, guest.memoryHostBytes > 0 ? guest.memoryHostBytes : guest.memoryBytes);
-}
-
-/** Returns the memory that must be free on the guest's target, or 0 if the guest is stopped. */
-export function roomDemandBytes(guest: Guest): number {
-  return guest.status === 'stopped' ? 0 : Math.min(MOST_BYTES, guestRoomBytes(guest));
 }
 
 /** Returns the cost of the guest's migration: the bytes to copy, its downtime, and a fixed amount. */

@@ -2,8 +2,8 @@ import { unmetChange } from './assignment.ts';
 import { rulesOf } from './counted-rules.ts';
 import { at } from './figures.ts';
 import { keepsMarks, relievedBy } from './full-nodes.ts';
+import { type Balancing, reliefOf } from './load-goal.ts';
 import { mayMigrate } from './may-move.ts';
-import { type Balancing, reliefOf } from './relief.ts';
 
 /** The units that have not reached their desired node yet, with the current effect of migrating each. */
 export interface WaitingUnits {

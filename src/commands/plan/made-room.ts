@@ -1,5 +1,6 @@
 import type { ClusterIndex } from '../../balancing/cluster-index.ts';
-import { memoryDemandBytes, unitGuests } from '../../balancing/optimize/unit.ts';
+import { memoryDemandBytes } from '../../balancing/load.ts';
+import { unitGuests } from '../../balancing/optimize/unit.ts';
 import type { UsedShares } from '../../balancing/plan.ts';
 import type { RoomForGuest, RoomMigration } from '../../balancing/room-for-guest.ts';
 import { localDisks } from '../../balancing/volumes.ts';
