@@ -1,5 +1,4 @@
 import { isIP } from 'node:net';
-
 import { type Clock, scaledClock, systemClock } from '../src/lib/clock.ts';
 import { type Logger, silentLogger } from '../src/lib/logger.ts';
 import { createRandom } from '../src/lib/random.ts';
@@ -7,6 +6,7 @@ import { createAccounts } from './access/accounts.ts';
 import { type ClusterIdentity, createIdentity, type KeyPair } from './access/certificates.ts';
 import { createPermissions } from './access/permissions.ts';
 import { createTickets } from './access/tickets.ts';
+import { createUserConfig, type UserConfig } from './access/user-config.ts';
 import { type ClusterView, createClusterView } from './cluster-view.ts';
 import { type Control, createControl } from './control.ts';
 import { applyEvent } from './events.ts';
@@ -49,6 +49,7 @@ export interface Simulator {
   readonly clock: Clock;
   readonly cluster: ClusterView;
   readonly control: Control;
+  readonly userConfig: UserConfig;
   /** Every request so far, oldest first. */
   requests(): readonly RequestRecord[];
   /** Opens or closes the port of one node, or of all. The cluster keeps running behind closed ports. */
@@ -65,7 +66,8 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const clock = scenario.speed === 1 ? base : scaledClock(base, scenario.speed);
   const cluster = startCluster(scenario, clock.now());
   const settle = () => cluster.timeline.advanceTo(clock.now());
-  const accounts = createAccounts(scenario.users, clock.now());
+  const userConfig = createUserConfig(scenario.users);
+  const accounts = createAccounts(userConfig, clock.now());
   const tickets = createTickets();
   const faults = createFaults(createRandom(scenario.seed));
   const requests = createRequestLog();
@@ -73,13 +75,13 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const identity = options.identity ?? (await identityOf(cluster, host, clock.now()));
 
   const nodes = [...cluster.nodes.values()];
-  const context = { accounts, tickets, ...contextOf(cluster, identity) };
+  const context = { accounts, tickets, ...contextOf(cluster, identity, userConfig) };
   const listening = scenario.listen === 'perNode' ? nodes : nodes.slice(0, 1);
   const servers = listening.map((node) => ({
     node,
     server: createApiServer({
       context: { ...context, localNode: node },
-      certificate: certificateOf(identity, node.name),
+      certificate: identity.custom?.[node.name] ?? certificateOf(identity, node.name),
       clock,
       faults,
       requests,
@@ -116,6 +118,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
     clock,
     cluster: createClusterView(cluster, settle),
     control,
+    userConfig,
     requests: () => requests.all(),
     setReachable(reachable, node) {
       for (const name of node === undefined ? ports.keys() : [node]) listeners.set(name, reachable);
@@ -126,15 +129,17 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   };
 }
 
-function contextOf(cluster: Cluster, identity: ClusterIdentity) {
-  const { users, seed } = cluster.scenario;
+function contextOf(cluster: Cluster, identity: ClusterIdentity, userConfig: UserConfig) {
+  const { seed } = cluster.scenario;
   return {
     cluster,
-    permissions: createPermissions(users, (vmid) => cluster.guests.get(vmid)?.pool),
+    userConfig,
+    permissions: createPermissions(userConfig, (vmid) => cluster.guests.get(vmid)?.pool),
     random: createRandom(seed),
     certificates: {
       authority: identity.authority.certificate,
       ofNode: (node: string) => certificateOf(identity, node).certificate,
+      customOf: (node: string) => identity.custom?.[node]?.certificate,
     },
   };
 }

@@ -1,5 +1,5 @@
-import type { TokenSpecification, UserSpecification } from '../scenario/document.ts';
 import type { Caller } from './permissions.ts';
+import type { UserConfig } from './user-config.ts';
 
 /** The users and tokens, with checks for their credentials. */
 export interface Accounts {
@@ -16,21 +16,14 @@ export interface Accounts {
   revoke(id: string): void;
 }
 
-export function createAccounts(users: readonly UserSpecification[], start: number): Accounts {
-  const byName = new Map(users.map((user) => [user.name, user]));
-  const disabled = new Set(users.filter((user) => !user.enabled).map((user) => user.name));
-  const revoked = new Set<string>();
-
-  function tokenOf(user: string, token: string): TokenSpecification | undefined {
-    if (revoked.has(`${user}!${token}`)) return undefined;
-    return byName.get(user)?.tokens.find((each) => each.id === token);
-  }
+export function createAccounts(config: UserConfig, start: number): Accounts {
+  const isEnabled = (user: string) => config.user(user)?.enabled === true;
 
   return {
     verifyToken(user, token, secret, now) {
-      if (!byName.has(user)) return { reason: `no such user ('${user}')` };
-      if (disabled.has(user)) return { reason: `user '${user}' is disabled` };
-      const known = tokenOf(user, token);
+      if (!config.user(user)) return { reason: `no such user ('${user}')` };
+      if (!isEnabled(user)) return { reason: `user '${user}' is disabled` };
+      const known = config.token(user, token);
       if (!known) return { reason: `no such token '${token}' for user '${user}'` };
       if (known.expiresMs !== undefined && now >= start + known.expiresMs) {
         return { reason: `token '${token}' access expired` };
@@ -39,15 +32,18 @@ export function createAccounts(users: readonly UserSpecification[], start: numbe
       return { user, token, id: `${user}!${token}` };
     },
     hasPassword(user, password) {
-      const expected = byName.get(user)?.password;
+      const expected = config.user(user)?.password;
       return expected !== undefined && expected === password;
     },
-    secondFactor: (user) => byName.get(user)?.totp,
-    isEnabled: (user) => byName.has(user) && !disabled.has(user),
-    setEnabled(user, enabled) {
-      if (enabled) disabled.delete(user);
-      else disabled.add(user);
+    secondFactor: (user) => config.user(user)?.totp,
+    isEnabled,
+    setEnabled(name, enabled) {
+      const user = config.user(name);
+      if (user) config.setUser({ ...user, enabled });
     },
-    revoke: (id) => revoked.add(id),
+    revoke(id) {
+      const [user = '', token = ''] = id.split('!');
+      config.removeToken(user, token);
+    },
   };
 }

@@ -15,12 +15,16 @@ export interface KeyPair {
 export interface ClusterIdentity {
   readonly authority: KeyPair;
   readonly nodes: Readonly<Record<string, KeyPair>>;
+  /** Custom or ACME certificates (pveproxy-ssl.pem) by node, which these nodes serve instead of their own. */
+  readonly custom?: Readonly<Record<string, KeyPair>>;
 }
 
 export interface CertificateInformation {
   readonly authority: string;
   /** Returns a node's certificate as PEM. */
   ofNode(node: string): string;
+  /** Returns a node's custom certificate as PEM, if it has one. */
+  customOf(node: string): string | undefined;
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;

@@ -1,4 +1,5 @@
-import type { AclSpecification, TokenSpecification, UserSpecification } from '../scenario/document.ts';
+import type { AclSpecification } from '../scenario/document.ts';
+import type { UserConfig } from './user-config.ts';
 
 /** The authenticated sender of a request. */
 export interface Caller {
@@ -23,16 +24,20 @@ export interface Permissions {
 }
 
 /** The privileges of `root@pam`, limited to those that the simulated endpoints check. */
-const ALL_PRIVILEGES = [
+export const ALL_PRIVILEGES = [
   'Datastore.Allocate',
   'Datastore.AllocateSpace',
   'Datastore.Audit',
+  'Permissions.Modify',
+  'Pool.Allocate',
   'Pool.Audit',
+  'Realm.AllocateUser',
   'SDN.Audit',
   'Sys.Audit',
   'Sys.Console',
   'Sys.Modify',
   'Sys.PowerMgmt',
+  'User.Modify',
   'VM.Audit',
   'VM.Config.Disk',
   'VM.Config.Options',
@@ -46,22 +51,17 @@ const KEPT = 200_000;
  * Creates the permission checker. `poolOf` returns a guest's pool, whose privileges also apply to the guest.
  */
 export function createPermissions(
-  users: readonly UserSpecification[],
+  config: UserConfig,
   poolOf: (vmid: number) => string | undefined,
 ): Permissions {
-  const byName = new Map(users.map((user) => [user.name, user]));
-
-  function tokenOf(caller: Caller): TokenSpecification | undefined {
-    return byName.get(caller.user)?.tokens.find((token) => token.id === caller.token);
-  }
-
   function ofUser(user: string, path: string): Privileges {
     if (user === 'root@pam') return new Map(ALL_PRIVILEGES.map((privilege) => [privilege, 1]));
-    return granted(byName.get(user)?.acl ?? [], path, poolOf);
+    return granted(config.user(user)?.acl ?? [], path, poolOf);
   }
 
   // Listing guests checks each guest, so results are cached until an ACL changes.
   const known = new Map<string, Privileges>();
+  config.onChange(() => known.clear());
 
   function on(caller: Caller, path: string): Privileges {
     const key = `${caller.id} ${path}`;
@@ -76,7 +76,7 @@ export function createPermissions(
   function compute(caller: Caller, path: string): Privileges {
     const user = ofUser(caller.user, path);
     if (caller.token === undefined) return user;
-    const token = tokenOf(caller);
+    const token = config.token(caller.user, caller.token);
     if (token?.privsep === false) return user;
     return intersection(user, granted(token?.acl ?? [], path, poolOf));
   }
@@ -87,19 +87,14 @@ export function createPermissions(
       return anyOf.some((privilege) => privileges.has(privilege));
     },
     on,
-    removeAcl(path) {
-      const without = (acl: readonly AclSpecification[]) => acl.filter((entry) => entry.path !== path);
-      for (const [name, user] of byName) {
-        const tokens = user.tokens.map((token) => ({ ...token, acl: without(token.acl) }));
-        byName.set(name, { ...user, acl: without(user.acl), tokens });
-      }
-      known.clear();
-    },
+    removeAcl: (path) => config.updateAcls((acl) => acl.filter((entry) => entry.path !== path)),
     paths: () =>
-      [...byName.values()].flatMap((user) => [
-        ...user.acl.map((entry) => entry.path),
-        ...user.tokens.flatMap((token) => token.acl.map((entry) => entry.path)),
-      ]),
+      config
+        .users()
+        .flatMap((user) => [
+          ...user.acl.map((entry) => entry.path),
+          ...user.tokens.flatMap((token) => token.acl.map((entry) => entry.path)),
+        ]),
   };
 }
 

@@ -68,9 +68,11 @@ function status(call: Call) {
 }
 
 function certificates(call: Call) {
+  const custom = call.certificates.customOf(call.node.name);
   return [
     describe('pve-root-ca.pem', call.certificates.authority),
     describe('pve-ssl.pem', call.certificates.ofNode(call.node.name)),
+    ...(custom === undefined ? [] : [describe('pveproxy-ssl.pem', custom)]),
   ];
 }
 

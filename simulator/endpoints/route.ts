@@ -2,6 +2,7 @@ import type { Accounts } from '../access/accounts.ts';
 import type { CertificateInformation } from '../access/certificates.ts';
 import type { Caller, Permissions } from '../access/permissions.ts';
 import type { Tickets } from '../access/tickets.ts';
+import type { UserConfig } from '../access/user-config.ts';
 import type { Feature, Profile } from '../scenario/profile.ts';
 import type { Cluster } from '../world/cluster.ts';
 import type { Node } from '../world/node.ts';
@@ -55,6 +56,7 @@ export interface Call {
   readonly cluster: Cluster;
   readonly permissions: Permissions;
   readonly accounts: Accounts;
+  readonly userConfig: UserConfig;
   readonly tickets: Tickets;
   /** The release of the node that answers. */
   readonly profile: Profile;

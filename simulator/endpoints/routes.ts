@@ -22,10 +22,12 @@ import type { Route } from './route.ts';
 import { rrdRoutes } from './rrddata.ts';
 import { storageRoutes } from './storages.ts';
 import { taskRoutes } from './tasks.ts';
+import { userRoutes } from './users.ts';
 
 /** All simulated endpoints. Every other path answers 501. */
 export const routes: readonly Route[] = [
   ...accessRoutes,
+  ...userRoutes,
   ...clusterRoutes,
   ...resourceRoutes,
   ...optionRoutes,

@@ -17,7 +17,10 @@ export interface ApiRequest {
 
 /** What one node's server knows. All but `localNode` is the same for every node. */
 export interface DispatchContext
-  extends Pick<Call, 'cluster' | 'accounts' | 'tickets' | 'permissions' | 'certificates' | 'localNode'> {
+  extends Pick<
+    Call,
+    'cluster' | 'accounts' | 'userConfig' | 'tickets' | 'permissions' | 'certificates' | 'localNode'
+  > {
   readonly random: () => number;
 }
 

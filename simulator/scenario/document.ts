@@ -51,6 +51,8 @@ const NODE = record(
   {
     /** Its release, when it differs from the cluster's. */
     version: RELEASE,
+    /** The IP address that the node reports. The default is an address that no real host has. */
+    ip: TEXT,
     /** Physical cores of all sockets together; half of `cpus` when absent. */
     cores: value({ type: 'integer', minimum: 1, maximum: 8192 }),
     sockets: or(value({ type: 'integer', minimum: 1, maximum: 64 }), 1),

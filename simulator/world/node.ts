@@ -82,7 +82,9 @@ export function createNode(specification: NodeSpecification, number: number, sta
     ...specification,
     number,
     // TEST-NET-1 and the range for benchmarks have no real hosts.
-    ip: number <= 200 ? `192.0.2.${10 + number}` : `198.18.${number >> 8}.${number & 255}`,
+    ip:
+      specification.ip ??
+      (number <= 200 ? `192.0.2.${10 + number}` : `198.18.${number >> 8}.${number & 255}`),
     online: true,
     maintenanceMode: specification.maintenance,
     haState: specification.maintenance ? 'maintenance' : 'online',

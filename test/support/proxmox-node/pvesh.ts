@@ -12,6 +12,7 @@ const { PVE_NODE: node = '', PVE_FOLDER: folder = '' } = process.env;
 const nodes: SimulatedNodes = JSON.parse(readFileSync(join(folder, 'nodes.json'), 'utf8'));
 const USAGE = '<api_path> [OPTIONS] [FORMAT_OPTIONS]';
 const POLL_MS = 200;
+const METHODS: Readonly<Record<string, string>> = { create: 'POST', set: 'PUT', delete: 'DELETE' };
 
 interface Answer {
   readonly status: number;
@@ -41,17 +42,18 @@ async function ask(
 ): Promise<Answer> {
   const form = new URLSearchParams(parameters).toString();
   const encoded = path.split('/').map(encodeURIComponent).join('/');
-  const query = method === 'GET' && form !== '' ? `?${form}` : '';
+  const hasBody = method === 'POST' || method === 'PUT';
+  const query = !hasBody && form !== '' ? `?${form}` : '';
   const outgoing = request(`${nodes.urls[node]}/api2/json${encoded}${query}`, {
     method,
     ca: nodes.ca,
     agent: false,
     headers: {
       ...headers,
-      ...(method === 'POST' ? { 'content-type': 'application/x-www-form-urlencoded' } : {}),
+      ...(hasBody ? { 'content-type': 'application/x-www-form-urlencoded' } : {}),
     },
   });
-  outgoing.end(method === 'POST' ? form : undefined);
+  outgoing.end(hasBody ? form : undefined);
   const [response] = await once(outgoing, 'response');
   const {
     data = null,
@@ -151,14 +153,14 @@ async function main(args: readonly string[]): Promise<void> {
       ...Object.entries(sent).map(([name, value]) => `--${name}=${value}`),
     ]);
   }
-  const { status, data, message, errors } = await call(command === 'create' ? 'POST' : 'GET', path, sent);
+  const { status, data, message, errors } = await call(METHODS[command] ?? 'GET', path, sent);
   if (status === 501) fail(1, `No '${command}' handler defined for '${path}'`);
   if (status === 400) {
     const complaints = Object.entries(errors).map(([name, complaint]) => `${name}: ${complaint.trim()}`);
     fail(exitCodeFor(`400 ${message}`), `400 ${message}`, ...complaints, `pvesh ${command} ${USAGE}`);
   }
   if (status !== 200) fail(exitCodeFor(message), status === 403 ? `403 ${message}` : message);
-  if (command === 'create') await holdTask(String(data));
+  if (String(data).startsWith('UPID:')) await holdTask(String(data));
   process.stdout.write(`${JSON.stringify(data)}\n`);
 }
 

@@ -42,6 +42,17 @@ const CERTIFICATE = record(
   ['filename', 'fingerprint', 'pem'],
 );
 
+const ROLE = record({ roleid: TEXT, privs: TEXT, special: INTEGER }, ['roleid']);
+const USER = record({ userid: TEXT, enable: INTEGER, expire: INTEGER, comment: TEXT, 'realm-type': TEXT }, [
+  'userid',
+]);
+const ACL_ENTRY = record({ path: TEXT, type: TEXT, ugid: TEXT, roleid: TEXT, propagate: INTEGER }, [
+  'path',
+  'type',
+  'ugid',
+  'roleid',
+]);
+
 const METRIC = record(
   {
     id: { type: 'string', pattern: '^(node/|qemu/|lxc/|storage/)' },
@@ -208,6 +219,9 @@ export const declaredShapes: Readonly<Record<string, object>> = {
   'GET /nodes/{node}/network/{iface}': data(record(INTERFACE, ['type'])),
   'GET /nodes/{node}/capabilities/qemu/machines': data({ type: 'array', minItems: 1, items: MACHINE }),
   'GET /nodes/{node}/certificates/info': data({ type: 'array', items: CERTIFICATE }),
+  'GET /access/roles': data({ type: 'array', items: ROLE }),
+  'GET /access/users': data({ type: 'array', items: USER }),
+  'GET /access/acl': data({ type: 'array', items: ACL_ENTRY }),
   'GET /cluster/metrics/export': data(record({ data: { type: 'array', items: METRIC } }, ['data'])),
   'GET /cluster/ha/rules/{rule}': data(itemsOf('GET /cluster/ha/rules')),
   'GET /cluster/ha/groups/{group}': data(itemsOf('GET /cluster/ha/groups')),

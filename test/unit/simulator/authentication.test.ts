@@ -1,8 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { expect } from 'chai';
-
 import { createAccounts } from '../../../simulator/access/accounts.ts';
 import { createTickets } from '../../../simulator/access/tickets.ts';
+import { createUserConfig } from '../../../simulator/access/user-config.ts';
 import { ApiError } from '../../../simulator/endpoints/api-error.ts';
 import { authenticate } from '../../../simulator/http/authentication.ts';
 import { USER } from '../../../simulator/scenario/document.ts';
@@ -14,17 +14,19 @@ const HOUR = 3_600_000;
 
 function setUp(release = '9.1') {
   const accounts = createAccounts(
-    [
-      {
-        name: 'u@pve',
-        password: 'sesame',
-        tokens: [
-          { id: 't', secret: SECRET },
-          { id: 'old', secret: SECRET, expires: '1h' },
-        ],
-      },
-      { name: 'off@pve', enabled: false, tokens: [{ id: 't', secret: SECRET }] },
-    ].map(USER.fill),
+    createUserConfig(
+      [
+        {
+          name: 'u@pve',
+          password: 'sesame',
+          tokens: [
+            { id: 't', secret: SECRET },
+            { id: 'old', secret: SECRET, expires: '1h' },
+          ],
+        },
+        { name: 'off@pve', enabled: false, tokens: [{ id: 't', secret: SECRET }] },
+      ].map(USER.fill),
+    ),
     START,
   );
   const tickets = createTickets();

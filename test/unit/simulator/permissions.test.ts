@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-
 import { type Caller, createPermissions } from '../../../simulator/access/permissions.ts';
+import { createUserConfig } from '../../../simulator/access/user-config.ts';
 import { USER, type UserDocument } from '../../../simulator/scenario/document.ts';
 
 const SECRET = '11111111-2222-3333-4444-555555555555';
@@ -11,7 +11,9 @@ function callerOf(id: string): Caller {
 }
 
 function permissionsOf(users: readonly UserDocument[]) {
-  return createPermissions(users.map(USER.fill), (vmid) => (vmid === 100 ? 'prod' : undefined));
+  return createPermissions(createUserConfig(users.map(USER.fill)), (vmid) =>
+    vmid === 100 ? 'prod' : undefined,
+  );
 }
 
 describe('simulated privileges', () => {

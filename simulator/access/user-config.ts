@@ -1,0 +1,52 @@
+import type { AclSpecification, TokenSpecification, UserSpecification } from '../scenario/document.ts';
+
+/** An ACL entry. A scenario grants privileges directly, so its entries have no role. */
+export type AclEntry = AclSpecification & { readonly role?: string };
+
+interface Principal {
+  readonly acl: readonly AclEntry[];
+  readonly comment?: string | undefined;
+}
+
+type Token = Omit<TokenSpecification, 'acl'> & Principal;
+export type User = Omit<UserSpecification, 'acl' | 'tokens'> &
+  Principal & { readonly tokens: readonly Token[] };
+export type UserConfig = ReturnType<typeof createUserConfig>;
+
+/** Creates the equivalent of /etc/pve/user.cfg: users, tokens, roles and ACLs. */
+export function createUserConfig(initial: readonly UserSpecification[]) {
+  const users = new Map<string, User>(initial.map((user) => [user.name, user]));
+  const listeners: (() => void)[] = [];
+
+  function setUser(user: User): void {
+    users.set(user.name, user);
+    for (const listener of listeners) listener();
+  }
+
+  return {
+    /** The privileges of each custom role. Built-in roles are not simulated. */
+    roles: new Map<string, readonly string[]>(),
+    users: () => [...users.values()],
+    user: (name: string) => users.get(name),
+    token: (user: string, id: string) => users.get(user)?.tokens.find((token) => token.id === id),
+    setUser,
+    /** Deletes a token together with its ACL entries. */
+    removeToken(name: string, id: string): void {
+      const user = users.get(name);
+      if (user) setUser({ ...user, tokens: user.tokens.filter((token) => token.id !== id) });
+    },
+    /** Replaces the ACL of every user and token. `id` is `user@realm` or `user@realm!token`. */
+    updateAcls(update: (acl: readonly AclEntry[], id: string) => readonly AclEntry[]): void {
+      for (const user of users.values()) {
+        const tokens = user.tokens.map((token) => ({
+          ...token,
+          acl: update(token.acl, `${user.name}!${token.id}`),
+        }));
+        setUser({ ...user, acl: update(user.acl, user.name), tokens });
+      }
+    },
+    onChange(listener: () => void): void {
+      listeners.push(listener);
+    },
+  };
+}
