@@ -83,19 +83,20 @@ function run(name: string): Promise<ExitCode> {
   return runCommandLine(given, io, COMMANDS);
 }
 
-/** Prompts for a line without echoing it. Returns undefined if stdin ends or is not a terminal. */
-async function askSecret(question: string): Promise<string | undefined> {
+/** Prompts for a line, hidden unless `echo` is set. Returns undefined if stdin ends or is not a terminal. */
+async function askSecret(question: string, { echo = false } = {}): Promise<string | undefined> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) return undefined;
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const terminal = createInterface({ input: stdin, output: nowhere, terminal: true });
+  // Outside readline's terminal mode, the terminal itself echoes the input.
+  const terminal = createInterface({ input: stdin, output: nowhere, terminal: !echo });
   terminal.on('SIGINT', () => process.exit(130));
   stderr.write(question);
   try {
     const closed = new Promise<undefined>((resolve) => terminal.once('close', () => resolve(undefined)));
     return await Promise.race([terminal.question(''), closed]);
   } finally {
-    stderr.write('\n');
+    if (!echo) stderr.write('\n');
     terminal.close();
   }
 }

@@ -15,8 +15,8 @@ export interface ProcessIo {
   /** Returns the terminal size. Commands get 80 columns and 24 rows if the size is unknown. */
   screenSize(): { readonly columns: number; readonly rows: number };
   readStdin(): Promise<string>;
-  /** Prompts for a line without echoing it. Returns undefined if stdin is not a terminal. */
-  askSecret(question: string): Promise<string | undefined>;
+  /** Prompts for a line, hidden unless `echo` is set. Returns undefined if stdin is not a terminal. */
+  askSecret(question: string, options?: { readonly echo: boolean }): Promise<string | undefined>;
   /**
    * Returns a signal that the first SIGINT or SIGTERM aborts. A second SIGINT or SIGTERM exits immediately.
    * Only long-running commands may call this method, because it replaces the default signal handlers.

@@ -2,7 +2,7 @@ import type { ApiExchange } from './api-exchange.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
 export interface Right {
-  readonly verb: 'list' | 'patch';
+  readonly verb: 'get' | 'list' | 'create' | 'patch';
   readonly kind: ResourceKind;
   /** Undefined for all namespaces. */
   readonly namespace: string | undefined;

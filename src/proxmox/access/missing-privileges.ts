@@ -25,6 +25,12 @@ export const NEEDED_PRIVILEGES = [
 /** The additional privileges for rebooting nodes. */
 const POWER_PRIVILEGES = [needed('Sys.PowerMgmt', '/nodes', ['/nodes'], 'to reboot nodes')];
 
+/** The privileges for the pool that serves as the reboot lock. */
+export const LOCK_PRIVILEGES = [
+  needed('Pool.Allocate', '/pool', ['/pool'], 'to take the reboot lock'),
+  needed('Pool.Audit', '/pool', ['/pool'], 'to see who holds the reboot lock'),
+];
+
 type NeededPrivilege = ReturnType<typeof needed>;
 
 /**

@@ -78,6 +78,11 @@ export interface ClientOptions extends FailoverOptions {
 
 export interface ProxmoxClientOptions extends ClientOptions, ConnectionOptions {
   readonly credentials: Credentials;
+  /**
+   * Returns the response to a two-factor challenge ticket, such as `totp:123456`. Each response is sent at
+   * most once. Without this option, a user with a second factor cannot log in.
+   */
+  readonly secondFactor?: (challenge: string) => Promise<string>;
 }
 
 const GET_RETRIES = 2;
@@ -117,7 +122,7 @@ export function createProxmoxClient(options: ProxmoxClientOptions): ProxmoxClien
   });
 }
 
-interface ClientParts extends ClientOptions {
+interface ClientParts extends ClientOptions, Pick<ProxmoxClientOptions, 'secondFactor'> {
   readonly exchanger: Exchanger;
   readonly redaction: Redaction;
   readonly authenticate: (login: Login) => Authentication;
@@ -159,8 +164,12 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   }
 
   /** Logs in. A login changes nothing, so unlike other POSTs it may be sent to several endpoints. */
-  async function login(username: string, password: string): Promise<TicketAnswer> {
-    const form = { username, password };
+  async function requestTicket(
+    username: string,
+    password: string,
+    challenge?: string,
+  ): Promise<TicketAnswer> {
+    const form = { username, password, ...(challenge !== undefined && { 'tfa-challenge': challenge }) };
     const call = {
       method: 'POST',
       path: '/access/ticket',
@@ -168,11 +177,19 @@ export function createClient(parts: ClientParts): ProxmoxClient {
       headers: {},
       account: openReceipt(),
     } as const;
-    const answer = await failover.read(call, closed.signal);
+    // A second factor never fails over, because Proxmox locks a user's TOTP after eight rejected codes.
+    const answer = await (challenge === undefined ? failover.read : failover.write)(call, closed.signal);
     if (!isSuccess(answer)) throw errorOf(answer, username, redaction.clean);
     const { data } = contentOf(answer);
     if (matches(ticketAnswer, data)) return data;
     throw notProxmox(answer, faultOf(ticketAnswer, data));
+  }
+
+  async function login(username: string, password: string): Promise<TicketAnswer> {
+    const first = await requestTicket(username, password);
+    if (!first.NeedTFA || !parts.secondFactor) return first;
+    redaction.hideForNow(first.ticket);
+    return await requestTicket(username, await parts.secondFactor(first.ticket), first.ticket);
   }
 
   function outcomeOf(answer: HttpAnswer): PostOutcome {

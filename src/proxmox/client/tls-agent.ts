@@ -111,7 +111,18 @@ const TIMEOUT_MS = 10_000;
  * The SHA-256 fingerprint of the certificate that an endpoint shows, in upper-case hex with colons. Nothing
  * is verified and nothing is sent. Undefined if the endpoint cannot be reached.
  */
-export function shownFingerprint(endpoint: string): Promise<string | undefined> {
+export async function shownFingerprint(endpoint: string): Promise<string | undefined> {
+  return (await inspectCertificate(endpoint))?.fingerprint;
+}
+
+interface InspectedCertificate {
+  readonly fingerprint: string;
+  /** Whether the certificate is valid for the endpoint's host under Node's default CAs. */
+  readonly isTrusted: boolean;
+}
+
+/** Performs a TLS handshake and sends no request. Returns undefined if the endpoint is unreachable. */
+export function inspectCertificate(endpoint: string): Promise<InspectedCertificate | undefined> {
   const { hostname, port } = new URL(endpoint);
   const host = hostname.replace(/^\[|\]$/g, '');
   return new Promise((resolve) => {
@@ -121,12 +132,14 @@ export function shownFingerprint(endpoint: string): Promise<string | undefined> 
       rejectUnauthorized: false,
       ...(isIP(host) === 0 ? { servername: host } : {}),
     });
-    const end = (fingerprint: string | undefined) => {
+    const end = (certificate: InspectedCertificate | undefined) => {
       socket.destroy();
-      resolve(fingerprint);
+      resolve(certificate);
     };
     socket.setTimeout(TIMEOUT_MS, () => end(undefined));
     socket.once('error', () => end(undefined));
-    socket.once('secureConnect', () => end(socket.getPeerCertificate().fingerprint256));
+    socket.once('secureConnect', () =>
+      end({ fingerprint: socket.getPeerCertificate().fingerprint256, isTrusted: socket.authorized }),
+    );
   });
 }

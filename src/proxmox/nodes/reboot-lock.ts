@@ -1,6 +1,6 @@
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import type { Permissions } from '../access/missing-privileges.ts';
+import { LOCK_PRIVILEGES, type Permissions } from '../access/missing-privileges.ts';
 import type { ProxmoxReader, Query } from '../answers/reader.ts';
 import { unexpected } from '../answers/schema.ts';
 import type { PostOutcome, ProxmoxClient } from '../client/client.ts';
@@ -18,7 +18,7 @@ export const REBOOT_POOL = 'pve-cslb-reboot';
  */
 export function mayLockReboots(permissions: Permissions): boolean {
   const own = permissions[`/pool/${REBOOT_POOL}`];
-  return ['Pool.Allocate', 'Pool.Audit'].every((privilege) =>
+  return LOCK_PRIVILEGES.every(({ privilege }) =>
     own ? Object.hasOwn(own, privilege) : permissions['/pool']?.[privilege] === 1,
   );
 }

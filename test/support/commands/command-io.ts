@@ -11,6 +11,8 @@ export interface RecordedIoOptions {
   readonly stdin?: string;
   /** What is typed where a secret is asked for. Undefined when nobody is there. */
   readonly secret?: string;
+  /** The lines typed at successive prompts. They take precedence over `secret`. */
+  readonly typed?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly isTerminal?: boolean;
   /** Shows both streams. */
@@ -23,6 +25,7 @@ export interface RecordedIoOptions {
 /** The process as a command under test sees it. */
 export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
   const written = { stdout: '', stderr: '' };
+  const typed = [...(options.typed ?? [])];
   return {
     written,
     stdout: {
@@ -45,7 +48,7 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
     readStdin: async () => options.stdin ?? '',
     askSecret: async (question) => {
       written.stderr += question;
-      return options.secret;
+      return typed.shift() ?? options.secret;
     },
     beforeCrash: () => undefined,
     stopSignal: () => options.signal ?? new AbortController().signal,
