@@ -7,7 +7,7 @@ import { constantDemand } from './scenario/demand.ts';
 import type { MigrationRemnants } from './scenario/event-document.ts';
 import { resourceInState } from './scenario/guests.ts';
 import type { OptionsDocument } from './scenario/values.ts';
-import type { Cluster } from './world/cluster.ts';
+import type { Cluster, Corosync } from './world/cluster.ts';
 import type { Guest } from './world/guest.ts';
 import { moveGuest, removeGuest, setStatus } from './world/guest-changes.ts';
 import { settleLoadAverage } from './world/load.ts';
@@ -186,6 +186,13 @@ function createClusterControl({ cluster, settle, nodeOf }: PresentCluster) {
       settle();
       if (!cluster.ceph) throw new Error('the simulated cluster has no Ceph');
       cluster.ceph.warning = check;
+    },
+    /** Adds or removes the QDevice, or starts or stops its daemon on all nodes. */
+    setQDevice(state: Corosync['qdevice']): void {
+      settle();
+      const { corosync } = cluster;
+      if ((state === 'none') !== (corosync.qdevice === 'none')) corosync.version += 1;
+      corosync.qdevice = state;
     },
     /** PVE 9.2's `disarm-ha`; undefined arms HA again. */
     disarmHa(mode: 'freeze' | 'ignore' | undefined): void {

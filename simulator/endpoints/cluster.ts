@@ -1,4 +1,4 @@
-import { AUDIT, type Call, get, type Route } from './route.ts';
+import { AUDIT, AUDIT_NODE, type Call, get, type Route } from './route.ts';
 
 function status(call: Call) {
   const { cluster } = call;
@@ -23,7 +23,7 @@ function status(call: Call) {
       type: 'cluster',
       id: 'cluster',
       name: cluster.scenario.cluster.name,
-      version: nodes.length,
+      version: cluster.corosync.version,
       nodes: nodes.length,
       quorate: cluster.quorate ? 1 : 0,
     },
@@ -61,7 +61,7 @@ function members({ cluster }: Call) {
 
 /** GET /cluster/config/qdevice: empty without one (docs/proxmox-api.md §14.6). */
 function qdevice({ cluster }: Call) {
-  if (!cluster.scenario.cluster.qdevice) return {};
+  if (cluster.corosync.qdevice !== 'running') return {};
   return {
     Model: 'Net',
     Algorithm: cluster.nodes.size % 2 === 0 ? 'Fifty-Fifty split' : 'LMS',
@@ -71,7 +71,16 @@ function qdevice({ cluster }: Call) {
   };
 }
 
+/** GET /nodes/{node}/report, reduced to the host name and the quorum section of corosync.conf. */
+function report({ cluster, node }: Call): string {
+  const algorithm = cluster.nodes.size % 2 === 0 ? 'ffsplit' : 'lms';
+  const device = `  device {\n    model: net\n    net {\n      algorithm: ${algorithm}\n    }\n  }\n`;
+  const quorum = `quorum {\n${cluster.corosync.qdevice === 'none' ? '' : device}  provider: corosync_votequorum\n}`;
+  return `\n# hostname\n${node.name}\n\n# cat /etc/pve/corosync.conf 2>/dev/null\n${quorum}\n\n# ha-manager status\n`;
+}
+
 export const clusterRoutes: readonly Route[] = [
+  get('/nodes/{node}/report', report, { permission: AUDIT_NODE }),
   get('/cluster/config/nodes', members, { permission: AUDIT }),
   get('/cluster/config/qdevice', qdevice, { permission: AUDIT }),
   get('/cluster/status', status, { permission: AUDIT }),

@@ -16,7 +16,7 @@ export function judgePowerCommand(cluster: Cluster, node: Node): void {
     if (!other.online || other.powerCycle) blame(`while ${other.name} was down`);
   }
   const left = others.filter(({ online }) => online).length;
-  if (!haveQuorum(left, cluster.scenario)) blame('and quorum was lost');
+  if (!haveQuorum(left, cluster)) blame('and quorum was lost');
 
   const stopped = [...cluster.guestsOn(node.name)].filter(
     (guest) => guest.status !== 'stopped' && !judge.mayStop.includes(guest.vmid) && !leaves(cluster, guest),

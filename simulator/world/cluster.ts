@@ -33,6 +33,7 @@ export interface Cluster {
   readonly plannedFailures: Map<number, PlannedFailure>;
   /** Sentences about things that happened although they never should. */
   readonly violations: readonly string[];
+  readonly corosync: Corosync;
   readonly quorate: boolean;
   /** Overrides whether the cluster has quorum. Undefined: the majority of the nodes decides again. */
   forceQuorum(quorate: boolean | undefined): void;
@@ -47,6 +48,13 @@ export interface Cluster {
   onPower(listener: (node: Node) => void): void;
   setPower(node: Node, online: boolean): void;
   violate(what: string): void;
+}
+
+export interface Corosync {
+  /** `stopped`: the QDevice is configured, but its daemon runs on no node. */
+  qdevice: 'none' | 'running' | 'stopped';
+  /** The `config_version`, which every change to corosync.conf increases. */
+  version: number;
 }
 
 export interface Arrival {
@@ -81,6 +89,8 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
   );
   const violations = new Set<string>();
   const powerListeners = new Set<(node: Node) => void>();
+  const { qdevice } = scenario.cluster;
+  const corosync: Corosync = { qdevice: qdevice ? 'running' : 'none', version: nodes.size + Number(qdevice) };
   let forcedQuorum: boolean | undefined;
   const isThere = (name: string) => (each: { readonly nodes: readonly string[] | undefined }) =>
     each.nodes?.includes(name) ?? true;
@@ -105,9 +115,10 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
     get violations() {
       return [...violations];
     },
+    corosync,
     get quorate() {
       const online = [...nodes.values()].filter((each) => each.online).length;
-      return forcedQuorum ?? haveQuorum(online, scenario);
+      return forcedQuorum ?? haveQuorum(online, { nodes, corosync });
     },
     forceQuorum(quorate) {
       forcedQuorum = quorate;
@@ -131,7 +142,10 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
  * Whether this many nodes have more than half of all votes. Every node has one. With an even number of nodes, a QDevice
  * settles a draw. Otherwise it has so many votes that a single node with it has quorum.
  */
-export function haveQuorum(online: number, { nodes, cluster }: Scenario): boolean {
-  const extra = !cluster.qdevice ? 0 : nodes.length % 2 === 0 ? 1 : nodes.length - 1;
-  return (online + extra) * 2 > nodes.length + extra;
+export function haveQuorum(
+  online: number,
+  { nodes, corosync: { qdevice } }: Pick<Cluster, 'nodes' | 'corosync'>,
+): boolean {
+  const extra = qdevice === 'none' ? 0 : nodes.size % 2 === 0 ? 1 : nodes.size - 1;
+  return (online + (qdevice === 'running' ? extra : 0)) * 2 > nodes.size + extra;
 }

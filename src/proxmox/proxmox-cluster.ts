@@ -22,6 +22,7 @@ import { type Inventory, readInventory } from './inventory/inventory.ts';
 import { createUnusedFeatureCache } from './inventory/unused-features.ts';
 import { createLoadMemory } from './loads/load-memory.ts';
 import { withPasts } from './loads/node-history.ts';
+import { createQDeviceLookup } from './nodes/configured-qdevice.ts';
 import { cacheFailoverFacts } from './nodes/failover-facts.ts';
 import type { NodePower } from './nodes/node-power.ts';
 import { isShuttingDown, readInterfaces, readKernels, readUptime, rebootNode } from './nodes/reboot.ts';
@@ -128,7 +129,8 @@ export function createProxmoxCluster(
   openAccount?: OpenAccount,
   { readsInBackground = true, openCacheAccount = openAccount } = {},
 ): ProxmoxCluster {
-  const failoverFacts = cacheFailoverFacts();
+  const findStoppedQDevice = createQDeviceLookup();
+  const failoverFacts = cacheFailoverFacts(findStoppedQDevice);
   const targets = createTargetMemory();
   const remembered = openCacheAccount && groupAccounts(openCacheAccount);
   const targetChecks = createTargetChecks(client, remembered?.open);
@@ -206,7 +208,7 @@ export function createProxmoxCluster(
     },
     readTime: async (signal) => (await client.get('/version', {}, signal)).proxmoxTime,
     readKernels: (node, signal) => readKernels(readerOf(signal), node),
-    readStake: (node, signal) => readStake(readerOf(signal), node),
+    readStake: (node, signal) => readStake(readerOf(signal), node, findStoppedQDevice),
     readUptime: (node, signal) => readUptime(readerOf(signal), node),
     isShuttingDown: (node, since, signal) => isShuttingDown(readerOf(signal), node, since),
     readInterfaces: (node, signal) => readInterfaces(readerOf(signal), node),

@@ -13,7 +13,7 @@ interface QuorumMember {
   readonly isOnline: boolean;
 }
 
-interface QDevice {
+export interface QDevice {
   readonly algorithm: 'FiftyFifty' | 'LastManStanding';
   readonly isConnected: boolean;
 }

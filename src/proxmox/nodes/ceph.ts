@@ -1,4 +1,5 @@
 import { type CephState, daemonsOn, type Osd, type StopCheck } from '../../balancing/outage/ceph-state.ts';
+import { fieldsOf } from '../../lib/fields.ts';
 import { isRecord } from '../../lib/is-record.ts';
 import { isRunning, taskList } from '../answers/cluster.ts';
 import { isSet } from '../answers/lenient.ts';
@@ -141,6 +142,18 @@ export async function readCephForShutdown(
   );
   const [stopChecks, restartTasks] = await Promise.all([Promise.all(checks), readRestartTasks(reader)]);
   return { ...ceph, stopChecks: Object.fromEntries(stopChecks), restartTasks };
+}
+
+/**
+ * Reads a value that changes whenever Ceph's daemons, pools or health do, in one request. Undefined if the node
+ * has no part in Ceph.
+ */
+export async function readCephRevision(reader: BoundReader, node: string): Promise<string | undefined> {
+  const status = await readStatus(reader, node);
+  if (!status) return undefined;
+  const epochs = ['monmap', 'osdmap', 'fsmap'].map((map) => fieldsOf(fieldsOf(status)[map]).epoch);
+  const health = healthIssues(status).map(({ weight, check }) => check ?? weight);
+  return JSON.stringify([epochs, status.quorum_names.toSorted(), health.sort()]);
 }
 
 async function readStopCheck(reader: BoundReader, node: string, daemon: string): Promise<StopCheck> {

@@ -1,69 +1,110 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Cluster, FailoverFacts } from '../../balancing/cluster.ts';
 import type { CephState } from '../../balancing/outage/ceph-state.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
 import type { BoundReader } from '../answers/reader.ts';
-import { list, object, text } from '../answers/schema.ts';
 import type { Inventory } from '../inventory/inventory.ts';
-import { readCeph } from './ceph.ts';
-import { readQuorum } from './quorum.ts';
+import { readCeph, readCephRevision } from './ceph.ts';
+import { createQDeviceLookup, type QDeviceLookup } from './configured-qdevice.ts';
+import { readQuorum, readRunningQDevice } from './quorum.ts';
 import { toReading } from './reading.ts';
 
-/** Reads what the failover check needs beside the inventory: four requests, and seven more with Ceph. */
-export async function readFailoverFacts(reader: BoundReader, { nodes }: Cluster): Promise<FailoverFacts> {
+/** The node through which Ceph was read, and Ceph's revision just before that. */
+interface CephSource {
+  readonly node: string;
+  readonly revision: string;
+}
+
+interface FactsWithSource {
+  readonly facts: FailoverFacts;
+  readonly cephSource: CephSource | undefined;
+}
+
+/** Reads what the failover check needs in addition to the inventory: votes, Ceph and permissions. */
+export async function readFailoverFacts(reader: BoundReader, cluster: Cluster): Promise<FailoverFacts> {
+  return (await readAll(reader, cluster, createQDeviceLookup())).facts;
+}
+
+async function readAll(
+  reader: BoundReader,
+  { nodes }: Cluster,
+  findStoppedQDevice: QDeviceLookup,
+): Promise<FactsWithSource> {
   const members = nodes.map(({ name, availability }) => ({ name, online: availability !== 'Offline' }));
-  const [quorum, ceph, privileges] = await Promise.all([
-    toReading(readQuorum(reader, members)),
+  const [quorum, { ceph, cephSource }, privileges] = await Promise.all([
+    toReading(readQuorum(reader, members, findStoppedQDevice)),
     findCeph(reader, nodes),
     toReading(reader.read(permissions, '/access/permissions')),
   ]);
-  return { quorum, ceph, seesAllGuests: privileges.kind === 'Read' && seesAllGuests(privileges.value.data) };
+  const seesAll = privileges.kind === 'Read' && seesAllGuests(privileges.value.data);
+  return { facts: { quorum, ceph, seesAllGuests: seesAll }, cephSource };
 }
 
-/** GET /storage */
-const storageTypes = list(object({ type: text() }));
-
-/** A Ceph that is down lets each request time out, so only a few nodes are tried. */
+/** If Ceph is down, every request times out, so the search ends after this many failures. */
 const MAX_FAILED_NODES = 2;
 
-/** Asks one node after the other until one has Ceph. No guest depends on a Ceph that no storage uses. */
+/**
+ * Queries the nodes in turn until one has Ceph. The storage configuration cannot replace this search, because
+ * guests may use Ceph directly, for example through ceph-csi.
+ */
 async function findCeph(
   reader: BoundReader,
   nodes: Cluster['nodes'],
-): Promise<Reading<CephState | undefined>> {
-  const storages = await toReading(reader.read(storageTypes, '/storage'));
-  if (storages.kind === 'Unreadable') return storages;
-  const isUsed = storages.value.data.some(({ type }) => type === 'rbd' || type === 'cephfs');
+): Promise<{ readonly ceph: Reading<CephState | undefined>; readonly cephSource?: CephSource }> {
   const names = nodes.map(({ name }) => name);
-  const asked = nodes
-    .filter(({ availability }) => isUsed && availability !== 'Offline')
-    .map(({ name }) => name);
-  const failures: Reading<never>[] = [];
-  for (const name of asked.sort()) {
-    const ceph = await toReading(readCeph(reader, name, names));
-    if (ceph.kind === 'Read' && ceph.value !== undefined) return ceph;
-    if (ceph.kind === 'Unreadable' && failures.push(ceph) === MAX_FAILED_NODES) break;
+  async function readThrough(node: string) {
+    const revision = await readCephRevision(reader, node);
+    if (revision === undefined) return undefined;
+    const value = await readCeph(reader, node, names);
+    return value && { ceph: { kind: 'Read', value } as const, cephSource: { node, revision } };
   }
-  return failures[0] ?? { kind: 'Read', value: undefined };
+  const online = nodes.filter(({ availability }) => availability !== 'Offline').map(({ name }) => name);
+  const failures: Reading<never>[] = [];
+  for (const node of online.sort()) {
+    const found = await toReading(readThrough(node));
+    if (found.kind === 'Read' && found.value) return found.value;
+    if (found.kind === 'Unreadable' && failures.push(found) === MAX_FAILED_NODES) break;
+  }
+  return { ceph: failures[0] ?? { kind: 'Read', value: undefined } };
 }
 
+/** How long a change to the votes or permissions, or a new Ceph installation, may go unnoticed. */
 const MAX_AGE_MS = 900_000;
 
-/** Caches the facts while all is well and no node comes or goes, so that most evaluations read nothing. */
-export function cacheFailoverFacts() {
-  let cached: { readonly key: string; readonly time: number; readonly facts: FailoverFacts } | undefined;
+/**
+ * Caches the facts of a healthy cluster until a node joins or leaves. Each use revalidates what can fail by
+ * itself, with one request for a QDevice and one for Ceph.
+ */
+export function cacheFailoverFacts(findStoppedQDevice: QDeviceLookup) {
+  let cached: (FactsWithSource & { readonly key: string; readonly time: number }) | undefined;
   return async (reader: BoundReader, { cluster, proxmoxTime }: Inventory, isFresh: boolean) => {
     const key = cluster.nodes
       .map(({ name, availability }) => `${name} ${availability}`)
       .sort()
       .join();
-    if (!isFresh && cached?.key === key && Math.abs(proxmoxTime - cached.time) < MAX_AGE_MS)
-      return cached.facts;
+    const last = cached;
+    const isRecent = !isFresh && last?.key === key && Math.abs(proxmoxTime - last.time) < MAX_AGE_MS;
+    if (isRecent && (await isUnchanged(reader, last))) return last.facts;
     cached = undefined;
-    const facts = await readFailoverFacts(reader, cluster);
-    if (isSteady(facts)) cached = { key, time: proxmoxTime, facts };
-    return facts;
+    const found = await readAll(reader, cluster, findStoppedQDevice);
+    if (isSteady(found.facts)) cached = { ...found, key, time: proxmoxTime };
+    return found.facts;
   };
+}
+
+async function isUnchanged(
+  reader: BoundReader,
+  { facts: { quorum }, cephSource }: FactsWithSource,
+): Promise<boolean> {
+  const qdevice = quorum.kind === 'Read' ? quorum.value.qdevice : undefined;
+  const current = await toReading(
+    Promise.all([
+      qdevice && readRunningQDevice(reader),
+      cephSource && readCephRevision(reader, cephSource.node),
+    ]),
+  );
+  return current.kind === 'Read' && isDeepStrictEqual(current.value, [qdevice, cephSource?.revision]);
 }
 
 function isSteady({ quorum, ceph }: FailoverFacts): boolean {

@@ -4,6 +4,7 @@ import type { BoundReader } from '../answers/reader.ts';
 import { isMigrateTask } from '../answers/upid.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import { readCephForShutdown } from './ceph.ts';
+import type { QDeviceLookup } from './configured-qdevice.ts';
 import type { NodeStake } from './node-power.ts';
 import { readQuorum } from './quorum.ts';
 import { toReading } from './reading.ts';
@@ -13,12 +14,16 @@ const HARMLESS_TASK = /^(?:vnc|spice)|mtunnel$/;
 
 const DAY_SECONDS = 86_400;
 
-export async function readStake(reader: BoundReader, node: string): Promise<NodeStake> {
+export async function readStake(
+  reader: BoundReader,
+  node: string,
+  findStoppedQDevice: QDeviceLookup,
+): Promise<NodeStake> {
   const { data: status } = await reader.read(clusterStatus, '/cluster/status');
   const members = status.filter((entry) => entry.type === 'node');
   const nodes = members.map(({ name }) => name);
   const [quorum, ceph, tasks, options] = await Promise.all([
-    toReading(readQuorum(reader, members)),
+    toReading(readQuorum(reader, members, findStoppedQDevice)),
     toReading(readCephForShutdown(reader, node, nodes)),
     readNodeTasks(reader, node, { source: 'active' }),
     reader.read(datacenterOptions, '/cluster/options'),

@@ -1,5 +1,6 @@
 import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
 import { matches } from '../answers/schema.ts';
+import { reduceReport } from '../nodes/configured-qdevice.ts';
 import { parseCrushRules } from '../nodes/crush-rules.ts';
 import { byWord, type Form, keep, listOf, nameOf, record, text } from './form.ts';
 
@@ -50,6 +51,7 @@ export const FAILOVER_FORMS: readonly (readonly [RegExp, Form])[] = [
   ],
   [/^\/cluster\/config\/nodes$/, listOf(record({ ...keep('quorum_votes'), node: nameOf('node') }))],
   [/^\/cluster\/config\/qdevice$/, record(keep('State', 'Algorithm'))],
+  [/^\/nodes\/[^/]+\/report$/, reduceReport],
   [/^\/cluster\/ceph\/metadata$/, record({ osd: listOf(record({ hostname: host })) })],
   [/^\/nodes\/[^/]+\/ceph\/status$/, cephStatus],
   [/^\/nodes\/[^/]+\/ceph\/osd$/, record({ root: bucket })],

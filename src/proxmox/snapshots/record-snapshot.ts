@@ -6,6 +6,7 @@ import { examineGuest } from '../guests/examine-guest.ts';
 import { createTargetChecks } from '../guests/target-checks.ts';
 import { onlineNodes } from '../inventory/inventory.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
+import { reduceReport } from '../nodes/configured-qdevice.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 
@@ -22,7 +23,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
       try {
         const answer = await reader.get(path, query, own);
         // Keep the first response, because the inventory was built from it.
-        responses[path] ??= answer.data;
+        responses[path] ??= path.endsWith('/report') ? reduceReport(answer.data) : answer.data;
         times[path] ??= new Date(answer.proxmoxTime).toISOString();
         return answer;
       } catch (error) {

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { withExaminations } from '../../../src/balancing/cluster.ts';
+import { assessOutage } from '../../../src/balancing/outage/assess-outage.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { checkPolicy } from '../../../src/commands/files/policy-file.ts';
 import { balanceSettings } from '../../../src/controllers/balance-policy/settings.ts';
@@ -90,6 +91,8 @@ describe('the failover verdict', () => {
   for (const title of [
     'guests of every kind',
     'two nodes with a QDevice',
+    'three nodes with a stopped QDevice',
+    'three nodes with a removed QDevice',
     'a Ceph pool of 2/2',
     'a token that sees one pool',
     'a mapped device in use',
@@ -153,7 +156,39 @@ describe('the failover verdict', () => {
     expect((await cslb('plan', '-o', 'html')).stdout).to.include(JSON.stringify({ answer: 'No', message }));
   });
 
-  it('costs the operator requests only every 15 minutes, on request, or if a node comes or goes', async () => {
+  it('changes at the next evaluation if Ceph degrades or the QDevice stops', async () => {
+    const {
+      simulator: { control },
+      evaluate,
+    } = await start({ ceph: {}, cluster: { qdevice: true } });
+    expect(await evaluate()).to.match(/^Yes/);
+    control.setCephWarning('PG_DEGRADED');
+    expect(await evaluate()).to.match(/^Unknown: .*PG_DEGRADED/);
+    control.setCephWarning(undefined);
+    expect(await evaluate()).to.match(/^Yes/);
+    control.setQDevice('stopped');
+    expect(await evaluate()).to.match(/^No: .*reconnect the QDevice/);
+  });
+
+  it('needs one system report per change of corosync.conf, and is unknown without it', async () => {
+    const { simulator, proxmox, advance, cslb, evaluate } = await start();
+    const reports = () => simulator.requests().flatMap(({ path }) => /(pve\d)\/report/.exec(path)?.[1] ?? []);
+    const reboot = async () =>
+      assessOutage({ kind: 'Planned', nodes: ['pve3'] }, await proxmox.readStake('pve3', signal)).verdict;
+    expect([await reboot(), reports()]).to.deep.equal(['Safe', []]);
+
+    simulator.control.setQDevice('stopped');
+    simulator.control.addFault({ matches: { path: /report/ }, times: 1, effect: { kind: 'nullData' } });
+    expect(await evaluate()).to.match(/^Unknown: .*pvereport/);
+    expect(await reboot()).to.equal('Unknown');
+    await advance(5 * MINUTE);
+    expect([await reboot(), await reboot(), reports()]).to.deep.equal(['Unsafe', 'Unsafe', ['pve1', 'pve2']]);
+    expect((await cslb('snapshot')).stdout)
+      .to.include('algorithm: lms')
+      .and.not.to.include('# hostname');
+  });
+
+  it('reads all of Ceph only every 15 minutes, on request, or after a change', async () => {
     const { simulator, proxmox, advance } = await start({ ceph: {} });
     async function requestsAfter(minutes: number, isFresh = false) {
       await advance(minutes * MINUTE);
@@ -168,10 +203,10 @@ describe('the failover verdict', () => {
       await requestsAfter(14),
       await requestsAfter(2),
       await requestsAfter(0, true),
-    ]).to.deep.equal([11, 0, 11, 11]);
+    ]).to.deep.equal([12, 1, 12, 12]);
     simulator.control.setNodeOffline('pve3');
     // A degraded Ceph is not cached.
-    expect([await requestsAfter(1), await requestsAfter(1)]).to.deep.equal([11, 11]);
+    expect([await requestsAfter(1), await requestsAfter(1)]).to.deep.equal([12, 12]);
   });
 
   it('makes cslb place warn of guests that use up the capacity', async () => {

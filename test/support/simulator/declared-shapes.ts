@@ -238,6 +238,7 @@ export const declaredShapes: Readonly<Record<string, object>> = {
   'GET /nodes/{node}/ceph/pool': data({ type: 'array', items: CEPH_POOL }),
   'GET /nodes/{node}/ceph/osd': data(OSD_TREE),
   'GET /nodes/{node}/ceph/crush': data(TEXT),
+  'GET /nodes/{node}/report': data(TEXT),
   'GET /nodes/{node}/ceph/mon': data({ type: 'array', items: CEPH_SERVICE }),
   'GET /nodes/{node}/ceph/mds': data({ type: 'array', items: CEPH_SERVICE }),
   'GET /nodes/{node}/ceph/cmd-safety': data(record({ safe: { type: 'boolean' }, status: TEXT }, ['safe'])),

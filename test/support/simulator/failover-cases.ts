@@ -37,6 +37,21 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   },
   'two nodes': { nodes: nodesOf(64, 64), says: /^No: .*loses its quorum.* add a QDevice\.$/ },
   'two nodes with a QDevice': { nodes: nodesOf(64, 64), cluster: { qdevice: true }, says: /^Yes/ },
+  'three nodes with a stopped QDevice': {
+    arrange: (control) => control.setQDevice('stopped'),
+    says: /^No: .* 2 of the 3 votes.* reconnect the QDevice/,
+  },
+  'three nodes with a removed QDevice': {
+    cluster: { qdevice: true },
+    arrange: (control) => control.setQDevice('none'),
+    says: /^Yes/,
+  },
+  'a Ceph that no storage uses': {
+    storages: [{ name: 'san', type: 'lvm', content: 'images', shared: true }],
+    guests: [vm(100, 8, diskOn('san'))],
+    ceph: { nodes: ['pve2', 'pve3'] },
+    says: /^No: .*Ceph stops/,
+  },
   'two nodes and a new one': { nodes: nodesOf(64, 64), args: node('64G'), says: /^Yes/ },
   'one of three nodes offline': {
     arrange: (control) => control.setNodeOffline('pve3'),
