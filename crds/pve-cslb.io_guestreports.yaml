@@ -127,6 +127,10 @@ spec:
                     description: The guest's node.
                     type: string
                     maxLength: 63
+                  memory:
+                    description: The guest's configured memory, such as `8Gi`. Absent if unknown.
+                    type: string
+                    maxLength: 16
                   tags:
                     description: The guest's tags.
                     type: array

@@ -1,3 +1,4 @@
+import { formatBytes } from '../lib/bytes.ts';
 import { describeGuestBlock, describeTargetBlock, type GuestBlock, isAboutTarget } from './block.ts';
 import {
   type AbsentNode,
@@ -36,6 +37,8 @@ export interface ExplainedGuest {
   readonly type?: GuestType;
   readonly name?: string;
   readonly node: string;
+  /** The configured memory, such as `8Gi`. The memory in use would change the report at every evaluation. */
+  readonly memory?: string;
   readonly tags: readonly string[];
   /** The name of the Kubernetes node that runs in the guest. */
   readonly kubernetesNode?: string;
@@ -130,6 +133,7 @@ export function* explainOneByOne(
     const { vmid, type, name, node, tags, ha, template, kubernetesNode } = guest;
     yield {
       ...{ vmid, type, name, node, tags },
+      ...(guest.memoryMaxBytes > 0 && { memory: formatBytes(guest.memoryMaxBytes) }),
       ...(kubernetesNode && { kubernetesNode: kubernetesNode.name }),
       ...reasonOf(guest, targets.get(vmid), skips.get(vmid) ?? lateSkip(guest, index, settings)),
       ...(!template && examined(guest) === undefined && { unexamined: true }),

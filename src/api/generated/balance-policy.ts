@@ -482,6 +482,12 @@ export interface BalancePolicyStatus {
    * The nodes at the last evaluation, sorted by name.
    */
   readonly nodes?: readonly NodeEntry[];
+  /**
+   * Samples of about two days, oldest first: the lowest, mean and highest node load in percent, and `totals.succeeded`. `gap` marks missing data before a sample, and `partial` an unreadable node.
+   *
+   * Items: A sample, such as `2026-01-01T12:00:00Z memory=31/45/62 cpu=13/20/29 migrated=7`.
+   */
+  readonly loadSeries?: readonly string[];
   readonly plan?: PlanStatus;
   /**
    * The number of migrations in flight.
@@ -632,6 +638,23 @@ export interface NodeEntry {
    * The node's role in the plan.
    */
   readonly role: 'Source' | 'Target' | 'Neutral' | 'Overloaded' | 'Excluded' | 'Maintenance' | 'Offline' | 'Unknown';
+  /**
+   * The verdict on losing this node alone. Only with `placement.failures`, and if it was checked.
+   */
+  readonly failover?: {
+    /**
+     * Whether the cluster survives the loss, as in the condition `SurvivesNodeLoss`.
+     */
+    readonly survives: 'True' | 'False' | 'Unknown';
+    /**
+     * What would happen to the node's guests. `cslb check` prints the full text.
+     */
+    readonly message: string;
+    /**
+     * The number of guests that stay down although the cluster survives. Absent if 0.
+     */
+    readonly guestsDown?: number;
+  };
 }
 /**
  * The latest plan. Absent if no guest is planned or blocked.

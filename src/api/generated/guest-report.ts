@@ -82,6 +82,10 @@ export interface ReportedGuest {
    */
   readonly node: string;
   /**
+   * The guest's configured memory, such as `8Gi`. Absent if unknown.
+   */
+  readonly memory?: string;
+  /**
    * The guest's tags.
    *
    * Items: A tag.

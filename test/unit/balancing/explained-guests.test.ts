@@ -37,6 +37,7 @@ describe('the explanation of each guest', () => {
       vmid: 101,
       type: 'qemu',
       name: 'vm-101',
+      memory: '4Gi',
       node: 'pve1',
       tags: ['web'],
       reason: 'NotNeeded',

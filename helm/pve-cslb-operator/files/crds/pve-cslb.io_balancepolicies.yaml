@@ -1090,6 +1090,36 @@ spec:
                         type: string
                         enum: [Source, Target, Neutral, Overloaded, Excluded, Maintenance, Offline, Unknown]
                         maxLength: 16
+                      failover:
+                        description: The verdict on losing this node alone. Only with `placement.failures`, and if it was checked.
+                        type: object
+                        required: [survives, message]
+                        properties:
+                          survives:
+                            description: Whether the cluster survives the loss, as in the condition `SurvivesNodeLoss`.
+                            type: string
+                            enum: ["True", "False", Unknown]
+                            maxLength: 7
+                          message:
+                            description: What would happen to the node's guests. `cslb check` prints the full text.
+                            type: string
+                            maxLength: 384
+                          guestsDown:
+                            description: The number of guests that stay down although the cluster survives. Absent if 0.
+                            type: integer
+                            minimum: 0
+                            maximum: 1000000
+                loadSeries:
+                  description: >-
+                    Samples of about two days, oldest first: the lowest, mean and highest node load in percent, and
+                    `totals.succeeded`. `gap` marks missing data before a sample, and `partial` an unreadable node.
+                  type: array
+                  maxItems: 96
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A sample, such as `2026-01-01T12:00:00Z memory=31/45/62 cpu=13/20/29 migrated=7`.
+                    type: string
+                    maxLength: 128
                 plan:
                   description: The latest plan. Absent if no guest is planned or blocked.
                   type: object

@@ -27,10 +27,11 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Policy } from '../policy.ts';
 import { handledRequests, isEvaluationRequested, isRetryRequested } from '../requests.ts';
 import { nextEvaluation } from '../schedule.ts';
-import { balanceSettings, loadWindowOf, usesCpuHistory } from '../settings.ts';
+import { balanceSettings, loadWindowOf, specDuration, usesCpuHistory } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 import type { Activity } from '../status/activity.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
+import { appendLoadSample } from '../status/load-series.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
 import { ruleConflictIn } from '../status/placement-sentences.ts';
 import {
@@ -222,6 +223,8 @@ async function storeEvaluation(
     ...(continues && { balancingSince }),
     activity: activity.kind === 'Acting' ? (acts ? 'Migrating' : 'Idle') : activity.kind,
     ...proposal.figures,
+    // Only the web UI reads the series, so the state file of `cslb balance` does not get one.
+    ...(host && { loadSeries: nextLoadSeries(record.policy, live.plan, now) }),
     inFlight: status.migrations?.length ?? 0,
     // The limit may be lower than when they were stored.
     ...(status.history && { history: status.history.slice(0, spec.historyLimit) }),
@@ -267,5 +270,15 @@ function isSamePlan(migrations: readonly PlannedMigration[], before: PlanStatus 
   return before.migrations.every(({ vmid, source, target }, index) => {
     const now = migrations[index];
     return now?.vmid === vmid && now.source === source && now.target === target;
+  });
+}
+
+function nextLoadSeries({ spec, status }: Policy, { nodes }: Plan, now: number): readonly string[] {
+  return appendLoadSample(status.loadSeries ?? [], {
+    timeMs: now,
+    nodes,
+    drainNodes: spec.placement.drainNodes,
+    intervalMs: specDuration(spec.interval, 'spec.interval'),
+    migrated: status.totals?.succeeded ?? 0,
   });
 }

@@ -1,5 +1,8 @@
+import type { NodeEntry } from '../../../api/generated/balance-policy.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import type { NodeVerdict } from '../../../balancing/capacity/verdict.ts';
 import type { NodeLoss } from '../../../balancing/plan.ts';
+import { shorten } from '../../../lib/shortened-text.ts';
 import type { ConditionUpdate } from '../../conditions.ts';
 import type { Policy } from '../policy.ts';
 
@@ -42,4 +45,18 @@ export function withUnknownNodeLoss(
   if (spec.placement.failures === undefined) return [...updates, ABSENT];
   if (balanced === undefined || balanced.status === 'Absent') return updates;
   return [...updates, { ...balanced, type: TYPE, status: 'Unknown' }];
+}
+
+/** The CRD's bound. */
+const MAX_NODE_MESSAGE_LENGTH = 384;
+
+/** Converts the verdict on one node to `status.nodes[].failover`. */
+export function nodeFailoverStatus(verdict: NodeVerdict): NonNullable<NodeEntry['failover']> {
+  const { answer, message, guests, restartedByHa, startedByHand } = verdict;
+  const guestsDown = guests - restartedByHa - startedByHand;
+  return {
+    survives: STATUSES[answer],
+    message: shorten(message, MAX_NODE_MESSAGE_LENGTH),
+    ...(answer === 'Yes' && guestsDown > 0 && { guestsDown }),
+  };
 }

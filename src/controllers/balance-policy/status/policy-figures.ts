@@ -22,6 +22,7 @@ import {
   movedBytes,
   withinCompanions,
 } from '../../../migrations/record/companions.ts';
+import { nodeFailoverStatus } from './node-loss-condition.ts';
 
 /** How a plan looks in a policy's status: numbers as strings with one decimal, lists cut at the CRD's bounds. */
 
@@ -39,7 +40,10 @@ export function planFigures(plan: Plan, planId: string, time: string): PlanFigur
   const isEmpty = plan.migrations.length === 0 && plan.skipped.length === 0;
   return {
     imbalance: imbalanceFigures(plan),
-    nodes: plan.nodes.slice(0, MOST_NODES).map(nodeFigures),
+    nodes: plan.nodes.slice(0, MOST_NODES).map((node) => {
+      const verdict = plan.nodeLoss?.nodes.find(({ name }) => name === node.name);
+      return { ...nodeFigures(node), ...(verdict && { failover: nodeFailoverStatus(verdict) }) };
+    }),
     ...(!isEmpty && { plan: planStatus(plan, planId, time) }),
   };
 }
