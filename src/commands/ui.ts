@@ -13,13 +13,10 @@ import {
 } from './plan/cluster-source.ts';
 import { readWantedPlan, type WantedPlan } from './plan/explained-plan.ts';
 import { examineInBackground, examineRecorded } from './ui/guest-examinations.ts';
-import { createPlanFeed, explainForPage } from './ui/plan-feed.ts';
+import { createPlanFeed, explainForPage, REFRESH_MS } from './ui/plan-feed.ts';
 import { PAGE_OPTIONS, type PageValues, portOf, showPage } from './ui/show-page.ts';
 
 const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...PAGE_OPTIONS } as const;
-
-/** The polling interval. Reading a large cluster takes seconds and puts load on its nodes. */
-const REFRESH_MS = 30_000;
 
 export const ui: Command = {
   help: `Usage: cslb ui --proxmox-node HOST --token-id ID [OPTIONS]

@@ -1,9 +1,10 @@
 import type { ClusterView } from '../presentation/cluster-view.ts';
+import { LoadHistory } from './charts/load-history.tsx';
+import { Nodes } from './charts/nodes.tsx';
 import { PolicyControls, type Steering } from './controls.tsx';
 import { GuestSearch } from './guest-search.tsx';
 import { History } from './history.tsx';
 import { Maintenances } from './maintenances.tsx';
-import { Nodes } from './nodes.tsx';
 import { Overdue } from './old-figures.tsx';
 import { Plan } from './plan.tsx';
 import { SignIcon } from './sign-icon.tsx';
@@ -41,7 +42,10 @@ export function ClusterPage({ cluster, source, steering }: ClusterPageProps) {
         </p>
       ))}
       {policy && steering && <PolicyControls policy={policy} plan={plan} steering={steering} />}
-      {cluster.nodes.length > 0 && <Nodes {...cluster} />}
+      {cluster.nodes.length > 0 && <Nodes cluster={cluster} source={source} />}
+      {cluster.evaluated && cluster.loadSeries && (
+        <LoadHistory series={cluster.loadSeries} history={history} />
+      )}
       <div class="columns">
         <div>
           {plan && <Plan {...plan} />}

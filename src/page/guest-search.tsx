@@ -26,7 +26,10 @@ export function GuestSearch({ source, id, evaluated, blocked = [] }: GuestSearch
   useEffect(() => void source.guests(id).then(setFound), [source, id, evaluated, asks]);
   const { guests = [], nodes = [] } = found ?? {};
   const matching = useMemo(
-    () => (wanted === '' ? [] : guests.filter((guest) => wordsOf(guest).includes(wanted))),
+    () =>
+      wanted === ''
+        ? []
+        : guests.filter((guest) => guest.node.toLowerCase() === wanted || wordsOf(guest).includes(wanted)),
     [guests, wanted],
   );
   const guest =
@@ -46,8 +49,8 @@ export function GuestSearch({ source, id, evaluated, blocked = [] }: GuestSearch
       ) : (
         <input
           type="search"
-          placeholder="Name, VMID or tag"
-          aria-label="Name, VMID or tag of a guest"
+          placeholder="Name, VMID, tag or node"
+          aria-label="Name, VMID, tag or node of a guest"
           value={text}
           onInput={({ currentTarget }) => {
             setText(currentTarget.value);
@@ -57,7 +60,7 @@ export function GuestSearch({ source, id, evaluated, blocked = [] }: GuestSearch
       )}
       {wanted !== '' && matching.length === 0 && (
         <p class="quiet" role="status">
-          No guest has “{text.trim()}” in its name, VMID or tags.
+          No guest has “{text.trim()}” in its name, VMID or tags, or is on a node of that name.
         </p>
       )}
       {guest === undefined && matching.length > 0 && (
@@ -84,7 +87,8 @@ function wordsOf({ vmid, name = '', tags, kubernetesNode = '' }: ExplainedGuest)
   return [vmid, name, kubernetesNode, ...tags].join('\n').toLowerCase();
 }
 
-function Answer({ why, rules, possible, uncertainty, obstacles }: GuestAnswer) {
+/** Shows why a guest stays and where it could go. */
+export function Answer({ why, rules, possible, uncertainty, obstacles }: GuestAnswer) {
   return (
     <div class="answer" role="status">
       <p class="said">{why}</p>

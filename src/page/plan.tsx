@@ -1,6 +1,7 @@
 import { countOf } from '../lib/listing.ts';
 import type { PlanView, StepView } from '../presentation/cluster-view.ts';
 import { FirstItems } from './first-items.tsx';
+import { Reason } from './reason.tsx';
 
 /** Lists the plan's migrations with their reasons, those in flight first. */
 export function Plan({ steps, count, effect }: PlanView) {
@@ -67,12 +68,9 @@ function Step(step: StepView) {
         </progress>
       )}
       {step.notConverging && <p>Not converging, pause allowed: {step.allowedDowntime ?? 'unknown'}</p>}
-      {(reason || companions.length > 0) && (
-        <p>
-          {reason}
-          {companions.length > 0 &&
-            `; Proxmox HA moves ${companions.map((each) => each.name).join(', ')} along`}
-        </p>
+      {reason && <Reason text={reason} />}
+      {companions.length > 0 && (
+        <p>Proxmox HA moves {companions.map((each) => each.name).join(', ')} along.</p>
       )}
     </li>
   );

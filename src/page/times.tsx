@@ -38,7 +38,3 @@ export function shortTime(time: string | number, now = Date.now()): string {
   if (date.toDateString() === new Date(now).toDateString()) return clock;
   return `${now - date.getTime() < 6 * DAY_MS ? WEEKDAY.format(date) : DAY.format(date)} ${clock}`;
 }
-
-export function dayOf(time: number, now: number): string {
-  return now - time < 6.5 * DAY_MS ? WEEKDAY.format(time) : DAY.format(time);
-}

@@ -1,11 +1,13 @@
 import type { BlockedEntry, HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import type { LoadSeriesView } from './load-chart.ts';
+import type { NodesView } from './node-view.ts';
 
 /**
  * The web UI's view model of one cluster, as plain JSON. The server builds it and the browser renders it.
  * Times are absolute (RFC 3339), because only the browser knows when the user reads them.
  */
-export interface ClusterView {
+export interface ClusterView extends NodesView {
   /** A unique, stable ID. */
   readonly id: string;
   readonly name: string;
@@ -24,8 +26,8 @@ export interface ClusterView {
   readonly policy?: PolicyView;
   /** When the nodes were last read. Undefined if they never were. */
   readonly evaluated?: string | undefined;
-  readonly scales: readonly Scale[];
-  readonly nodes: readonly NodeView[];
+  /** Undefined if nothing follows the cluster over time, as with a snapshot. */
+  readonly loadSeries?: LoadSeriesView | undefined;
   readonly plan?: PlanView | undefined;
   /** Why guests may not migrate, the most frequent reason first. */
   readonly blocked?: readonly BlockedEntry[];
@@ -54,35 +56,6 @@ export interface PolicyView {
   readonly summary: string;
   /** The policy's manifest, without its status. */
   readonly yaml: string;
-}
-
-/** A load that nodes are compared by. */
-export interface Scale {
-  readonly name: ScaleName;
-  readonly title: string;
-  /** The load at the right end of the scale. Shares end at 1. */
-  readonly end: number;
-  /** Where the nodes of a balanced cluster are. Undefined where the tolerance is not about this load. */
-  readonly band: readonly [number, number] | undefined;
-}
-
-export type ScaleName = 'weight' | 'memory' | 'cpu';
-
-export interface NodeView {
-  readonly name: string;
-  readonly guests: number;
-  /** Why it takes no part, as a part of a sentence. Undefined when it does. */
-  readonly absent: string | undefined;
-  readonly loads: Readonly<Partial<Record<ScaleName, NodeLoadView>>>;
-}
-
-export interface NodeLoadView {
-  /** With the migrations that have ended since the evaluation. */
-  readonly now: number;
-  /** After the plan. Undefined when it does not change. */
-  readonly after: number | undefined;
-  /** Whether it is too far from that of the other nodes. */
-  readonly isOut: boolean;
 }
 
 export interface PlanView {

@@ -3,131 +3,134 @@ import type { StoredPolicy } from '../controllers/resources.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { matchesAnyGlob } from '../lib/glob.ts';
 import { isOfPlan } from '../migrations/record/migration-record.ts';
-import type { ClusterView, NodeLoadView, Scale, ScaleName } from './cluster-view.ts';
+import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './node-view.ts';
+import { viewNodeFailover } from './view-failover.ts';
 
-/** What each load is called, and the fields of a node with its present figure and that after the plan. */
+/** The title of each scale, and the status fields with a node's measured and planned load. */
 const LOADS = {
-  weight: { title: 'Load', now: 'weight', after: 'plannedWeight' },
+  weight: { title: 'Load score', now: 'weight', after: 'plannedWeight' },
   memory: { title: 'Memory', now: 'memory', after: 'plannedMemory' },
   cpu: { title: 'CPU', now: 'cpu', after: 'plannedCpu' },
 } as const;
 
-const ABSENCES: Readonly<Partial<Record<NodeEntry['role'], string>>> = {
-  Excluded: 'excluded by the policy',
-  Maintenance: 'in maintenance mode',
-  Offline: 'offline',
-  Unknown: 'its figures are not known',
-};
+/** The margin for comparing loads, because the status rounds percentages to one decimal. */
+const ROUNDING = 0.0006;
 
-/** The weight that fills the scale is a little more than the largest. */
-const HEADROOM = 1.1;
+/** A node with the progress of the planned migrations from and to it. */
+type NodeInPlan = NodeEntry & ReturnType<typeof planProgress> & { readonly state: NodeState };
 
-/** The nodes with their loads, and the scales on which to draw them. */
-export function nodeLoadsOf({
-  spec,
-  status = {},
-}: Pick<StoredPolicy, 'spec' | 'status'>): Pick<ClusterView, 'scales' | 'nodes'> {
-  const nodes = (status.nodes ?? []).map((node) => ({ ...node, done: shareDone(node.name, status) }));
-  const taking = nodes.filter(({ role }) => ABSENCES[role] === undefined);
-  // Optimize knows no weights.
-  const hasWeights = taking.some(({ weight }) => weight !== undefined);
+/** Returns a policy's nodes with their loads and failover verdicts, and the scales for drawing them. */
+export function viewNodes(policy: StoredPolicy, nowMs: number): NodesView {
+  const { spec, status = {} } = policy;
+  const nodes = (status.nodes ?? []).map((node) => ({
+    ...node,
+    ...planProgress(node.name, status),
+    state: stateOf(node, spec.placement.drainNodes),
+  }));
+  // Only Cslb computes weights, and only Cslb compares draining nodes with the others.
+  const hasWeights = nodes.some(({ weight }) => weight !== undefined);
   const names: readonly ScaleName[] = hasWeights ? ['weight', 'memory', 'cpu'] : ['memory', 'cpu'];
-  const { drainNodes } = spec.placement;
-  // Only Cslb compares drained nodes with the others.
-  const compared = hasWeights ? taking : taking.filter(({ name }) => !matchesAnyGlob(drainNodes, name));
+  const compared = nodes.filter(
+    ({ state }) => state === 'Active' || state === 'Overloaded' || (hasWeights && state === 'Draining'),
+  );
   const scales = names.map((name) => scaleOf(name, compared, status));
   return {
     scales,
     nodes: nodes.map((node) => {
+      const { name, guests, state, done } = node;
+      const isReadable = state !== 'Offline' && state !== 'Unknown';
       const loads = scales.flatMap((scale) => {
-        const { now, after } = figuresOf(node, scale.name);
-        if (now === undefined) return [];
+        const { now, after } = loadOf(node, scale.name);
+        if (now === undefined || !isReadable) return [];
         const load: NodeLoadView = { now, after, isOut: compared.includes(node) && isOutside(now, scale) };
         return [[scale.name, load] as const];
       });
-      const { name, guests, role } = node;
-      return { name, guests, absent: ABSENCES[role], loads: Object.fromEntries(loads) };
+      return {
+        name,
+        guests: isReadable ? guests : undefined,
+        state,
+        loads: Object.fromEntries(loads),
+        isEstimated: done > 0,
+        failover: viewNodeFailover(policy, node, nowMs),
+      };
     }),
   };
 }
 
-/** A node, and how much of what the plan changes on it has happened. */
-type NodeInPlan = NodeEntry & { readonly done: number };
+function stateOf({ name, role }: NodeEntry, drainNodes: readonly string[]): NodeState {
+  if (role === 'Excluded' || role === 'Maintenance' || role === 'Offline' || role === 'Unknown') return role;
+  if (matchesAnyGlob(drainNodes, name)) return 'Draining';
+  return role === 'Overloaded' ? role : 'Active';
+}
 
-/** @param nodes Those that are compared with each other. */
-function scaleOf(name: ScaleName, nodes: readonly NodeInPlan[], status: BalancePolicyStatus): Scale {
-  const figures = nodes.map((node) => figuresOf(node, name));
-  const now = figures.flatMap((figure) => figure.now ?? []);
-  const after = figures.flatMap((figure) => (figure.now === undefined ? [] : (figure.after ?? figure.now)));
-  const largest = Math.max(1, ...after, ...figures.flatMap(({ found }) => found ?? []));
-  const end = name === 'weight' ? largest * HEADROOM : 1;
-  return { name, title: LOADS[name].title, end, band: bandOf(name, now, after, end, status) };
+function scaleOf(name: ScaleName, compared: readonly NodeInPlan[], status: BalancePolicyStatus): Scale {
+  const loads = compared.map((node) => loadOf(node, name));
+  const largest = Math.max(
+    1,
+    ...loads.flatMap(({ measured = 0, now = 0, after = 0 }) => [measured, now, after]),
+  );
+  const end = name === 'weight' ? Math.ceil((largest * 1.05) / 100) * 100 : 1;
+  const current = loads.flatMap(({ now }) => now ?? []);
+  const width = toleratedWidth(name, status);
+  const band = width === undefined || current.length < 2 ? undefined : majorityBand(current, width, end);
+  return { name, title: LOADS[name].title, end, band };
 }
 
 /**
- * With Cslb, the nodes' usual distance from the mean must be within the tolerance. With Optimize, the tolerance is how far the nodes may
- * be apart; where exactly, does not matter. So the band is around the nodes if they are close enough now, and else around the place that
- * the plan leads to.
+ * Returns the width of a range such that the cluster is balanced if all nodes fit into it. Optimize limits
+ * the spread directly. Cslb limits the standard deviation, which is at most half the spread.
  */
-function bandOf(
-  name: ScaleName,
-  now: readonly number[],
-  after: readonly number[],
-  end: number,
-  { imbalance }: BalancePolicyStatus,
-): readonly [number, number] | undefined {
-  const tolerance = figureIn(imbalance?.tolerance);
-  if (tolerance === undefined || after.length < 2) return undefined;
-  if (name === 'weight') {
-    const mean = Number(imbalance?.mean);
-    return Number.isFinite(mean) ? [Math.max(0, mean * (1 - tolerance)), mean * (1 + tolerance)] : undefined;
-  }
-  const isCompared = (imbalance?.resources ?? []).some((resource) => resource.name === name);
-  if (!isCompared) return undefined;
-  const isEven = Math.max(...now) - Math.min(...now) <= tolerance + 2 * ROUNDING;
-  const inside = isEven ? now : after;
-  const middle = (Math.min(...inside) + Math.max(...inside)) / 2;
-  const low = Math.max(0, Math.min(end - tolerance, middle - tolerance / 2));
-  return [low, Math.min(end, low + tolerance)];
+function toleratedWidth(name: ScaleName, { imbalance }: BalancePolicyStatus): number | undefined {
+  const tolerance = parseLoad(imbalance?.tolerance);
+  if (tolerance === undefined) return undefined;
+  if (name !== 'weight')
+    return imbalance?.resources?.some((each) => each.name === name) ? tolerance : undefined;
+  const mean = Number(imbalance?.mean);
+  return Number.isFinite(mean) ? 2 * tolerance * mean : undefined;
 }
 
-/** Percentages have one decimal. */
-const ROUNDING = 0.0006;
-
-function isOutside(load: number, { band, end }: Scale): boolean {
-  return band !== undefined && (load < band[0] - ROUNDING * end || load > band[1] + ROUNDING * end);
+/** Centres a band on the largest group of loads that fits. The lowest group wins a tie, so hot nodes stand out. */
+function majorityBand(loads: readonly number[], width: number, end: number): readonly [number, number] {
+  const majority = loads
+    .toSorted((a, b) => a - b)
+    .map((lowest) => loads.filter((load) => load >= lowest && load <= lowest + width + 2 * ROUNDING))
+    .reduce((best, group) => (group.length > best.length ? group : best));
+  const [lowest, highest] = [Math.min(...majority), Math.max(...majority)];
+  const start = Math.max(0, Math.min(Math.max(end, highest) - width, (lowest + highest - width) / 2));
+  return [start, start + width];
 }
 
-/** The load that the evaluation found, the present one, and that after the plan where it will change. */
-function figuresOf(node: NodeInPlan, name: ScaleName) {
-  const fields = LOADS[name];
-  const found = figureIn(node[fields.now]);
-  const after = figureIn(node[fields.after]);
-  const now = found === undefined || after === undefined ? found : found + (after - found) * node.done;
-  return { found, now, after: node.done === 1 ? undefined : after };
+function isOutside(load: number, { band }: Scale): boolean {
+  return band !== undefined && (load < band[0] - ROUNDING || load > band[1] + ROUNDING);
 }
 
-/** 0.345 for `34.5%`. A weight is a number already. */
-function figureIn(figure: string | number | undefined): number | undefined {
-  const number = typeof figure === 'number' ? figure : Number.parseFloat(figure ?? '') / 100;
+/** Returns a node's load at the last evaluation, its estimated load now, and the forecast if that still holds. */
+function loadOf(node: NodeInPlan, name: ScaleName) {
+  const measured = parseLoad(node[LOADS[name].now]);
+  const after = parseLoad(node[LOADS[name].after]);
+  const now =
+    measured === undefined || after === undefined ? measured : measured + (after - measured) * node.done;
+  return { measured, now, after: node.done === 1 || node.hasFailure ? undefined : after };
+}
+
+/** Parses `34.5%` into 0.345. A weight is returned unchanged. */
+function parseLoad(load: string | number | undefined): number | undefined {
+  const number = typeof load === 'number' ? load : Number.parseFloat(load ?? '') / 100;
   return Number.isFinite(number) ? number : undefined;
 }
 
-/**
- * How much of what the plan changes on a node has happened: the memory of its migrations that have succeeded, as a share of all. The
- * next evaluation measures it.
- */
-function shareDone(node: string, { plan, history = [] }: BalancePolicyStatus): number {
-  if (plan === undefined) return 0;
-  const succeeded = history.filter((entry) => entry.outcome === 'Succeeded' && isOfPlan(entry, plan.id));
-  const ended = new Set(succeeded.map(({ vmid }) => vmid));
-  let all = 0;
-  let done = 0;
-  for (const { vmid, source, target, memory } of plan.migrations) {
-    if (source !== node && target !== node) continue;
-    const bytes = Math.max(1, parseBytes(memory) ?? 0);
-    all += bytes;
-    if (ended.has(vmid)) done += bytes;
-  }
-  return all === 0 ? 0 : done / all;
+/** Returns which fraction of a node's planned migrations has succeeded, by memory, and whether any has failed. */
+function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus) {
+  const migrations = (plan?.migrations ?? [])
+    .filter(({ source, target }) => source === node || target === node)
+    .map(({ vmid, memory }) => ({
+      bytes: Math.max(1, parseBytes(memory) ?? 0),
+      outcome: plan && history.find((entry) => entry.vmid === vmid && isOfPlan(entry, plan.id))?.outcome,
+    }));
+  const bytesOf = (some: typeof migrations) => some.reduce((sum, { bytes }) => sum + bytes, 0);
+  return {
+    done:
+      bytesOf(migrations.filter(({ outcome }) => outcome === 'Succeeded')) / Math.max(1, bytesOf(migrations)),
+    hasFailure: migrations.some(({ outcome }) => outcome !== undefined && outcome !== 'Succeeded'),
+  };
 }

@@ -1,10 +1,12 @@
 import { stringify } from 'yaml';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../controllers/resources.ts';
 import { objectKey } from '../kubernetes/kubernetes-object.ts';
+import { parseDuration } from '../lib/duration.ts';
 import { headlineOf, headlineWithoutPolicy } from './cluster-headline.ts';
 import type { ClusterView, PolicyView } from './cluster-view.ts';
-import { nodeLoadsOf } from './node-loads.ts';
+import { viewNodes } from './node-loads.ts';
 import { viewFailover } from './view-failover.ts';
+import { viewLoadSeries } from './view-load-series.ts';
 import { viewMaintenance } from './view-maintenance.ts';
 import { viewHistory, viewPlan } from './view-migrations.ts';
 
@@ -53,7 +55,8 @@ export function viewPolicy(
     failover: viewFailover(policy, now),
     policy: viewSettings(policy),
     evaluated: status.lastEvaluationTime,
-    ...nodeLoadsOf(policy),
+    ...viewNodes(policy, now),
+    loadSeries: viewLoadSeries(status, parseDuration(spec.interval) ?? 0),
     plan: viewPlan(policy, maintenances, now),
     blocked: status.plan?.blocked ?? [],
     history: viewHistory(policy),

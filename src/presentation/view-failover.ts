@@ -1,6 +1,8 @@
+import type { NodeEntry } from '../api/generated/balance-policy.ts';
 import { findCondition } from '../controllers/conditions.ts';
 import type { StoredPolicy } from '../controllers/resources.ts';
 import type { FailoverView } from './cluster-view.ts';
+import type { NodeFailoverView } from './node-view.ts';
 
 const ANSWERS = { True: 'Yes', False: 'No', Unknown: 'Unknown' } as const;
 
@@ -29,4 +31,32 @@ export function viewFailover(
 /** Returns the verdict as one line, such as `No: if pve1 is lost, ...`. */
 export function failoverHeadline({ answer, message }: FailoverView): string {
   return `${answer}: ${message.replace(/^(?:If|The|Only|An)\b/, (word) => word.toLowerCase())}`;
+}
+
+/** Returns the verdict on losing one node. It is unknown unless the latest evaluation produced it. */
+export function viewNodeFailover(
+  policy: StoredPolicy,
+  { role, failover }: NodeEntry,
+  now: number,
+): NodeFailoverView | undefined {
+  const overall = viewFailover(policy, now);
+  if (overall === undefined || role === 'Offline') return undefined;
+  if (!hasCurrentVerdicts(policy, now))
+    return { answer: 'Unknown', message: `The last verdict is outdated. ${overall.message}` };
+  if (failover === undefined) {
+    const message =
+      'No verdict is stored: the check ran out of time, or the operator or its CRDs are too old. Run `cslb check`.';
+    return { answer: 'Unknown', message };
+  }
+  const { survives, ...details } = failover;
+  return { answer: ANSWERS[survives], ...details };
+}
+
+function hasCurrentVerdicts({ metadata, status }: StoredPolicy, now: number): boolean {
+  const condition = findCondition(status?.conditions, 'SurvivesNodeLoss');
+  if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata.generation ?? 0))
+    return false;
+  // A failed evaluation keeps the previous `status.nodes`, but removes `nextEvaluationTime`.
+  const due = status?.nextEvaluationTime;
+  return due !== undefined && now - Date.parse(due) <= MAX_DELAY_MS;
 }

@@ -57,7 +57,7 @@ describe('the page, in a real browser,', () => {
     await headline(page, 'lab is not balanced.');
     expect(page.url()).not.to.include('secret');
     expect(await page.getByRole('row').count()).to.be.above(3);
-    expect(await page.getByRole('button').count()).to.equal(0);
+    expect(await page.getByRole('button', { name: /^(?!pve)/ }).count()).to.equal(0);
     await page.getByRole('searchbox').fill('107');
     expect(await page.getByText(/\(107\) stays on/).count()).to.equal(1);
     expect(await accessibilityFaults(page)).to.deep.equal([]);
@@ -109,8 +109,8 @@ describe('the page, in a real browser,', () => {
     writeFileSync(join(folder, 'large.html'), savedDocument(await pageAssets(), { state, guests }));
     const { page, faults } = await open(pathToFileURL(join(folder, 'large.html')).href);
 
-    await page.getByRole('img', { name: 'Memory: 5 of 99 nodes are too far from the others' }).waitFor();
-    await page.getByText('Take no part: pve042 (offline)').waitFor();
+    await page.getByRole('img', { name: 'Memory: 5 of 99 nodes are well above the rest' }).waitFor();
+    await page.getByRole('rowheader', { name: 'pve042 offline' }).waitFor();
     await page.getByText('The operator has not looked at this cluster since.').waitFor();
     await page.getByRole('searchbox').fill('prod');
     const found = page.getByRole('list', { name: 'Guests' });
@@ -206,7 +206,7 @@ describe('the page, in a real browser,', () => {
       const live = await showPage(COMMANDS, ['ui'], env);
       const { page, faults } = await open(live.address);
       await headline(page, 'home is not balanced.');
-      expect(await page.getByText('guest-101').count()).to.equal(1);
+      expect(await page.locator('.step').getByText('guest-101').count()).to.equal(1);
       expect(faults).to.deep.equal([]);
       expect(await live.close()).to.equal(0);
     });

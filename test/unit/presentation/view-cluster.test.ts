@@ -149,12 +149,12 @@ describe('what the page draws', () => {
   };
   const memoryOf = ({ nodes: drawn }: ClusterView) => drawn.map(({ loads }) => loads.memory);
 
-  it('is the tolerance as a band around the place that the plan leads to, and who is outside', () => {
+  it('is the tolerance as a band around most nodes, and who is outside', () => {
     const found = view(status);
     const band = found.scales.find(({ name }) => name === 'memory')?.band?.map((edge) => edge.toFixed(3));
-    expect(band).to.deep.equal(['0.375', '0.575']);
-    expect(memoryOf(found).map((load) => load?.isOut)).to.deep.equal([true, true, false, undefined]);
-    expect(found.nodes[3]).to.deep.include({ absent: 'offline', loads: {} });
+    expect(band).to.deep.equal(['0.275', '0.475']);
+    expect(memoryOf(found).map((load) => load?.isOut)).to.deep.equal([true, false, false, undefined]);
+    expect(found.nodes[3]).to.deep.include({ state: 'Offline', guests: undefined, loads: {} });
   });
 
   it('is a band around the nodes that share the load, while another one is being drained', () => {
@@ -173,6 +173,11 @@ describe('what the page draws', () => {
     const spec = { placement: { ...placement, drainNodes: ['pve6'] } };
     const found = view({ ...status, nodes: [...others, drained] }, spec);
     expect(memoryOf(found).map((load) => load?.isOut)).to.deep.equal([false, false, false, false]);
+  });
+
+  it('has no forecast for a node whose migration failed', () => {
+    const history = [endedEntry(101, { id: '1-a-101-x', outcome: 'Failed' })];
+    expect(memoryOf(view({ ...status, history }))[0]).to.include({ now: 0.7, after: undefined });
   });
 
   it('follows the migrations that have ended since the evaluation, by their memory', () => {

@@ -1,0 +1,51 @@
+import type { BlockReason } from '../api/block-reasons.ts';
+import { parseBytes } from '../lib/bytes.ts';
+import { answerFor, type ExplainedGuest, type ExplainedGuests } from './guest-reasons.ts';
+
+/** Whether a guest can leave its node. `Held` ends by itself, or only applies to migrations for balance. */
+export type Mobility = 'Blocked' | 'Held' | 'Unknown' | 'Planned' | 'Movable' | 'Stopped';
+
+export interface NodeGuest extends ExplainedGuest {
+  readonly mobility: Mobility;
+  /** The configured memory, or 0 if the report does not have it. */
+  readonly bytes: number;
+}
+
+/** The reasons that do not mean `Blocked`. */
+const MOBILITIES = new Map<string, Mobility>(
+  Object.entries({
+    Planned: 'Planned',
+    Stopped: 'Stopped',
+    Template: 'Stopped',
+    NotNeeded: 'Movable',
+    NotExamined: 'Unknown',
+    HaUnclear: 'Unknown',
+    Locked: 'Held',
+    BusyWithTask: 'Held',
+    CoolingDown: 'Held',
+    Settling: 'Held',
+    LeftLately: 'Held',
+    HardToMigrate: 'Held',
+    Overcommitted: 'Held',
+  } as const satisfies Partial<Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded', Mobility>>),
+);
+
+/** Returns the guests of a node, the largest first. */
+export function guestsOfNode(node: string, { guests, nodes }: ExplainedGuests): readonly NodeGuest[] {
+  return guests
+    .filter((guest) => guest.node === node)
+    .map((guest) => ({
+      ...guest,
+      mobility: mobilityOf(guest, nodes),
+      bytes: parseBytes(guest.memory ?? '') ?? 0,
+    }))
+    .toSorted((a, b) => b.bytes - a.bytes);
+}
+
+function mobilityOf(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): Mobility {
+  const mobility = MOBILITIES.get(guest.reason) ?? 'Blocked';
+  if (mobility !== 'Movable' && mobility !== 'Held') return mobility;
+  const { possible, uncertainty } = answerFor(guest, nodes);
+  if (uncertainty !== undefined) return mobility === 'Held' ? mobility : 'Unknown';
+  return possible.length === 0 ? 'Blocked' : mobility;
+}
