@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { someOf } from '../lib/listing.ts';
+import { countOf, someOf } from '../lib/listing.ts';
 import type { ClusterView } from '../presentation/cluster-view.ts';
 import {
   answerFor,
@@ -127,7 +127,7 @@ function Blocked({ blocked }: Required<Pick<ClusterView, 'blocked'>>) {
     <ul class="blocked">
       {blocked.slice(0, LISTED).map(({ reason, count }) => (
         <li key={reason}>
-          <b>{count}</b> {meaningOf(reason).replaceAll('`', '')}
+          <b>{countOf(count, 'guest')}:</b> {meaningOf(reason).replaceAll('`', '')}
         </li>
       ))}
     </ul>

@@ -18,11 +18,11 @@ export function Countdown({ to }: { readonly to: string }) {
   return <>{nextEvaluation(to, useNow())}</>;
 }
 
-/** Shows a live relative time, such as `4m30s ago`. */
+/** Shows a live relative time, such as `4m30s ago`. A time from a clock that is ahead counts as now. */
 export function Ago({ time }: { readonly time: string }) {
   return (
     <time dateTime={time} title={time}>
-      {relativeTime(time, useNow(), '', '').trim()}
+      {relativeTime(time, Math.max(useNow(), Date.parse(time)), '', '').trim()}
     </time>
   );
 }

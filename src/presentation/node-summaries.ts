@@ -48,7 +48,7 @@ export function summarizeNodeFailover(nodes: readonly NodeView[]): string | unde
     return `${answer} for ${names.length > MAX_NAMED ? `${names.length} nodes` : names.join(', ')}.`;
   });
   const lossy = nodes.filter(({ failover }) => failover?.guestsDown).length;
-  const caveat = lossy > 0 && `Guests that are bound to ${lossy} of them would stay down.`;
+  const caveat = lossy > 0 && `On ${lossy} of these, some guests would stay down.`;
   return present([...parts, caveat]).join(' ') || undefined;
 }
 

@@ -28,7 +28,10 @@ const LINES = ['lowest', 'mean', 'highest'] as const;
 export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toMs }: LoadPlotProps) {
   const [pointerMs, setPointerMs] = useState<number>();
   const x = (timeMs: number) => (timeMs - fromMs) / (toMs - fromMs);
-  const end = Math.ceil(Math.max(1, ...samples.map((sample) => sample[resource].highest)) / 20) * 20;
+  // Memory and CPU share one scale, because they are read side by side.
+  const end =
+    Math.ceil(Math.max(1, ...samples.map(({ cpu, memory }) => Math.max(cpu.highest, memory.highest))) / 20) *
+    20;
   const points = (some: readonly LoadSample[], line: (typeof LINES)[number]) =>
     some.map((sample) => `${x(sample.timeMs) * 1_000},${end - sample[resource][line]}`).join(' ');
   const summary = describeChange(samples, resource);
@@ -120,12 +123,12 @@ function Migrations({ marks, x }: Pick<LoadPlotProps, 'marks'> & { readonly x: (
             )}
           </title>
           <line y2="-100%" />
-          <g transform={isFailed ? 'translate(0 -18)' : undefined}>
+          <svg y={isFailed ? '-100%' : 0} aria-hidden="true">
             <rect x="-10" y="-8" width="20" height="16" rx={isFailed ? 1 : 8} />
             <text y="4" text-anchor="middle">
               {members.reduce((sum, { count }) => sum + count, 0)}
             </text>
-          </g>
+          </svg>
         </svg>
       ))}
     </>

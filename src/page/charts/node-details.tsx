@@ -51,12 +51,12 @@ const LABELS: Readonly<Record<Mobility, string>> = {
   Held: 'held for now',
   Unknown: 'not checked',
   Planned: 'planned to move',
-  Movable: 'can move',
+  Movable: 'may move',
   Stopped: 'stopped',
 };
 
-/** The treemap is laid out in this area and then stretched, which makes the tiles wide enough for names. */
-const AREA = { x: 0, y: 0, width: 2.5, height: 1 };
+/** The treemap is laid out at this width and then stretched, which makes the tiles wide enough for names. */
+const LAYOUT_WIDTH_PX = 360;
 
 function Guests({ node, reports }: { readonly node: string; readonly reports: ExplainedGuests }) {
   const [selected, setSelected] = useState<number>();
@@ -68,6 +68,7 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Ex
   const { sized = [], others = [] } = Object.groupBy(guests, ({ bytes, mobility }) =>
     bytes > 0 && mobility !== 'Stopped' ? 'sized' : 'others',
   );
+  const area = { x: 0, y: 0, width: LAYOUT_WIDTH_PX, height: Math.min(420, 50 * Math.sqrt(sized.length)) };
   const guest = guests.find(({ vmid }) => vmid === selected);
   const tile = (each: NodeGuest) => <Tile guest={each} isSelected={each === guest} select={setSelected} />;
   return (
@@ -77,19 +78,15 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Ex
         {sized.length > 0 && ', sized by configured memory'}. Select one to see where it can go.
       </p>
       {sized.length > 0 && (
-        <ul
-          class="treemap"
-          aria-label="By size"
-          style={{ height: `${Math.min(420, 110 + 4 * sized.length)}px` }}
-        >
-          {layOutTreemap(sized, AREA).map(({ item, x, y, width, height }) => (
+        <ul class="treemap" aria-label="By size" style={{ height: `${area.height}px` }}>
+          {layOutTreemap(sized, area).map(({ item, x, y, width, height }) => (
             <li
               key={item.vmid}
               style={{
-                left: percent(x / AREA.width),
-                top: percent(y),
-                width: percent(width / AREA.width),
-                height: percent(height),
+                left: percent(x / area.width),
+                top: percent(y / area.height),
+                width: percent(width / area.width),
+                height: percent(height / area.height),
               }}
             >
               {tile(item)}
@@ -127,7 +124,7 @@ interface TileProps {
 }
 
 function Tile({ guest, isSelected, select }: TileProps) {
-  const { vmid, name = `Guest ${vmid}`, memory = 'size unknown', mobility, target } = guest;
+  const { vmid, name = `Guest ${vmid}`, memory = 'size unknown', mobility, target, detail } = guest;
   const label = target === undefined ? LABELS[mobility] : `planned for ${target}`;
   const description = `${name} (${vmid}), ${memory}, ${label}`;
   return (
@@ -140,7 +137,7 @@ function Tile({ guest, isSelected, select }: TileProps) {
       onClick={() => select(vmid)}
     >
       <b>{name}</b>
-      <span>{present([memory, mobility !== 'Movable' && label]).join(' · ')}</span>
+      <span>{present([memory, mobility !== 'Movable' && label, detail]).join(' · ')}</span>
     </button>
   );
 }

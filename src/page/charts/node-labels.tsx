@@ -3,7 +3,7 @@ import type { NodeFailoverView, NodeState } from '../../presentation/node-view.t
 
 const STATES: Readonly<Record<Exclude<NodeState, 'Active'>, readonly [label: string, tone: string]>> = {
   Overloaded: ['overloaded', 'tone-bad'],
-  Draining: ['drain', 'tone-warn'],
+  Draining: ['set to drain', 'tone-warn'],
   Excluded: ['excluded', ''],
   Maintenance: ['maintenance', 'tone-warn'],
   Offline: ['offline', 'tone-bad'],

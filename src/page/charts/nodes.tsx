@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { present } from '../../lib/listing.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
 import { notableNodes, summarizeNodeFailover, summarizeScale } from '../../presentation/node-summaries.ts';
 import type { NodesView } from '../../presentation/node-view.ts';
@@ -13,6 +14,8 @@ import { NodeRows } from './node-rows.tsx';
 /** A larger cluster gets one chart per scale, and table rows only for its notable nodes. */
 const MAX_ROWS = 16;
 const MAX_NOTABLE_ROWS = 10;
+/** The CRD's bound on `status.nodes`. */
+const MAX_STORED_NODES = 128;
 
 interface NodesProps {
   readonly cluster: ClusterView;
@@ -72,6 +75,11 @@ export function Nodes({ cluster, source }: NodesProps) {
           </button>
         )}
         <Legend nodes={nodes} scales={scales} />
+        {nodes.length === MAX_STORED_NODES && (
+          <p class="chart-note">
+            Only the first {MAX_STORED_NODES} nodes are stored. The cluster may have more.
+          </p>
+        )}
         <FailoverNote nodes={nodes} />
         {node && (
           <NodeDetails
@@ -104,11 +112,18 @@ function Outliers({ nodes, scales }: NodesView) {
 function FailoverNote({ nodes }: Pick<NodesView, 'nodes'>) {
   const summary = summarizeNodeFailover(nodes);
   // The table of a small cluster already shows every verdict.
-  if (summary && nodes.length <= MAX_ROWS) return null;
+  const text = present([
+    nodes.length > MAX_ROWS && summary,
+    nodes.some(({ failover }) => failover?.answer === 'Yes')
+      ? 'Yes means that its guests can restart elsewhere; those without HA must be started by hand.'
+      : 'Select a node to see the reason for its verdict.',
+  ]).join(' ');
   return (
     <p class="chart-note">
       <b>Can I lose a node?</b>{' '}
-      {summary ?? (
+      {summary ? (
+        text
+      ) : (
         <>
           Not checked. Set <code>spec.placement.failures</code> in the policy, or run <code>cslb check</code>.
         </>
@@ -137,7 +152,7 @@ function Legend({ nodes, scales }: NodesView) {
         )}
         {scales.some(({ band }) => band) && (
           <li>
-            <i class="band" /> tolerance, around the largest group of nodes
+            <i class="band" /> where most nodes are now, as wide as the tolerance
           </li>
         )}
         {nodes.some(({ isEstimated }) => isEstimated) && <li>≈ estimated after a migration</li>}
