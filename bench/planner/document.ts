@@ -1,19 +1,18 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { type BenchmarkResults, runBenchmark } from './benchmark.ts';
 import { FAMILIES } from './families.ts';
 import { exactGap, meanOf } from './summary.ts';
 import { optimaTable, sharedTable, speedTable, summaryTable, type Table } from './tables.ts';
 
-const FILE = new URL('../../docs/benchmarks.md', import.meta.url);
+const FILE = new URL('../results/planner.md', import.meta.url);
 
 const TITLE = '# Benchmarks of the planner';
 
-/** Runs the full benchmark and writes its part of docs/benchmarks.md, from the title on. */
+/** Runs the full benchmark and writes bench/results/planner.md. */
 export async function writeBenchmarks(): Promise<void> {
   const results = await runBenchmark('Full', (what) => console.error(what));
-  const [operatorPart = ''] = readFileSync(FILE, 'utf8').split(TITLE);
-  writeFileSync(FILE, operatorPart + documentOf(results));
+  writeFileSync(FILE, documentOf(results));
 }
 
 function documentOf(results: BenchmarkResults): string {
@@ -23,7 +22,7 @@ function documentOf(results: BenchmarkResults): string {
 function introduction(): string {
   return `${TITLE}
 
-\`npm run bench:planner -- --write\` writes this part; do not edit it. \`npm run bench\` prints a short version in about a minute, and
+\`npm run bench:planner -- --write\` writes this file; do not edit it. \`npm run bench\` prints a short version in about a minute, and
 \`node bench/planner/main.ts --full\` prints all of it. The cases come from seeds, and the planner is deterministic. So every run and
 machine gets the same numbers, except in the columns with milliseconds, seconds and MiB. We measured those on a shared machine with
 ${availableParallelism()} cores and Node ${process.versions.node}: take them as orders of magnitude.`;

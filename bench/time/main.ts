@@ -1,13 +1,13 @@
 // Measures how balancers do while loads change (docs/benchmarks.md).
 //
 //   npm run bench:time                    prints the table for generated loads, in a few minutes
-//   npm run bench:time -- --write         writes its part of docs/benchmarks.md and the chart
+//   npm run bench:time -- --write         writes bench/results/time.md and the chart
 //   npm run bench:time -- --trace FILE    replays a trace with the default Optimize policy
 //       --moves OUT.json                  also writes the migrations
 //       --spec '{strategy: Cslb}'         changes fields of the policy
 //   npm run bench:time:operator -- --trace FILE --operator-day N
 //                                         compares one day of the replay with the whole operator
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { formatTable } from '../../src/commands/terminal/table.ts';
 import { invalidInput } from '../../src/lib/errors.ts';
@@ -18,9 +18,8 @@ import { measureOverTime, type PlannerName, type ScenarioResult } from './result
 import { timeTable } from './table.ts';
 import { measureTrace } from './trace-command.ts';
 
-const DOCUMENT = new URL('../../docs/benchmarks.md', import.meta.url);
+const DOCUMENT = new URL('../results/time.md', import.meta.url);
 const CHART = new URL('../../docs/images/week.svg', import.meta.url);
-const [BEGIN, END] = ['# Benchmark over time', '# Benchmarks of the planner'];
 const COLORS: Readonly<Record<PlannerName, string>> = {
   Optimize: '#56d364',
   'window: 15m': '#d2a8ff',
@@ -55,9 +54,7 @@ function print({ columns, rows }: Table): void {
 }
 
 function write(measured: readonly ScenarioResult[]): void {
-  const text = readFileSync(DOCUMENT, 'utf8');
-  const [before = ''] = text.split(text.includes(BEGIN) ? BEGIN : END);
-  writeFileSync(DOCUMENT, `${before}${sectionOf(measured)}${text.slice(text.indexOf(END))}`);
+  writeFileSync(DOCUMENT, documentOf(measured));
   const drawn = measured.filter(({ about }) => about === measured[0]?.about);
   const lines = drawn.map(({ planner, replays }) => ({
     name: planner,
@@ -67,14 +64,14 @@ function write(measured: readonly ScenarioResult[]): void {
   writeFileSync(CHART, spreadChart('The largest spread of a resource over a week', lines, 0.1));
 }
 
-function sectionOf(measured: readonly ScenarioResult[]): string {
-  return `${BEGIN}
+function documentOf(measured: readonly ScenarioResult[]): string {
+  return `# Benchmark over time
 
-\`npm run bench:time -- --write\` writes this part; do not edit it. The loads come from seeds, and a plan takes no time, so every machine gets the same numbers.
+\`npm run bench:time -- --write\` writes this file; do not edit it. The loads come from seeds, and a plan takes no time, so every machine gets the same numbers.
 
 ## A week of changing load
 
-![The largest spread over a week with Optimize, Cslb and a plain greedy](images/week.svg)
+![The largest spread over a week with Optimize, Cslb and a plain greedy](../../docs/images/week.svg)
 
 Half of the guests are busy in office hours and a fifth at night. Each guest has more to do on some days than on others. The cluster begins uneven. Every five
 minutes, each planner sees the loads and may migrate. A migration takes no time.
@@ -91,6 +88,5 @@ ${markdown(timeTable(measured))}
 \`Optimize\` and \`Cslb\` run as an \`Automatic\` policy with default settings and a tolerance of 10 % (20 % for the VMs that are rarely busy).
 \`window: 15m\` is \`Optimize\` with that \`load.window\`, which also evens out load that passes. \`greedy\`
 evens out the loads of the moment, with as many migrations as it likes, and remembers nothing. It migrates fewer guests, but larger ones.
-
 `;
 }

@@ -205,7 +205,7 @@ export const POLICY_SITUATIONS: readonly (readonly [
       imbalanced,
       {
         kind: 'AwaitingApproval',
-        command: 'kubectl annotate --overwrite --namespace proxmox bpol lab pve-cslb.io/approve=1-0',
+        command: 'kubectl annotate --overwrite --namespace proxmox bpol lab pve-cslb.io/approve=1-a',
         planId: '1-a',
         expires: 0,
       },
