@@ -46,7 +46,8 @@ export async function measureLoad(
     const operator = lab.startOperator([
       ...['--log-level', 'info', '--health-address', '127.0.0.1:0', '--metrics-address', '127.0.0.1:0'],
     ]);
-    for (const name of names) {
+    // The operator takes the objects in the order of their names, so none of these waits is long.
+    for (const name of names.toSorted()) {
       await lab.policyWhen(name, 'is evaluated', ({ status }) => status?.lastEvaluationTime !== undefined);
     }
     const scrape = async () =>
