@@ -1,9 +1,11 @@
 // Measures the start, the memory and the CPU time of the built operator (docs/benchmarks.md):
 //
 //   npm run bench:operator [-- --clusters 200] [--source | --program FILE] [--only start|load|optimize]
+//                          [--semi-space MIB]
 //
 // It builds the program into a temporary folder first, and runs it with Node's flags of the image. --source measures `src/main.ts` instead,
-// and --program the `dist/cslb.mjs` of another checkout.
+// and --program the `dist/cslb.mjs` of another checkout. --semi-space sets the size of Node's young generation,
+// which trades memory for CPU time.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,8 +38,10 @@ const { values } = parseArgs({
     source: { type: 'boolean', default: false },
     program: { type: 'string' },
     only: { type: 'string' },
+    'semi-space': { type: 'string' },
   },
 });
+if (values['semi-space']) NODE_FLAGS.push(`--max-semi-space-size=${values['semi-space']}`);
 
 async function measureStart(main: string): Promise<readonly string[][]> {
   const { adminKubeconfig } = await sharedControlPlane();
@@ -82,7 +86,7 @@ try {
   const rows: string[][] = [];
   const measures = (part: string) => (values.only ?? part) === part;
   if (measures('start')) rows.push(...(await measureStart(main)));
-  if (measures('load') || measures('optimize')) rows.push(...(await measureClusters(main, 1, 'Optimize')));
+  if (measures('optimize')) rows.push(...(await measureClusters(main, 1, 'Optimize')));
   if (measures('load')) rows.push(...(await measureClusters(main, Number(values.clusters), 'Cslb')));
   const titles = [
     { title: 'MEASURE' },
