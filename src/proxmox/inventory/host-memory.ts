@@ -13,6 +13,12 @@ const MAX_AGE_MS = 240_000;
 /** Windows touches all its memory while it boots, so the value of a VM with less uptime is not reused. */
 const MIN_UPTIME_SECONDS = 300;
 
+interface NodeReading {
+  readonly time: number;
+  /** The host memory by VMID. It is undefined if the node omitted the VM or reported no memory for it. */
+  readonly bytes: ReadonlyMap<number, number | undefined>;
+}
+
 export type HostMemory = ReturnType<typeof createHostMemory>;
 
 /**
@@ -20,7 +26,7 @@ export type HostMemory = ReturnType<typeof createHostMemory>;
  * its memory, which for Windows or a large page cache is a fraction of what a target must provide.
  */
 export function createHostMemory() {
-  const byNode = new Map<string, { readonly time: number; readonly bytes: ReadonlyMap<number, number> }>();
+  const byNode = new Map<string, NodeReading>();
   let isNew = true;
 
   return {
@@ -47,7 +53,7 @@ export function createHostMemory() {
         const ageMs = Math.abs(now - (known?.time ?? 0));
         const isCurrent = vms.every(
           ({ vmid, uptime = 0 }) =>
-            known?.bytes.has(vmid) && ageMs < MAX_AGE_MS && uptime >= MIN_UPTIME_SECONDS,
+            known?.bytes.get(vmid) !== undefined && ageMs < MAX_AGE_MS && uptime >= MIN_UPTIME_SECONDS,
         );
         if (isCurrent) return;
         try {
@@ -55,7 +61,7 @@ export function createHostMemory() {
           const listed = new Map(data.map(({ vmid, mem }) => [Number(vmid), mem]));
           byNode.set(node, {
             time: now,
-            bytes: new Map(vms.map(({ vmid }) => [vmid, listed.get(vmid) ?? 0])),
+            bytes: new Map(vms.map(({ vmid }) => [vmid, listed.get(vmid) || undefined])),
           });
         } catch (error) {
           if (reader.signal.aborted || !isOperatorError(error)) throw error;
@@ -72,7 +78,10 @@ export function createHostMemory() {
       if (byNode.size === 0) return resources;
       return resources.map((entry) => {
         const [vm] = vmWithoutHostMemory(entry);
-        const bytes = vm && byNode.get(vm.node)?.bytes.get(vm.vmid);
+        const known = vm && byNode.get(vm.node)?.bytes;
+        if (!vm || !known?.has(vm.vmid)) return entry;
+        // Until its node reports a value, assume that the VM uses all of its configured memory.
+        const bytes = known.get(vm.vmid) ?? vm.maxmem;
         return bytes ? { ...entry, memhost: Math.max(bytes, vm.mem ?? 0) } : entry;
       });
     },

@@ -157,4 +157,18 @@ describe('evaluations with cached guests', () => {
     replaced.set('/nodes/pve1/qemu', () => Promise.reject(fixtureError('596_node_hangs')));
     expect((await evaluate(300)).cluster.nodes[0]).to.include({ availability: 'Unknown' });
   });
+
+  for (const [what, vms] of [
+    ['omits', []],
+    ['lists without memory', [{ vmid: 100, mem: 0 }]],
+  ] as const) {
+    it(`assume the configured memory for a VM that a Proxmox VE 8 node ${what}, and read it again`, async () => {
+      const guests = [{ ...VM, config: { ostype: 'win11' } }];
+      const { evaluate, replaced } = await connect({ cluster: { version: '8.4' }, guests });
+      replaced.set('/nodes/pve1/qemu', async () => vms);
+      expect((await evaluate(60)).cluster.guests[0]?.memoryHostBytes).to.equal(32 * 2 ** 30);
+      replaced.clear();
+      expect((await evaluate(10)).cluster.guests[0]?.memoryHostBytes).to.be.above(32 * 2 ** 30);
+    });
+  }
 });
