@@ -1,6 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
 import { formatBytes } from '../../lib/bytes.ts';
-import { OperatorError } from '../../lib/errors.ts';
+import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 
 /** Opens an account in the memory budget for one tenant. */
 export type OpenAccount = (maxBytes: number) => AnswerAccount;
@@ -101,6 +101,29 @@ export function groupAccounts(openAccount: OpenAccount): { readonly open: OpenAc
       for (const account of accounts) account.close();
     },
   };
+}
+
+/** Memory that stays charged to a budget until `close` is called. */
+export type Reservation = Pick<AnswerAccount, 'close'>;
+
+/**
+ * Reserves memory for a cache entry. Returns undefined if it does not fit. Without a budget, it always fits.
+ */
+export function reserveMemory(
+  openAccount: OpenAccount | undefined,
+  bytes: number,
+  maxBytes = WHOLE_CLUSTER_BYTES,
+): Reservation | undefined {
+  if (!openAccount) return { close: () => undefined };
+  const account = openAccount(maxBytes);
+  try {
+    account.take(bytes);
+    return account;
+  } catch (error) {
+    account.close();
+    if (!isOperatorError(error)) throw error;
+    return undefined;
+  }
 }
 
 /**

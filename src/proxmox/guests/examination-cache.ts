@@ -2,8 +2,12 @@ import { hash } from 'node:crypto';
 import { type Cluster, type Guest, onlineNodes } from '../../balancing/cluster.ts';
 import type { ExaminedGuest, GuestExamination } from '../../balancing/guest-examination.ts';
 import { groupPairs } from '../../balancing/order.ts';
-import { isOperatorError } from '../../lib/errors.ts';
-import { type AnswerAccount, ONE_ANSWER_BYTES, type OpenAccount } from '../answers/answer-memory.ts';
+import {
+  ONE_ANSWER_BYTES,
+  type OpenAccount,
+  type Reservation,
+  reserveMemory,
+} from '../answers/answer-memory.ts';
 import type { GuestOnNode } from '../answers/guest-answers.ts';
 import { RECENT_MS } from './remembered-answers.ts';
 
@@ -31,14 +35,15 @@ interface Entry {
   /** The nodes that were online when the guest was read. The examination covers only these nodes. */
   nodes: ReadonlySet<string>;
   cached: CachedExamination | undefined;
-  account: AnswerAccount | undefined;
+  reservation: Reservation | undefined;
   dueTime: number;
   failures: number;
 }
 
 /**
  * Caches the examinations of a cluster's guests, and refreshes them in the background at a bounded rate
- * (docs/development/decisions/guest-cache.md). The cache has no timer: inventories and probes advance its clock.
+ * (docs/development/decisions/guest-cache.md). The cache has no timer: inventories and probes advance its
+ * clock.
  *
  * @param examineInBackground Never called for two guests concurrently.
  */
@@ -158,27 +163,20 @@ export function createExaminationCache(
 
 function newEntry(guest: Guest, fingerprint: string, nodes: ReadonlySet<string>): Entry {
   const { vmid, type, node, uptimeSeconds } = guest;
-  const unread = { cached: undefined, account: undefined, dueTime: 0, failures: 0 };
+  const unread = { cached: undefined, reservation: undefined, dueTime: 0, failures: 0 };
   return { guest: { vmid, type, node }, fingerprint, uptimeSeconds, nodes, ...unread };
 }
 
 function clear(entry: Entry): void {
-  entry.account?.close();
-  entry.account = undefined;
+  entry.reservation?.close();
+  entry.reservation = undefined;
   entry.cached = undefined;
 }
 
 /** Charges an examination to the tenant's memory. Returns false if none is left. */
 function reserve(entry: Entry, examination: ExaminedGuest, openAccount: OpenAccount | undefined): boolean {
-  entry.account = openAccount?.(ONE_ANSWER_BYTES);
-  try {
-    entry.account?.take(JSON.stringify(examination).length);
-    return true;
-  } catch (error) {
-    if (!isOperatorError(error)) throw error;
-    clear(entry);
-    return false;
-  }
+  entry.reservation = reserveMemory(openAccount, JSON.stringify(examination).length, ONE_ANSWER_BYTES);
+  return entry.reservation !== undefined;
 }
 
 /**

@@ -1,7 +1,6 @@
 import { type CpuHistory, type CpuSeries, DAY_INTERVALS, INTERVAL_MS } from '../../balancing/cpu-history.ts';
 import { averageLoads, type LoadParty, type LoadSample } from '../../balancing/load-history.ts';
-import { isOperatorError } from '../../lib/errors.ts';
-import { type AnswerAccount, type OpenAccount, WHOLE_CLUSTER_BYTES } from '../answers/answer-memory.ts';
+import { type OpenAccount, type Reservation, reserveMemory } from '../answers/answer-memory.ts';
 
 /** The average CPU use in the period that ends at `time`, which is Proxmox time in milliseconds. */
 export interface CpuReading {
@@ -12,7 +11,7 @@ export interface CpuReading {
 
 interface KeptSeries {
   readonly values: CpuSeries;
-  readonly account: AnswerAccount | undefined;
+  readonly reservation: Reservation;
 }
 
 export type CpuRecorder = ReturnType<typeof createCpuRecorder>;
@@ -27,26 +26,20 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
   function seriesOf(party: LoadParty): CpuSeries | undefined {
     const known = kept.get(party);
     if (known) return known.values;
-    const account = openAccount?.(WHOLE_CLUSTER_BYTES);
-    try {
-      account?.take(DAY_INTERVALS * Float32Array.BYTES_PER_ELEMENT);
-    } catch (error) {
-      account?.close();
-      if (isOperatorError(error)) return undefined;
-      throw error;
-    }
+    const reservation = reserveMemory(openAccount, DAY_INTERVALS * Float32Array.BYTES_PER_ELEMENT);
+    if (!reservation) return undefined;
     const values = new Float32Array(DAY_INTERVALS).fill(Number.NaN);
-    kept.set(party, { values, account });
+    kept.set(party, { values, reservation });
     return values;
   }
 
   /** Shifts all series. This drops the oldest values, or the future ones after the clock was set back. */
   function moveTo(interval: number): void {
     if (interval === newest) return;
-    for (const [party, { values, account }] of kept) {
+    for (const [party, { values, reservation }] of kept) {
       shift(values, interval - newest);
       if (!values.every(Number.isNaN)) continue;
-      account?.close();
+      reservation.close();
       kept.delete(party);
     }
     newest = interval;

@@ -9,7 +9,7 @@ import {
   packLoads,
   partLoads,
 } from '../../balancing/load-history.ts';
-import { type AnswerAccount, type OpenAccount, WHOLE_CLUSTER_BYTES } from '../answers/answer-memory.ts';
+import { type OpenAccount, type Reservation, reserveMemory } from '../answers/answer-memory.ts';
 import { guestResource, loadedNodeResource, type ResourceEntry } from '../answers/cluster-resources.ts';
 import { bind, type ProxmoxReader } from '../answers/reader.ts';
 import { matches } from '../answers/schema.ts';
@@ -30,7 +30,7 @@ export type LoadMemory = ReturnType<typeof createLoadMemory>;
 export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccount) {
   const readTimes = new Map<string, number>();
   const pasts = new Map<string, NodePast>();
-  const kept: { readonly sample: LoadSample; readonly account: AnswerAccount | undefined }[] = [];
+  const kept: { readonly sample: LoadSample; readonly reservation: Reservation }[] = [];
   let places = new Map<number, string>();
   const samples = (): readonly LoadSample[] => kept.map(({ sample }) => sample);
   const cpu = createCpuRecorder(openAccount);
@@ -40,20 +40,18 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
 
   function keep(time: number, loads: Loads): void {
     const sample = packLoads(time, loads, kept.at(-1)?.sample);
-    const account = openAccount?.(WHOLE_CLUSTER_BYTES);
-    try {
-      const sharesParties = sample.parties === kept.at(-1)?.sample.parties;
-      account?.take(sample.figures.byteLength + (sharesParties ? 0 : 8 * sample.parties.length));
-    } catch {
-      account?.close();
+    const sharesParties = sample.parties === kept.at(-1)?.sample.parties;
+    const bytes = sample.figures.byteLength + (sharesParties ? 0 : 8 * sample.parties.length);
+    const reservation = reserveMemory(openAccount, bytes);
+    if (!reservation) {
       // If the memory budget is exhausted, evict the oldest sample so that averages stay current.
       const oldest = kept.shift();
-      oldest?.account?.close();
+      oldest?.reservation.close();
       if (oldest) keep(time, loads);
       return;
     }
-    kept.push({ sample, account });
-    if (kept.length > MOST_SAMPLES) kept.shift()?.account?.close();
+    kept.push({ sample, reservation });
+    if (kept.length > MOST_SAMPLES) kept.shift()?.reservation.close();
   }
 
   async function readHistories(nodes: readonly string[], now: number, signal: AbortSignal) {
@@ -100,7 +98,7 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
         pasts.delete(known);
       }
       const histories = await readHistories([...observed.nodes.keys()], now, signal);
-      while ((kept.at(-1)?.sample.time ?? now) > now) kept.pop()?.account?.close();
+      while ((kept.at(-1)?.sample.time ?? now) > now) kept.pop()?.reservation.close();
       const last = kept.at(-1)?.sample;
       if (last !== undefined && now - last.time < SAMPLE_EVERY_MS) return;
       if (last === undefined) {
