@@ -31,7 +31,7 @@ export function toList<T extends KubernetesObject>(kind: ResourceKind, answer: A
   const { resourceVersion, continue: more } = fieldsOf(metadata);
   // In a metadata-only list, the API server encodes empty `items` as null.
   if (typeof resourceVersion !== 'string' || !(Array.isArray(items) || items === null)) {
-    throw errorOfContent(answer, `something that is no list of ${kind.plural}`);
+    throw errorOfContent(answer, `something that is not a list of ${kind.plural}`);
   }
   const next = textOf(more);
   return {
@@ -78,7 +78,7 @@ export function toDocument(answer: ApiAnswer): Fields {
   } catch {
     // Invalid JSON is reported below.
   }
-  throw errorOfContent(answer, 'something that is no JSON object');
+  throw errorOfContent(answer, 'something that is not a JSON object');
 }
 
 function asObject<T extends KubernetesObject>(kind: ResourceKind, answer: ApiAnswer, value: unknown): T {
@@ -87,7 +87,7 @@ function asObject<T extends KubernetesObject>(kind: ResourceKind, answer: ApiAns
   // field ownership unchanged.
   const { managedFields: _, ...metadata } = fieldsOf(object.metadata);
   if (!['name', 'uid', 'resourceVersion'].every((name) => typeof metadata[name] === 'string')) {
-    throw errorOfContent(answer, `something that is no ${kind.kind}`);
+    throw errorOfContent(answer, `something that is not a ${kind.kind}`);
   }
   return {
     // The items of a list of a built-in kind carry neither apiVersion nor kind.

@@ -100,7 +100,7 @@ async function work(options: ControllerOptions): Promise<void> {
       // must survive that.
       options.logger.error(
         { controller: options.name, key, err: error },
-        'Controller failed round a reconcile',
+        'Controller failed outside the reconciler',
       );
       queue.addRateLimited(key);
     } finally {
@@ -142,7 +142,7 @@ function failureOf(
   const { error, failure = 'Failed' } = result;
   if (error === undefined) return stopSignal.aborted ? 'CutShort' : failure;
   if (stopSignal.aborted) {
-    logger.debug({ error: messageOf(error) }, 'Reconcile was cut short by the stop');
+    logger.debug({ error: messageOf(error) }, 'Reconcile was interrupted by shutdown');
     return 'CutShort';
   }
   if (isOperatorError(error, 'Conflict')) {

@@ -143,7 +143,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
       await Promise.race([sending, bound]);
       stopping.abort(new Error('the event recorder was stopped'));
       await sending;
-      if (queue.size > 0) logger.warn({ events: queue.size }, 'Dropped events at the stop');
+      if (queue.size > 0) logger.warn({ events: queue.size }, 'Dropped events on shutdown');
     },
   };
 }

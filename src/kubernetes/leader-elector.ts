@@ -53,7 +53,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
       return await record.attempt(keepOnly, signal);
     } catch (error) {
       signal.throwIfAborted();
-      const message = keepOnly ? 'Could not renew the lease' : 'Could not ask for the lease';
+      const message = keepOnly ? 'Could not renew the lease' : 'Could not acquire the lease';
       logger.warn({ error: messageOf(error) }, message);
       return undefined;
     }

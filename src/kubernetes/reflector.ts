@@ -60,7 +60,7 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
           handler(change);
         } catch (error) {
           const object = change.object.metadata.name;
-          logger.error({ ...fields, object, err: error }, 'Handler of a change failed');
+          logger.error({ ...fields, object, err: error }, 'Change handler failed');
         }
       }
     }
@@ -107,7 +107,7 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
       if (optional && (status === 404 || status === 403)) synced.resolve();
       if (status === 410) {
         version = undefined;
-        logger.info(fields, 'Version is too old to go on from, listing again');
+        logger.info(fields, 'Resource version is too old, listing again');
         return false;
       }
       logger.warn({ ...fields, error: messageOf(error) }, 'Watch failed, trying again');

@@ -135,6 +135,6 @@ export function openReceipt(): AnswerAccount {
 
 function short(): OperatorError {
   const message =
-    'There is no memory left for the answers of this cluster while those of others are read; it is tried again soon.';
+    'There is no memory left for the responses of this cluster while those of others are read; it is tried again soon.';
   return new OperatorError('MemoryShort', message);
 }

@@ -50,7 +50,7 @@ export function expected<T>(schema: Schema<T>, value: unknown, path: string): T 
 export function unexpected(path: string, what: string): OperatorError {
   return new OperatorError(
     'UnexpectedAnswer',
-    `The answer to GET ${path} is not what Proxmox VE sends: ${what}. ` +
+    `The response to GET ${path} is not what Proxmox VE sends: ${what}. ` +
       'Check that the endpoint is a Proxmox VE host of version 7 to 9.',
   );
 }

@@ -175,7 +175,7 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
     return ticket;
   }
 
-  /** Requests a ticket. `secret` is the password, or a ticket that is still valid. */
+  /** Requests a ticket. `credential` is the password, or a ticket that is still valid. */
   async function request(proof: string): Promise<Ticket> {
     const start = clock.monotonic();
     const answer = await options.login(username, proof);

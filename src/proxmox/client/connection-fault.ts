@@ -50,14 +50,14 @@ const UNREACHABLE: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'its name does not resolve at the moment',
   EHOSTUNREACH: 'there is no route to the host',
   ENETUNREACH: 'there is no route to its network',
-  ECONNRESET: 'the connection was closed before the answer was complete',
-  EPIPE: 'the connection was closed before the answer was complete',
-  ETIMEDOUT: 'there was no answer in time',
+  ECONNRESET: 'the connection was closed before the response was complete',
+  EPIPE: 'the connection was closed before the response was complete',
+  ETIMEDOUT: 'there was no response in time',
   EAI_FAIL: 'its name does not resolve',
-  Z_BUF_ERROR: 'the connection was closed before the answer was complete',
-  ECONNABORTED: 'the connection was closed before the answer was complete',
-  ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: 'it speaks no TLS of version 1.2 or newer',
-  ERR_SSL_UNSUPPORTED_PROTOCOL: 'it speaks no TLS of version 1.2 or newer',
+  Z_BUF_ERROR: 'the connection was closed before the response was complete',
+  ECONNABORTED: 'the connection was closed before the response was complete',
+  ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: 'it does not support TLS 1.2 or newer',
+  ERR_SSL_UNSUPPORTED_PROTOCOL: 'it does not support TLS 1.2 or newer',
   EPROTO: 'it does not speak TLS as expected',
   ERR_SSL_WRONG_VERSION_NUMBER: 'it does not speak TLS',
 };
@@ -71,7 +71,7 @@ const BEFORE_CONNECTION = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN'];
 const TIMEOUTS: Readonly<Record<string, string>> = {
   lookup: 'its name did not resolve in time',
   connect: 'no connection was made in time',
-  secureConnect: 'TLS was not agreed upon in time',
+  secureConnect: 'the TLS handshake timed out',
 };
 
 /**
@@ -92,7 +92,7 @@ export function connectionFaultOf(
   }
   if (BROKEN_ANSWER.test(code)) {
     const what = code.startsWith('HPE_') ? 'is not HTTP as Proxmox VE speaks it' : 'cannot be decompressed';
-    const message = `The answer of ${endpoint} to ${method} ${path} ${what} (${code}).`;
+    const message = `The response of ${endpoint} to ${method} ${path} ${what} (${code}).`;
     return answerFault(new OperatorError('UnexpectedAnswer', message));
   }
   const node = nodeOfPath(path);

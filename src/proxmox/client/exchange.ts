@@ -114,7 +114,7 @@ export function createExchanger(options: ConnectionOptions, clean: (text: string
     } catch (error) {
       signal.throwIfAborted();
       if (isOperatorError(error)) {
-        const what = `The answer of ${endpoint} to ${method} ${path} was not read to its end. ${error.message}`;
+        const what = `The response of ${endpoint} to ${method} ${path} was not read to its end. ${error.message}`;
         return answerFault(new OperatorError(error.code, what));
       }
       const connectionWasKept = stream?.reusedSocket === true && stream.response === undefined;

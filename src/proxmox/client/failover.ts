@@ -68,7 +68,7 @@ export function createFailover(
     const [end, message] =
       exchange.kind === 'Answered'
         ? [{ status: exchange.answer.status }, 'Called the Proxmox API']
-        : [{ code: exchange.error.code }, 'Got no answer from the Proxmox API'];
+        : [{ code: exchange.error.code }, 'Got no response from the Proxmox API'];
     logger.debug({ endpoint, method, path, ...end, milliseconds: Math.round(milliseconds) }, message);
     return exchange;
   }

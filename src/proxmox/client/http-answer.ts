@@ -79,7 +79,7 @@ export function notProxmox(answer: HttpAnswer, what: string): OperatorError {
   const { method, path, endpoint, status } = answer;
   return new OperatorError(
     'UnexpectedAnswer',
-    `The answer of ${endpoint} to ${method} ${path} (status ${status}) is not one of Proxmox VE: ${what}. ` +
+    `The response of ${endpoint} to ${method} ${path} (status ${status}) is not from Proxmox VE: ${what}. ` +
       'Check that the endpoint is a Proxmox VE host and that no proxy or login page is in between.',
   );
 }

@@ -19,7 +19,7 @@ export function parseEndpoint(text: string): string {
 
 function complaintAboutUrl(url: URL | undefined): string | undefined {
   if (!url) return 'it is not a URL';
-  if (url.protocol !== 'https:') return 'only https is spoken';
+  if (url.protocol !== 'https:') return 'only https is supported';
   const hasMore = url.username || url.password || url.search || url.hash;
   return hasMore ? 'it must not carry credentials, a query or a fragment' : undefined;
 }
@@ -86,5 +86,5 @@ export function complaintAboutLogin(login: Credentials): string | undefined {
   if (!isTokenId(login.id))
     return 'The token id has a wrong form: it must be like balancer@pve!operator (user, realm, token name).';
   if (/^[\x21-\x7e]+$/.test(login.secret)) return undefined;
-  return `The secret of token ${login.id} is empty or has blanks in it: it must be what Proxmox VE showed when the token was made.`;
+  return `The secret of token ${login.id} is empty or contains spaces: it must be what Proxmox VE showed when the token was made.`;
 }

@@ -39,7 +39,7 @@ export function placementOfRules(entries: readonly Entry[]): HaPlacement {
     }
     const fault = `its HA rule could not be read: ${faultOf(haRule, entry)}`;
     if (matches(haRuleResources, entry)) for (const vmid of vmidsOf(entry.resources)) faults.set(vmid, fault);
-    else faultOfAll = `a rule of HA could not be read: ${faultOf(haRuleResources, entry)}`;
+    else faultOfAll = `an HA rule could not be read: ${faultOf(haRuleResources, entry)}`;
   }
   return { rules, faults, faultOfAll, withoutFailback: new Set(), knowsRules: true };
 }

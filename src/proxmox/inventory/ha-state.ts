@@ -48,7 +48,7 @@ export function readHa(
       const scheduler = schedulerOf(options, nodes);
       const hidden =
         !placement.knowsRules && master !== undefined && majorOf(master) >= RULES_SINCE
-          ? `the endpoints are too old to tell the rules that ${master.name} applies for HA: add one with Proxmox VE 9`
+          ? `the endpoints are too old to report the rules that ${master.name} applies for HA: add one with Proxmox VE 9`
           : undefined;
       return {
         hold: hold ?? hidden,
@@ -226,7 +226,7 @@ function doubtfulNode({ status, resources }: HaNodeStates, guarded: ReadonlySet<
   // HA may list an entry with an empty name, which is not a real node.
   for (const [node, state] of states.filter(([name]) => name !== '')) {
     if (isSettled(state) || (state === 'unknown' && !guarded.has(node))) continue;
-    const left = state === 'unknown' ? ', and guests of it are still there' : '';
+    const left = state === 'unknown' ? ', and still has HA guests' : '';
     return `its node ${node} is in HA state '${textOf(state) ?? 'unreadable'}'${left}`;
   }
   return undefined;

@@ -140,13 +140,13 @@ function onlineNode(
   }
   if (reading.kind === 'Failed') return unread(`its status could not be read: ${reading.detail}`);
   if (resource.uptime === undefined || resource.cpu === undefined) {
-    return unread('its figures are missing in /cluster/resources: the user needs Sys.Audit on /nodes');
+    return unread('its statistics are missing in /cluster/resources: the user needs Sys.Audit on /nodes');
   }
   const behind = Math.round(reading.status.uptime - resource.uptime - reading.secondsAfterResources);
   // After a quick reboot, /cluster/resources has the old statistics until pvestatd writes new ones.
   if (behind < -STALE_AFTER_SECONDS) {
     return stale(
-      'its statistics are stale: they are from before its last start; check pvestatd on it when that lasts',
+      'its statistics are stale: they are from before its last start; check pvestatd on it if this persists',
     );
   }
   if (behind > STALE_AFTER_SECONDS) {

@@ -50,7 +50,7 @@ export async function runScript(
   } catch (error) {
     signal.throwIfAborted();
     if (!timeout.aborted) throw error;
-    return { kind: 'CutOff', why: 'there was no answer in time', stdout: '' };
+    return { kind: 'CutOff', why: 'there was no response in time', stdout: '' };
   }
 }
 

@@ -122,7 +122,7 @@ export function checkIn(printed: string): string | undefined {
 export function nodeFault(printed: string, endpoint: string): OperatorError | undefined {
   const [, user, program] = checkIn(printed)?.split(' ') ?? [];
   if (program === '') {
-    const message = `${endpoint} has no pvesh, so it is no Proxmox VE node: name one with --proxmox-node, and use --proxmox-backend ssh or https.`;
+    const message = `${endpoint} has no pvesh, so it is not a Proxmox VE node: name one with --proxmox-node, and use --proxmox-backend ssh or https.`;
     return new OperatorError('InvalidInput', message);
   }
   if (user === '0') return undefined;

@@ -60,7 +60,7 @@ function failureOf({ method, path }: PveshRequest, { stderr, exitCode }: ScriptR
   const [, code, message = ''] = STATUS_LINE.exec(lines[index] ?? '') ?? [];
   if (code === '400') return { status: 400, message, errors: complaintsIn(lines.slice(index + 1)) };
   if (code !== undefined) return { status: Number(code), message };
-  if (exitCode === TIMED_OUT) return { status: 596, message: 'there was no answer in time' };
+  if (exitCode === TIMED_OUT) return { status: 596, message: 'there was no response in time' };
   if (lines.some((line) => FILE_SYSTEM_DOWN.test(line))) {
     return { status: 595, message: 'its cluster file system does not answer; check that pve-cluster runs' };
   }

@@ -71,8 +71,8 @@ function createPveshExchanger(shell: NodeShell): Exchanger {
       const create = commandLine('pvesh', ...pveshWords(WRITE_COMMANDS[method], path, form ?? query));
       const end = await runScript(shell, { endpoint, node }, startScript(create), START_SECONDS, signal);
       if (end.kind === 'Ended' && end.result.exitCode === UNKNOWN_EXIT_CODE) {
-        const why = lastLine(end.result.stderr) || 'its task has not begun yet';
-        const message = `${endpoint} does not say what became of POST ${path}: ${why}.`;
+        const why = lastLine(end.result.stderr) || 'its task has not started yet';
+        const message = `${endpoint} did not report the outcome of POST ${path}: ${why}.`;
         return answerFault(new OperatorError('UnexpectedAnswer', message));
       }
       return exchangeOf(request, end);

@@ -114,7 +114,7 @@ function sshFault(destination: string, stderr: string): OperatorError {
   const host = hostname.replace(/^\[|\]$/g, '');
   if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(stderr)) {
     const known = port === '' ? host : `'[${host}]:${port}'`;
-    const message = `The host key of ${destination} is not the one that is known here: if the node was installed anew, forget the old key with \`ssh-keygen -R ${known}\`.`;
+    const message = `The host key of ${destination} is not the one that is known here: if the node was reinstalled, forget the old key with \`ssh-keygen -R ${known}\`.`;
     return new OperatorError('CertificateUntrusted', message);
   }
   if (/Host key verification failed/.test(stderr)) {
@@ -132,6 +132,6 @@ function sshFault(destination: string, stderr: string): OperatorError {
   if (/ENOENT|ssh: not found/.test(stderr)) {
     return new OperatorError('InvalidInput', 'ssh is not installed here: install openssh-client.');
   }
-  const why = lastLine(stderr) || 'there was no answer in time';
+  const why = lastLine(stderr) || 'there was no response in time';
   return new OperatorError('Unreachable', `${destination} cannot be reached: ${why.replace(/\.$/, '')}.`);
 }

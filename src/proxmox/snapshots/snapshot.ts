@@ -83,7 +83,7 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     // PVE 8 has groups instead of rules.
     const hasGroups = path === '/cluster/ha/rules' && Object.hasOwn(responses, '/cluster/ha/groups');
     if (hasGroups || DETAIL.test(path)) {
-      throw new OperatorError('NotImplemented', `The snapshot has no answer to GET ${path}.`);
+      throw new OperatorError('NotImplemented', `The snapshot has no response to GET ${path}.`);
     }
     const data =
       path === '/cluster/status'
@@ -91,7 +91,7 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
         : (UNPROBLEMATIC[path] ?? ofGuest(path));
     if (data === undefined) {
       const present = Object.keys(responses).filter((key) => key.startsWith('/')).length;
-      const message = `The snapshot has no answer to GET ${path} (it has ${present} others). Record it again with \`cslb snapshot\`.`;
+      const message = `The snapshot has no response to GET ${path} (it has ${present} others). Record it again with \`cslb snapshot\`.`;
       throw new OperatorError('InvalidInput', message);
     }
     if (!GUEST_PATH.test(path)) assumed.add(path);

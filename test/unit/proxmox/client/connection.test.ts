@@ -277,7 +277,7 @@ describe('Proxmox client: connections', () => {
       const outcome = await client.post('/nodes/pve1/qemu/102/migrate', { target: 'pve2' });
 
       expect(error.code).to.equal('Unreachable');
-      expect(error.message).to.contain('no answer in time');
+      expect(error.message).to.contain('no response in time');
       expect(outcome.kind).to.equal('Unknown');
       expect(server.requests).to.have.lengthOf(before + 1);
     }));

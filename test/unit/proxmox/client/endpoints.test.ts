@@ -204,7 +204,7 @@ describe('Proxmox client: several endpoints', () => {
       expect(client.activeEndpoint).to.equal(second.url);
       const alone = testClient([mute], options);
       expect((await operatorError(alone.get('/nodes/pve1/status'))).message).to.contain(
-        'TLS was not agreed upon in time',
+        'the TLS handshake timed out',
       );
     }));
 

@@ -46,7 +46,7 @@ describe('The state of HA in an inventory', () => {
     [
       'is off and has an HA guest',
       (responses) => leaveOnDeadNode(responses, 'started'),
-      "its node pve3 is in HA state 'unknown', and guests of it are still there",
+      "its node pve3 is in HA state 'unknown', and still has HA guests",
     ],
     [
       'is off with one in error, which HA leaves there',

@@ -95,7 +95,7 @@ const CASES: readonly Case[] = [
     exitCode: 124,
     path: '/nodes/pve2/status',
     code: 'NodeUnreachable',
-    says: /no answer in time/,
+    says: /no response in time/,
   },
   {
     what: 'a cluster file system that is down',
