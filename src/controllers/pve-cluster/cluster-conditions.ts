@@ -73,11 +73,16 @@ export function probedConditions(
   ];
 }
 
-function authorized({ missingPrivileges }: ClusterProbe, unbound: string | undefined): ConditionUpdate {
+function authorized(
+  { missingPrivileges, rebootsWithoutLock }: ClusterProbe,
+  unbound: string | undefined,
+): ConditionUpdate {
   const type = 'Authorized';
   if (missingPrivileges.length > 0)
     return { type, status: 'False', reason: 'Forbidden', message: describeMissing(missingPrivileges) };
-  const message = 'The credentials have all needed privileges.';
+  const message = rebootsWithoutLock
+    ? 'The credentials may balance and reboot nodes, but lack Pool.Allocate on /pool, so two maintenances can drain at the same time: see docs/guides/maintenance.md.'
+    : 'The credentials have all needed privileges.';
   return unbound === undefined
     ? { type, status: 'True', reason: 'Authorized', message }
     : { type, status: 'True', reason: 'SecretUnbound', message: `${message} WARNING: ${unbound}` };

@@ -6,7 +6,13 @@ import { object, text } from '../answers/schema.ts';
 import type { HostMemory } from '../inventory/host-memory.ts';
 import { observeLoads } from '../loads/load-memory.ts';
 import { readIdentity } from './identity.ts';
-import { MissingPrivilegesError, missingPrivileges, permissions } from './missing-privileges.ts';
+import {
+  LOCK_PRIVILEGES,
+  MissingPrivilegesError,
+  missingPowerPrivileges,
+  missingPrivileges,
+  permissions,
+} from './missing-privileges.ts';
 
 /** GET /version (docs/proxmox-api.md §4.1). */
 const version = object({ version: text({ minLength: 1, maxLength: 64 }) });
@@ -28,6 +34,9 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
     bound.read(permissions, '/access/permissions'),
   ]);
   const missing = missingPrivileges(permissionsAnswer.data);
+  const rebootsWithoutLock =
+    missingPowerPrivileges(permissionsAnswer.data).length === 0 &&
+    missingPrivileges(permissionsAnswer.data, LOCK_PRIVILEGES).length > 0;
   const [statusAnswer, resourcesAnswer] = await Promise.all([
     namingAll(missing, readClusterStatus(bound)),
     bound.read(clusterResources, '/cluster/resources'),
@@ -56,6 +65,7 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
     /** The guest counts, excluding templates. */
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },
     missingPrivileges: missing,
+    ...(rebootsWithoutLock && { rebootsWithoutLock }),
     proxmoxTime: Math.min(versionAnswer.proxmoxTime, statusAnswer.proxmoxTime, resourcesAnswer.proxmoxTime),
   };
 }

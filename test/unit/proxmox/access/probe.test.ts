@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { missingPrivileges, seesAllGuests } from '../../../../src/proxmox/access/missing-privileges.ts';
+import { probedConditions } from '../../../../src/controllers/pve-cluster/cluster-conditions.ts';
+import {
+  missingPrivileges,
+  NEEDED_PRIVILEGES,
+  seesAllGuests,
+} from '../../../../src/proxmox/access/missing-privileges.ts';
 import { probe } from '../../../../src/proxmox/access/probe.ts';
 import { fakeReader, fixtureError, PROXMOX_TIME } from '../../../support/proxmox-api/fake-reader.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
@@ -40,6 +45,23 @@ describe('probe', () => {
       missingPrivileges: [],
       proxmoxTime: PROXMOX_TIME,
     });
+  });
+
+  it('makes the PveCluster name Pool.Allocate if a token can reboot nodes without it', async () => {
+    async function namesIt(...more: readonly string[]) {
+      const held = [...NEEDED_PRIVILEGES.map(({ privilege }) => privilege), ...more];
+      const found = await run({
+        '/access/permissions': { '/': Object.fromEntries(held.map((name) => [name, 1])) },
+      });
+      const conditions = probedConditions(found, undefined, { unverified: false, unbound: undefined });
+      return JSON.stringify(conditions).includes('Pool.Allocate');
+    }
+
+    expect([
+      await namesIt(),
+      await namesIt('Sys.PowerMgmt'),
+      await namesIt('Sys.PowerMgmt', 'Pool.Allocate'),
+    ]).to.deep.equal([false, true, false]);
   });
 
   it('of a degraded cluster', async () => {
