@@ -23,8 +23,8 @@ import type { Surroundings } from './surroundings.ts';
 import type { Caches, DependentCache } from './triggers.ts';
 
 export interface OperatorOptions
-  extends Pick<Surroundings, 'client' | 'planner' | 'clock' | 'random' | 'graceSignal'>,
-    Pick<NodeAccessOptions, 'openKubernetes' | 'nodeLabels' | 'evictsPodsFor' | 'ownPod'> {
+  extends Pick<Surroundings, 'planner' | 'clock' | 'random' | 'graceSignal'>,
+    Pick<NodeAccessOptions, 'client' | 'openKubernetes' | 'nodeLabels' | 'evictsPodsFor' | 'ownPod'> {
   readonly openProxmox: OpenProxmox;
   /** Names this process in Events: the pod's name. */
   readonly instance: string;
@@ -102,7 +102,7 @@ export function createManager(options: OperatorOptions, caches: Caches) {
     leadership: options.elector ?? SOLE_LEADERSHIP,
   };
   return {
-    options,
+    options: { ...options, client: dependencies.client },
     caches,
     dependencies,
     maintenanceMemories,

@@ -14,14 +14,17 @@ import { type OwnerlessRule, ownerlessRules } from './ownerless-rules.ts';
 
 /** The kinds that the controllers read and write. */
 
-export const BALANCE_POLICIES: ResourceKind = kindOf(BALANCE_POLICY);
-export const PVE_CLUSTERS: ResourceKind = kindOf(PVE_CLUSTER);
-export const NODE_MAINTENANCES: ResourceKind = kindOf(NODE_MAINTENANCE);
-export const GUEST_REPORTS: ResourceKind = { ...GUEST_REPORT, apiVersion: API_VERSION };
+/** A kind in our own API group. */
+export type OwnKind = ResourceKind & { readonly apiVersion: typeof API_VERSION };
+
+export const BALANCE_POLICIES: OwnKind = kindOf(BALANCE_POLICY);
+export const PVE_CLUSTERS: OwnKind = kindOf(PVE_CLUSTER);
+export const NODE_MAINTENANCES: OwnKind = kindOf(NODE_MAINTENANCE);
+export const GUEST_REPORTS: OwnKind = { ...GUEST_REPORT, apiVersion: API_VERSION };
 export const SECRETS: ResourceKind = { apiVersion: 'v1', plural: 'secrets', kind: 'Secret' };
 export const CONFIG_MAPS: ResourceKind = { apiVersion: 'v1', plural: 'configmaps', kind: 'ConfigMap' };
 
-function kindOf(known: { readonly plural: string; readonly kind: Kind }): ResourceKind {
+function kindOf(known: { readonly plural: string; readonly kind: Kind }): OwnKind {
   return {
     ...known,
     apiVersion: API_VERSION,

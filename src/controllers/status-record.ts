@@ -1,12 +1,11 @@
 import type { Condition } from '../api/generated/condition.ts';
 import type { ReconcileContext } from '../kubernetes/controller.ts';
 import type { KubernetesObject } from '../kubernetes/kubernetes-object.ts';
-import type { ResourceKind } from '../kubernetes/resource-kind.ts';
 import { persistStatusChange, statusEquals, writeStatus } from '../kubernetes/status-writer.ts';
 import type { Clock } from '../lib/clock.ts';
 import { OperatorError } from '../lib/errors.ts';
 import { type ConditionUpdate, withConditions } from './conditions.ts';
-import { FIELD_MANAGER } from './resources.ts';
+import { FIELD_MANAGER, type OwnKind } from './resources.ts';
 import type { Surroundings } from './surroundings.ts';
 
 export type StatusChangeOf<S> = (status: S) => S;
@@ -80,7 +79,7 @@ export interface StatusMemory<S> {
 
 export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Status>(
   options: RecordSurroundings & {
-    readonly kind: ResourceKind;
+    readonly kind: OwnKind;
     readonly object: T;
     readonly memory?: StatusMemory<S>;
     /** Makes a changed status one that is stored. */

@@ -1,8 +1,8 @@
-import type { ApiClient } from '../kubernetes/api-client.ts';
 import type { EventRecorder } from '../kubernetes/event-recorder.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Leadership } from '../migrations/migration-context.ts';
 import type { Planner } from '../planning/planner.ts';
+import type { ControllerClient } from './controller-client.ts';
 import type { KnownNodes } from './kubernetes-nodes/find-nodes.ts';
 import type { ObjectMemories } from './object-memory.ts';
 import type { ClusterHolds } from './physical-cluster/cluster-holds.ts';
@@ -10,7 +10,7 @@ import type { ClusterSource } from './physical-cluster/find-cluster.ts';
 
 /** What the controllers that migrate guests share. */
 export interface Surroundings {
-  readonly client: ApiClient;
+  readonly client: ControllerClient;
   readonly events: EventRecorder;
   readonly clock: Clock;
   /** From 0 to below 1. */

@@ -10,7 +10,7 @@ import { type KubernetesObject, objectKey } from './kubernetes-object.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
 export interface StatusWrite<T extends KubernetesObject> {
-  readonly client: ApiClient;
+  readonly client: Pick<ApiClient, 'get' | 'applyStatus'>;
   readonly kind: ResourceKind;
   /** The object that the status was computed from. The write fails if its `resourceVersion` is stale. */
   readonly object: T;

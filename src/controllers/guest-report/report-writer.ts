@@ -6,12 +6,12 @@ import { fitted } from '../../api/validation/fit.ts';
 import type { Cluster } from '../../balancing/cluster.ts';
 import { type ExplainedGuest, explainNodes, explainOneByOne } from '../../balancing/explained-guests.ts';
 import type { BalanceSettings, Plan } from '../../balancing/plan.ts';
-import type { ApiClient } from '../../kubernetes/api-client.ts';
 import { ApiError } from '../../kubernetes/api-error.ts';
 import type { NewKubernetesObject, ObjectMeta } from '../../kubernetes/kubernetes-object.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
+import type { ControllerClient } from '../controller-client.ts';
 import { GUEST_REPORTS, type StoredPolicy } from '../resources.ts';
 import { type ReportContents, reportContents } from './report-contents.ts';
 import { policyLabel, reportName, startOf } from './report-names.ts';
@@ -56,7 +56,7 @@ interface Job {
 }
 
 interface WriterOptions {
-  readonly client: ApiClient;
+  readonly client: ControllerClient;
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly logger: Logger;
   readonly signal: AbortSignal;

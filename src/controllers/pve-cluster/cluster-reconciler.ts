@@ -1,6 +1,5 @@
 import type { PveClusterStatus } from '../../api/generated/pve-cluster.ts';
 import { REQUESTED_AT } from '../../api/resource.ts';
-import type { ApiClient } from '../../kubernetes/api-client.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/controller.ts';
 import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
 import { parseKey } from '../../kubernetes/kubernetes-object.ts';
@@ -13,6 +12,7 @@ import type { Logger } from '../../lib/logger.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { type ConditionUpdate, findCondition, unseenConditions, withConditions } from '../conditions.ts';
+import type { ControllerClient } from '../controller-client.ts';
 import { outcomeOfError } from '../error-outcomes.ts';
 import type { ProbedCluster } from '../node-maintenance/orphaned-reboot.ts';
 import type {
@@ -35,7 +35,7 @@ import { readConnection } from './credentials.ts';
 import { olderDuplicate } from './duplicates.ts';
 
 export interface ClusterReconcilerOptions {
-  readonly client: ApiClient;
+  readonly client: ControllerClient;
   readonly events: EventRecorder;
   readonly clock: Clock;
   readonly random: () => number;

@@ -21,7 +21,7 @@ type ConfigMapObject = KubernetesObject & Json<Pick<V1ConfigMap, 'data' | 'binar
 
 /** Reads the Secret and the CA that a PveCluster names. Throws `CredentialsNotFound` or `CredentialsInvalid`. */
 export async function readConnection(
-  client: ApiClient,
+  client: Pick<ApiClient, 'get'>,
   cluster: StoredCluster,
   signal: AbortSignal,
 ): Promise<Connection> {
@@ -53,7 +53,7 @@ export async function readSecret(
 }
 
 async function readAuthority(
-  client: ApiClient,
+  client: Pick<ApiClient, 'get'>,
   cluster: StoredCluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {

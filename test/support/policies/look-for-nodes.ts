@@ -23,7 +23,10 @@ const accesses = new WeakMap<object, NodeAccess>();
 const sweepers = new WeakMap<object, ReturnType<typeof createMarkSweeper>>();
 
 /** Returns the access of one process. */
-export function nodeAccessOf(process: Surroundings, settings: KubernetesSettings): NodeAccess {
+export function nodeAccessOf(
+  process: Surroundings & { readonly client: ApiClient },
+  settings: KubernetesSettings,
+): NodeAccess {
   const { client, clock, clusters } = process;
   const { evictsPodsFor, nodeLabels, otherClusters } = settings;
   const access =

@@ -109,7 +109,7 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
 }
 
 interface Process extends MortalProcess {
-  readonly options: PolicyReconcilerOptions & MaintenanceReconcilerOptions;
+  readonly options: PolicyReconcilerOptions & MaintenanceReconcilerOptions & { readonly client: ApiClient };
   readonly signal: AbortSignal;
 }
 

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { nodesStatus } from '../../../../src/controllers/kubernetes-nodes/nodes-status.ts';
+import type { Manager } from '../../../../src/controllers/manager.ts';
 import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
 import {
   addKubernetesNode,
@@ -141,3 +142,11 @@ describe('a cluster in kubernetesClusters', () => {
     expect(other.openConnections).to.equal(0);
   });
 });
+
+// The compiler checks that a controller's client can neither write a Node nor evict a pod.
+type Client = Manager['dependencies' | 'options']['client'];
+type WritableKind = Parameters<Client['applyStatus' | 'create' | 'update' | 'patch' | 'delete']>[0];
+// @ts-expect-error
+'v1' satisfies WritableKind['apiVersion'];
+// @ts-expect-error
+'evict' satisfies keyof Client;

@@ -1,0 +1,33 @@
+import type { ApiClient } from '../kubernetes/api-client.ts';
+import type {
+  KubernetesObject,
+  NamespacedName,
+  NewKubernetesObject,
+} from '../kubernetes/kubernetes-object.ts';
+import type { OwnKind } from './resources.ts';
+
+/**
+ * The API client as the controllers get it. It can change only our own kinds, and cannot evict. Changing a Node,
+ * a Machine or a pod requires an authority from `NodeAccess`.
+ */
+export interface ControllerClient extends Pick<ApiClient, 'get' | 'list'> {
+  readonly applyStatus: <T extends KubernetesObject>(
+    kind: OwnKind,
+    object: KubernetesObject & { readonly status: object },
+    fieldManager: string,
+    signal: AbortSignal,
+  ) => Promise<T>;
+  readonly create: <T extends NewKubernetesObject>(
+    kind: OwnKind,
+    object: T,
+    signal: AbortSignal,
+  ) => Promise<T & KubernetesObject>;
+  readonly update: <T extends KubernetesObject>(kind: OwnKind, object: T, signal: AbortSignal) => Promise<T>;
+  readonly patch: <T extends KubernetesObject>(
+    kind: OwnKind,
+    object: NamespacedName,
+    body: object,
+    signal: AbortSignal,
+  ) => Promise<T>;
+  readonly delete: (kind: OwnKind, object: NamespacedName, signal: AbortSignal) => Promise<void>;
+}
