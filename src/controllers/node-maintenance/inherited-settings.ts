@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { BalanceSettings } from '../../balancing/plan.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
@@ -12,15 +13,17 @@ type PolicySpec = typeof POLICY_DEFAULTS;
 const MAX_MIGRATIONS = 1_000;
 
 /**
- * The spec of the oldest policy, whatever its mode, with the exclusions of all policies that are no dry runs.
- * A restore recreates objects in any order, which must not lift the exclusion of a policy that migrates.
+ * Returns the oldest policy's spec, plus the exclusions and required rules of all policies that migrate. If
+ * there are only dry runs, all of them count. A restore recreates objects in any order, which must not lift a
+ * restriction.
  */
 export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
-  const specs = policies
+  const all = policies
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .sort((one, other) => compareAge(one.metadata, other.metadata))
-    .map(({ spec }) => spec)
-    .filter(({ mode }, index) => index === 0 || mode !== 'DryRun');
+    .map(({ spec }) => spec);
+  const hasOnlyDryRuns = all.every(({ mode }) => mode === 'DryRun');
+  const specs = all.filter(({ mode }, index) => index === 0 || mode !== 'DryRun' || hasOnlyDryRuns);
   const union = <T>(listOf: (exclusions: PolicySpec['exclusions']) => readonly T[]) => [
     ...new Set(specs.flatMap(({ exclusions }) => listOf(exclusions))),
   ];
@@ -32,10 +35,26 @@ export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
     tags: union(({ tags }) => tags),
     pools: union(({ pools }) => pools),
   };
-  const [oldest = POLICY_DEFAULTS] = specs;
+  const [oldest = POLICY_DEFAULTS, ...younger] = specs;
   // The tags of ProxLB exclude guests too.
   const proxlbTags = specs.some(({ placement }) => placement.proxlbTags);
-  return { ...oldest, exclusions, placement: { ...oldest.placement, ...(proxlbTags && { proxlbTags }) } };
+  const placement = younger.map((spec) => spec.placement).reduce(withRequiredRules, oldest.placement);
+  return { ...oldest, exclusions, placement: { ...placement, ...(proxlbTags && { proxlbTags }) } };
+}
+
+/** Adds another policy's required rules. Its domains are used only if the base defines none. */
+function withRequiredRules(
+  base: PolicySpec['placement'],
+  other: PolicySpec['placement'],
+): PolicySpec['placement'] {
+  const rules = [...base.rules];
+  for (const rule of other.rules) {
+    if (rule.enforcement === 'Preferred' || rules.some((each) => isDeepStrictEqual(each, rule))) continue;
+    const isTaken = rules.some(({ name }) => name === rule.name);
+    rules.push(isTaken ? { ...rule, name: `${rule.name} (${rules.length + 1})` } : rule);
+  }
+  const domains = base.domains?.length ? base.domains : other.domains;
+  return { ...base, rules, ...(domains && { domains }) };
 }
 
 export function drainSettings(spec: PolicySpec, node: string): BalanceSettings {

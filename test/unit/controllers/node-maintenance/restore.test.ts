@@ -96,14 +96,33 @@ describe('a maintenance that is restored', () => {
     expect(rebooted(world)).to.deep.equal(['pve1', 'pve2', 'pve3']);
   });
 
-  it('respects the exclusions of a dry run only if that is the oldest policy', async () => {
+  for (const [mode, expected] of [
+    ['Automatic', ['pve1']],
+    ['DryRun', []],
+  ] as const) {
+    it(`${mode === 'DryRun' ? 'respects' : 'ignores'} a dry run's exclusions beside an older ${mode} policy`, async () => {
+      const world = outdatedWorld();
+      world.apply('first', { spec: { mode, exclusions: { vmids: [101] } } });
+      await world.run(2_000);
+      world.apply('second', { spec: { mode: 'DryRun', exclusions: { vmids: [100] } } });
+      world.maintain({ nodes: ['pve1', 'pve2'] });
+      await world.run(HOUR);
+      expect(rebooted(world)).to.deep.equal(expected);
+    });
+  }
+
+  it('keeps a required rule of a younger policy, even if its name is taken', async () => {
     const world = outdatedWorld();
-    world.apply('first', { spec: { mode: 'DryRun', exclusions: { vmids: [101] } } });
+    const pinning = (vmid: number, node: string) => ({
+      rules: [{ name: 'licence', type: 'Pin' as const, guests: { vmids: [vmid] }, nodes: [node] }],
+    });
+    world.apply('experiment', { spec: { mode: 'DryRun', placement: pinning(101, 'pve2') } });
     await world.run(2_000);
-    world.apply('second', { spec: { mode: 'DryRun', exclusions: { vmids: [100] } } });
-    world.maintain({ nodes: ['pve1', 'pve2'] });
-    await world.run(HOUR);
-    expect(rebooted(world)).to.deep.equal(['pve1']);
+    world.apply('production', { spec: { placement: pinning(100, 'pve1') } });
+    world.maintain(PVE1);
+    await world.run(5 * MINUTE);
+    expect(guestsOn(world, 'pve1')).to.deep.equal([100]);
+    expect(conditionMessage(world, 'Stalled')).to.include('licence');
   });
 
   for (const order of [
