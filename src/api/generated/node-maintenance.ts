@@ -67,6 +67,10 @@ export interface NodeMaintenanceSpec {
    */
   readonly stoppedGuestsWithOnboot?: 'Start' | 'Wait';
   /**
+   * How to handle a guest whose Cluster API Machine the operator cannot reach, so that a MachineHealthCheck may delete the VM while it is down. Wait (the default) blocks the reboot. Shutdown accepts the risk.
+   */
+  readonly unreachableMachines?: 'Wait' | 'Shutdown';
+  /**
    * Stay (the default) leaves drained guests where they are. Return moves them back before the next node starts, if rules and capacity allow.
    */
   readonly afterwards?: 'Stay' | 'Return';
@@ -144,6 +148,25 @@ export interface NodeMaintenanceStatus {
      * The ID in the lock's comment, by which a restored object recognizes its lock.
      */
     readonly lockId: string;
+    /**
+     * The Nodes of `kubernetesClusters` that the maintenance has yet to release.
+     *
+     * Items: A Kubernetes node.
+     */
+    readonly cordoned?: {
+      /**
+       * The cluster's name in `kubernetesClusters`.
+       */
+      readonly cluster: string;
+      /**
+       * The Node's name.
+       */
+      readonly name: string;
+      /**
+       * False if a user had already cordoned the Node.
+       */
+      readonly uncordon: boolean;
+    }[];
   };
   /**
    * The VMIDs of guests that return after the reboot.

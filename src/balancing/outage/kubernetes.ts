@@ -9,6 +9,11 @@ export interface KubernetesCluster {
   readonly apiServers: readonly KubernetesMember[];
   /** The operator's pod. Undefined unless it runs on a node that may go down. */
   readonly operator: OperatorPod | undefined;
+  /**
+   * Whether only the kubelet on the host itself goes down. It starts again with the host, so downtime that
+   * waiting cannot avoid is only a note.
+   */
+  readonly isHostOnly?: boolean;
 }
 
 export interface KubernetesMember {
@@ -40,14 +45,19 @@ export function assessKubernetes(
     const { detail, isPermanent = false } = clusters;
     return [{ ...unreadableFinding('Kubernetes', 'The state of Kubernetes', detail), isPermanent }];
   }
-  return clusters.value.flatMap(({ name, etcdMembers, apiServers, operator }) => {
+  return clusters.value.flatMap(({ name, etcdMembers, apiServers, operator, isHostOnly }) => {
     const cluster = name === '' ? 'this Kubernetes cluster' : `the Kubernetes cluster '${name}'`;
     const majority = Math.floor(etcdMembers.length / 2) + 1;
     return [
       ...assessRole(outage, cluster, { role: 'etcd members', members: etcdMembers, needed: majority }),
       ...assessRole(outage, cluster, { role: 'API servers', members: apiServers, needed: 1 }),
       ...(operator ? assessOperator(outage, operator) : []),
-    ];
+    ].map(
+      (finding): OutageFinding =>
+        isHostOnly && finding.isPermanent
+          ? { subject: 'Kubernetes', verdict: 'Safe', message: finding.message }
+          : finding,
+    );
   });
 }
 

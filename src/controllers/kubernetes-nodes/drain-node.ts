@@ -1,7 +1,7 @@
 import { someOf } from '../../lib/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { orFailure, type RequestFailure } from './api-server.ts';
-import { type DrainMark, describeNode, type KubernetesNode } from './kubernetes-node.ts';
+import { type DrainMark, describeNode, type KubernetesNode, ownsCordon } from './kubernetes-node.ts';
 import { skipRemediationFor } from './machine.ts';
 import type { DrainAuthority, MachineAuthority } from './node-api.ts';
 import type { NodeStore } from './node-store.ts';
@@ -50,7 +50,7 @@ export async function cordonNode(
     mark = {
       by,
       since: mark?.since ?? since,
-      uncordon: !node.isCordoned || node.drainMark?.uncordon === true,
+      uncordon: ownsCordon(node),
       newestPod: mark?.newestPod ?? formatTime(pods.reduce((max, pod) => Math.max(max, pod.createdAt), 0)),
       owner,
       localMachine: machine?.store === store || node.drainMark?.localMachine === true,

@@ -109,6 +109,11 @@ function parseDrainMark(text: string | undefined): DrainMark | undefined {
   };
 }
 
+/** Whether the operator may remove the cordon after a drain. A cordon that a user has set stays. */
+export function ownsCordon({ isCordoned, drainMark }: KubernetesNode): boolean {
+  return !isCordoned || drainMark?.uncordon === true;
+}
+
 function isTime(value: unknown): value is string {
   return typeof value === 'string' && !Number.isNaN(Date.parse(value));
 }

@@ -4,8 +4,8 @@ import type { DrainTarget } from './drain-node.ts';
 import { etcdMembers, type KubernetesNode, whyUnfit } from './kubernetes-node.ts';
 import type { DrainAuthority } from './node-api.ts';
 import type { Pod } from './pod.ts';
-import { whyExcluded, whyFull } from './scheduling.ts';
-import { type KubernetesView, runsOnHost } from './shutdown-targets.ts';
+import { asCordoned, whyConstrained, whyExcluded, whyFull } from './scheduling.ts';
+import { hostKubelets, type KubernetesView, runsOnHost } from './shutdown-targets.ts';
 
 /** Collects the Kubernetes facts for the outage assessment of a reboot. */
 
@@ -28,7 +28,7 @@ export async function readKubernetesClusters(
   const clusters: KubernetesCluster[] = [];
   for (const { source, nodes } of view.lists) {
     const affected = targets.filter(({ store }) => store === source.store);
-    const [first] = affected;
+    const first = affected[0]?.node ?? hostKubelets({ source, nodes }, host)[0];
     if (!first) continue;
     const goesDown = (node: KubernetesNode) =>
       affected.some((target) => target.node.name === node.name) || runsOnHost(node, host);
@@ -40,13 +40,15 @@ export async function readKubernetesClusters(
     });
     const own = findOwnPod(affected, ownPod);
     const others = nodes.filter((node) => !goesDown(node));
+    const all = [...others, ...nodes.filter(goesDown).map(asCordoned)];
     clusters.push({
-      name: first.node.cluster,
+      name: first.cluster,
+      isHostOnly: affected.length === 0,
       etcdMembers: etcdMembers(nodes).map(memberOf),
       apiServers: nodes.filter(({ runsApiServer }) => runsApiServer).map(memberOf),
       operator: own && {
         node: memberOf(own.target.node),
-        alternatives: await readAlternatives(own.pod, others, whyDown, first.authority, signal),
+        alternatives: await readAlternatives(own.pod, { all, others }, whyDown, own.target.authority, signal),
       },
     });
   }
@@ -77,25 +79,29 @@ function whyGuestDown({ name, cluster }: KubernetesNode, view: KubernetesView): 
 /** Checks the other nodes until one can run the operator. */
 async function readAlternatives(
   pod: Pod,
-  nodes: readonly KubernetesNode[],
+  { all, others }: Readonly<Record<'all' | 'others', readonly KubernetesNode[]>>,
   whyDown: (node: KubernetesNode) => string | undefined,
   authority: DrainAuthority,
   signal: AbortSignal,
 ): Promise<OperatorPod['alternatives']> {
-  async function whyNoCapacity(node: KubernetesNode): Promise<string | undefined> {
-    const pods = await authority.listPods(node.name, signal);
+  const podsByNode = new Map<KubernetesNode, readonly Pod[]>();
+  async function whyBlocked(node: KubernetesNode): Promise<string | undefined> {
+    // Only a pod with constraints of its own justifies listing the pods of every node.
+    for (const each of pod.constraints.length > 0 ? all : [node])
+      if (!podsByNode.has(each)) podsByNode.set(each, await authority.listPods(each.name, signal));
+    const pods = podsByNode.get(node) ?? [];
     const hasStandby = pods.some(
       (each) => each.controller === pod.controller && each.isReady && !each.isTerminating,
     );
-    return hasStandby ? undefined : whyFull(pod, node, pods);
+    return hasStandby ? undefined : (whyFull(pod, node, pods) ?? whyConstrained(pod, node, podsByNode));
   }
 
   const alternatives = [];
-  for (const node of nodes) {
+  for (const node of others) {
     const down = whyDown(node);
     // The taints of an unavailable node are temporary, so they are not checked.
     const excluded = down === undefined ? whyExcluded(pod, node) : undefined;
-    const obstacle = down ?? excluded ?? (await whyNoCapacity(node));
+    const obstacle = down ?? excluded ?? (await whyBlocked(node));
     alternatives.push({ name: node.name, obstacle, isPermanent: excluded !== undefined });
     if (obstacle === undefined) break;
   }

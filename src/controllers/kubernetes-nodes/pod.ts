@@ -1,6 +1,12 @@
 import type { NamespacedName } from '../../kubernetes/kubernetes-object.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
 import { hasCondition, isObjectName, type RawObject, stringsOf, type Taint } from './kubernetes-node.ts';
+import {
+  type PodConstraint,
+  parseConstraints,
+  parseRequirement,
+  type Requirement,
+} from './pod-constraints.ts';
 import { parseResources, type Resources } from './resource-quantities.ts';
 
 /** The fields of a pod that a drain needs. */
@@ -24,15 +30,10 @@ export interface Pod extends NamespacedName {
   readonly tolerations: readonly (Taint & { readonly operator: string })[];
   readonly nodeSelector: Readonly<Record<string, string>>;
   /** The terms of its required node affinity, of which one has to match. Empty without such an affinity. */
-  readonly affinityTerms: readonly (readonly NodeRequirement[])[];
+  readonly affinityTerms: readonly (readonly Requirement[])[];
+  readonly labels: Readonly<Record<string, string>>;
+  readonly constraints: readonly PodConstraint[];
   readonly requests: Resources;
-}
-
-export interface NodeRequirement {
-  /** A label, or `metadata.name`. */
-  readonly key: string;
-  readonly operator: string;
-  readonly values: readonly string[];
 }
 
 /** Notes whether a client set `spec.nodeName`. The scheduler's binding leaves no trace in `managedFields`. */
@@ -47,6 +48,7 @@ export function parsePod(pod: RawObject & { readonly isPinned?: unknown }): Pod 
   const { namespace = '', name = '', uid = '', creationTimestamp = '' } = stringsOf(pod.metadata);
   const { ownerReferences, annotations, deletionTimestamp } = pod.metadata;
   const spec = fieldsOf(pod.spec);
+  const labels = stringsOf(pod.metadata.labels);
   const { phase } = fieldsOf(pod.status);
   const owner = listOf(ownerReferences)
     .map(fieldsOf)
@@ -77,6 +79,8 @@ export function parsePod(pod: RawObject & { readonly isPinned?: unknown }): Pod 
     }),
     nodeSelector: stringsOf(spec.nodeSelector),
     affinityTerms: parseAffinity(spec.affinity),
+    labels,
+    constraints: parseConstraints(spec, namespace, labels),
     requests: { cpu: requestOf(spec, 'cpu'), memory: requestOf(spec, 'memory'), pods: 1 },
   };
 }
@@ -86,11 +90,7 @@ function parseAffinity(affinity: unknown): Pod['affinityTerms'] {
   return listOf(fieldsOf(required).nodeSelectorTerms)
     .map(fieldsOf)
     .map(({ matchExpressions, matchFields }) =>
-      [...listOf(matchExpressions), ...listOf(matchFields)].map((requirement) => {
-        const { key = '', operator = '' } = stringsOf(requirement);
-        const values = listOf(fieldsOf(requirement).values).map((value) => textOf(value) ?? '');
-        return { key, operator, values };
-      }),
+      [...listOf(matchExpressions), ...listOf(matchFields)].map(parseRequirement),
     );
 }
 

@@ -45,12 +45,16 @@ async function uncordon(authority: DrainAuthority, node: KubernetesNode, signal:
   await authority.uncordon(node, signal);
 }
 
+export function releaseCommand(node: string, uncordon: boolean): string {
+  return `${uncordon ? `kubectl uncordon ${node} && ` : ''}kubectl annotate node ${node} ${DRAIN_MARK}-`;
+}
+
 export function releaseAdvice({ kind }: NodeSource, node: KubernetesNode): string {
   const { name, machine, drainMark } = node;
   const command =
     kind === 'Machines' && machine
       ? `kubectl annotate machines.cluster.x-k8s.io --namespace ${machine.namespace} ${machine.name} ${SKIP_REMEDIATION}-`
-      : `${drainMark?.uncordon ? `kubectl uncordon ${name} && ` : ''}kubectl annotate node ${name} ${DRAIN_MARK}-`;
+      : releaseCommand(name, drainMark?.uncordon === true);
   return `To give ${describeNode(node)} back yourself: \`${command}\`.`;
 }
 

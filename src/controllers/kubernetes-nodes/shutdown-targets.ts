@@ -108,6 +108,11 @@ export function runsOnHost(node: KubernetesNode, host: string): boolean {
   return hasProxmoxKernel(node) && hostOf(node.name) === hostOf(host);
 }
 
+/** Returns the Nodes that run directly on the host. They match only by name, so the source must be trusted. */
+export function hostKubelets({ source, nodes }: SourceNodes, host: string): readonly KubernetesNode[] {
+  return source.isTrusted && source.kind !== 'Machines' ? nodes.filter((node) => runsOnHost(node, host)) : [];
+}
+
 function hasProxmoxKernel({ kernelVersion = '' }: KubernetesNode): boolean {
   return PROXMOX_KERNEL.test(kernelVersion);
 }

@@ -5,7 +5,7 @@ import { indexCluster } from '../../balancing/cluster-index.ts';
 import { guestBlock } from '../../balancing/guest-block.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
-import { type KubernetesShutdown, NO_SHUTDOWN, readKubernetesShutdown } from './kubernetes-shutdown.ts';
+import { type KubernetesShutdown, readKubernetesShutdown } from './kubernetes-shutdown.ts';
 import type { MaintenanceCycle } from './maintenance-cycle.ts';
 import type { BeforeReboot, LeavingGuest } from './next-step.ts';
 
@@ -67,9 +67,11 @@ export async function partGuests(
   drain: LivePlan,
 ): Promise<PartedGuests> {
   const { object } = cycle.record;
-  if (object.spec.guestsThatCannotMove !== 'Shutdown')
-    return { guests: leaving, shutDown: [], kubernetes: NO_SHUTDOWN, drain };
   const { cluster, plan } = drain;
+  if (object.spec.guestsThatCannotMove !== 'Shutdown') {
+    const kubernetes = await readKubernetesShutdown(cycle, { host, cluster, bound: [], unbound: [] });
+    return { guests: leaving, shutDown: [], kubernetes, drain };
+  }
   const bound = await boundGuests(cycle, leaving, drain);
   // A new process may not have read the UUIDs of all guests yet.
   const isSearching = cycle.kubernetesNodes.get(clusterKeyOf(object))?.isComplete === false;

@@ -19,6 +19,7 @@ import { findOwnPod, type TargetWithPods } from '../kubernetes-nodes/outage-fact
 import { heldBy, releaseAdvice, releaseNode } from '../kubernetes-nodes/release-nodes.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import type { StoredMaintenance } from '../resources.ts';
+import { unreachableCordons, withCordons } from './cordon-record.ts';
 import { type KubernetesShutdown, whyOf } from './kubernetes-shutdown.ts';
 import { type MaintenanceCycle, type MaintenanceReconcilerOptions, timeoutOf } from './maintenance-cycle.ts';
 import type { Why } from './obstacles.ts';
@@ -69,6 +70,7 @@ function isOverdue({ clock, record }: MaintenanceCycle, since: string | undefine
 
 async function drainAll(cycle: MaintenanceCycle, targets: readonly DrainTarget[]) {
   const { signal, nodeAccess } = cycle;
+  await cycle.record.store((status) => withCordons(status, targets));
   const cordoned: CordonedTarget[] = [];
   // All nodes are cordoned before any eviction, so that no pod moves from one of them to the next.
   for (const target of targets) {
@@ -132,8 +134,9 @@ export async function releaseKubernetesNodes(
 ): Promise<Why | undefined> {
   // A node that never becomes Ready must not block a deletion or the other hosts.
   const options = { awaitsReady: !isHostOff && maintenance.metadata.deletionTimestamp === undefined };
-  const waits: DrainWait[] = [];
-  for (const source of sourcesFor(nodeAccess, maintenance))
+  const sources = sourcesFor(nodeAccess, maintenance);
+  const waits = [...unreachableCordons(maintenance, sources)];
+  for (const source of sources)
     if (mayHold(source, maintenance)) waits.push(...(await releaseIn(source, maintenance, options, signal)));
   const why = whyOf(waits);
   return why && { ...why, reason: 'NodeUnavailable' };

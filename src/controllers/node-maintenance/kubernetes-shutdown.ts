@@ -1,4 +1,5 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster, Guest } from '../../balancing/cluster.ts';
 import type { KubernetesCluster } from '../../balancing/outage/kubernetes.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
@@ -15,7 +16,7 @@ import {
 } from '../kubernetes-nodes/drain-node.ts';
 import { describeNode } from '../kubernetes-nodes/kubernetes-node.ts';
 import { readKubernetesClusters, type TargetWithPods } from '../kubernetes-nodes/outage-facts.ts';
-import { decideShutdown, type KubernetesView } from '../kubernetes-nodes/shutdown-targets.ts';
+import { decideShutdown, hostKubelets, type KubernetesView } from '../kubernetes-nodes/shutdown-targets.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import type { MaintenanceCycle } from './maintenance-cycle.ts';
 import type { Why } from './obstacles.ts';
@@ -63,7 +64,7 @@ export async function readKubernetesShutdown(
   const { host, bound } = guests;
   // Nodes are cordoned only after their host is Drained, but the host may return to Draining.
   const unbound = host.state === 'Waiting' ? [] : guests.unbound;
-  if (bound.length + unbound.length === 0) return NO_SHUTDOWN;
+  if (bound.length + unbound.length + kubeletsOn(cycle, host.name).length === 0) return NO_SHUTDOWN;
   const result = await orFailure(examine(cycle, { ...guests, unbound }));
   if (!(result instanceof RequestFailure)) return result;
   const { message, isDenied } = result;
@@ -73,6 +74,14 @@ export async function readKubernetesShutdown(
     vmids: [...bound, ...unbound].map(({ vmid }) => vmid),
     clusters: { kind: 'Unreadable', detail, isPermanent: isDenied },
   };
+}
+
+/** Returns the Nodes whose kubelet runs directly on a host that is to reboot, as they were last listed. */
+function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceCycle, host: string) {
+  if (!rebootsNodes(object.spec.action)) return [];
+  return nodeAccess
+    .sourcesOf(clusterKeyOf(object))
+    .flatMap((source) => hostKubelets({ source, nodes: source.store.latest() ?? [] }, host));
 }
 
 async function examine(cycle: MaintenanceCycle, guests: HostGuests): Promise<KubernetesShutdown> {
@@ -104,13 +113,29 @@ async function examine(cycle: MaintenanceCycle, guests: HostGuests): Promise<Kub
       .filter((target) => hasFailed || !isDrained(target))
       .map((target) => (hasFailed ? checkRetry(target, signal) : checkStart(target, signal))),
   );
-  const notes = targets
+  const unprotected = targets
     .filter(({ node, machine }) => node.machine && !machine)
     .map(
       ({ node }) =>
         `The operator cannot reach the Machine of ${describeNode(node)}, so a MachineHealthCheck may replace it during the reboot.`,
     );
-  return { vmids, kept, targets, clusters: { kind: 'Read', value }, obstacle: whyOf(waits), notes };
+  const advice = 'Pause the MachineHealthCheck if there is one, then set spec.unreachableMachines: Shutdown.';
+  const [risk] = record.object.spec.unreachableMachines === 'Shutdown' ? [] : unprotected;
+  const obstacle = whyOf(
+    risk === undefined ? waits : [{ message: `${risk} ${advice}`, stalled: true }, ...waits],
+  );
+  const undrained = kubeletsOn(cycle, host.name).map(
+    (node) =>
+      `${host.name} is itself the Kubernetes node ${describeNode(node)}, whose pods stop without a drain.`,
+  );
+  return {
+    vmids,
+    kept,
+    targets,
+    clusters: { kind: 'Read', value },
+    obstacle,
+    notes: [...unprotected, ...undrained],
+  };
 }
 
 /**

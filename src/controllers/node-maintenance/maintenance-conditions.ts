@@ -35,7 +35,7 @@ export function conditionsOf(
           asSentence(failed.message ?? failed.name),
           howToStart(reboot),
           why?.message,
-          howToRetry(metadata),
+          `No other node starts until it has recovered. To retry now: \`${retryCommand(metadata)}\`.`,
         ]).join(' '),
       }
     : why?.stalled
@@ -74,8 +74,8 @@ export function howToStart(reboot: NodeMaintenanceStatus['reboot']): string | un
   return `To start the guests of ${reboot.node} by hand: ${startCommand(reboot.node, reboot.guests)}.`;
 }
 
-function howToRetry({ namespace, name }: StoredMaintenance['metadata']): string {
-  return `No other node starts until it has recovered. To retry now: \`kubectl annotate --overwrite -n ${namespace} nmaint ${name} ${RETRY_NODES}="$(date)"\`.`;
+export function retryCommand({ namespace, name }: StoredMaintenance['metadata']): string {
+  return `kubectl annotate --overwrite -n ${namespace} nmaint ${name} ${RETRY_NODES}="$(date)"`;
 }
 
 function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedNode): string {

@@ -14,6 +14,7 @@ import { requestIn } from '../request-annotation.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources.ts';
 import { createStatusRecord } from '../status-record.ts';
 import { keepsKernel } from './candidates.ts';
+import { withoutCordons } from './cordon-record.ts';
 import { finishDeletion, forget } from './delete-maintenance.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
 import { createMaintenanceAnnouncer } from './maintenance-announcer.ts';
@@ -23,7 +24,7 @@ import type {
   MaintenanceRecord,
 } from './maintenance-cycle.ts';
 import { createMaintenanceCycle } from './maintenance-migrations.ts';
-import { inState, isRebooting, rebootingNode, withNode } from './node-entries.ts';
+import { inState, isRebooting, nodeAtWork, rebootingNode, withNode } from './node-entries.ts';
 import { clusterOfReboot, followOrphan } from './orphaned-reboot.ts';
 import { takeMaintenanceSteps } from './take-steps.ts';
 
@@ -139,7 +140,8 @@ async function retryIfAskedFor({ record, clock }: MaintenanceCycle): Promise<voi
   await record.store((status) => {
     const failed = status.nodes?.find(({ state }) => state === 'Failed');
     const handled = {
-      ...status,
+      // The user has released any Node that the operator cannot reach.
+      ...(nodeAtWork(status) || status.reboot ? status : withoutCordons(status)),
       lastHandledRetry,
       failingTargets: [],
       ...(status.nodes && { nodes: status.nodes.map(withoutKernels) }),

@@ -73,7 +73,7 @@ export async function holdLock(
   }
   const id = ownId ?? record.object.metadata.uid;
   if (!cycle.isNamespaced) await record.keep(REBOOT, true);
-  await record.store((status) => ({ ...status, hold: { node, lockId: id } }));
+  await record.store((status) => ({ ...status, hold: { ...status.hold, node, lockId: id } }));
   memory.lockCheckedAt = clock.monotonic();
   if (!reboot && found?.isLease && found.id === id && found.node === node) {
     const time = Date.parse(found.time);

@@ -6,6 +6,7 @@ import { REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { StoredMaintenance } from '../resources.ts';
 import { isOffWithPermission } from './candidates.ts';
+import { withoutCordons } from './cordon-record.ts';
 import { unlockCommands } from './foreign-lock.ts';
 import { releaseKubernetesNodes } from './kubernetes-drain.ts';
 import { asSentence } from './maintenance-conditions.ts';
@@ -41,10 +42,9 @@ export async function releaseHold(
   const { record, signal } = context;
   const { hold } = record.status;
   const isHostOff = hold && inventory && isOffWithPermission(record.object.spec, hold.node, inventory);
-  const left = [
-    await releaseKubernetesNodes(context, record.object, signal, isHostOff),
-    await releaseLock(context, proxmox, inventory),
-  ].filter((why) => why !== undefined);
+  const cordons = await releaseKubernetesNodes(context, record.object, signal, isHostOff);
+  if (!cordons && hold?.cordoned) await record.store(withoutCordons);
+  const left = [cordons, await releaseLock(context, proxmox, inventory)].filter((why) => why !== undefined);
   const [first] = left;
   if (first) {
     const stalled = isReleaseOverdue(context) || left.some((why) => why.stalled);

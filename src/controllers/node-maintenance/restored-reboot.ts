@@ -44,7 +44,7 @@ export function withLock(
   identity: string,
   now: number,
 ): NodeMaintenanceStatus {
-  const hold = { node, lockId: id };
+  const hold = { ...status.hold, node, lockId: id };
   if (isLease) return { ...status, hold };
   const previous = nodeAtWork(status);
   const idle = previous ? withNode(status, inState(previous, 'Waiting', now)) : status;
@@ -61,5 +61,5 @@ export async function recordHold(cycle: MaintenanceCycle, node: string): Promise
   const { record, proxmox, signal } = cycle;
   if (record.status.hold?.node === node) return;
   const lockId = ownLockId(cycle, (await proxmox.readRebootLock(signal)) ?? '') ?? record.object.metadata.uid;
-  await record.store((status) => ({ ...status, hold: { node, lockId } }));
+  await record.store((status) => ({ ...status, hold: { ...status.hold, node, lockId } }));
 }

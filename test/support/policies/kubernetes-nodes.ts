@@ -24,6 +24,7 @@ export interface NodeTraits {
   readonly annotations?: Readonly<Record<string, string>>;
   readonly spec?: object;
   readonly allocatable?: object;
+  readonly kernelVersion?: string;
 }
 
 /** Adds a guest with a local disk, which a reboot of its host may shut down. */
@@ -43,7 +44,11 @@ export function addKubernetesNode(
   const roleLabels = Object.fromEntries(roles.map((role) => [`node-role.kubernetes.io/${role}`, '']));
   const metadata = { name, namespace: '', annotations, labels: { ...roleLabels, ...traits.labels } };
   const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }];
-  const status = { nodeInfo: { systemUUID: systemUuidOf(vmid) }, conditions, allocatable };
+  const status = {
+    nodeInfo: { systemUUID: systemUuidOf(vmid), kernelVersion: traits.kernelVersion },
+    conditions,
+    allocatable,
+  };
   api.put({ apiVersion: 'v1', kind: 'Node', metadata, spec, status });
 }
 

@@ -182,6 +182,14 @@ spec:
                   type: string
                   enum: [Start, Wait]
                   maxLength: 16
+                unreachableMachines:
+                  description: >-
+                    How to handle a guest whose Cluster API Machine the operator cannot reach, so that a
+                    MachineHealthCheck may delete the VM while it is down. Wait (the default) blocks the
+                    reboot. Shutdown accepts the risk.
+                  type: string
+                  enum: [Wait, Shutdown]
+                  maxLength: 16
                 afterwards:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
@@ -462,6 +470,27 @@ spec:
                       description: The ID in the lock's comment, by which a restored object recognizes its lock.
                       type: string
                       maxLength: 64
+                    cordoned:
+                      description: The Nodes of `kubernetesClusters` that the maintenance has yet to release.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A Kubernetes node.
+                        type: object
+                        required: [cluster, name, uncordon]
+                        properties:
+                          cluster:
+                            description: The cluster's name in `kubernetesClusters`.
+                            type: string
+                            maxLength: 63
+                          name:
+                            description: The Node's name.
+                            type: string
+                            maxLength: 253
+                          uncordon:
+                            description: False if a user had already cordoned the Node.
+                            type: boolean
                 away:
                   description: The VMIDs of guests that return after the reboot.
                   type: array

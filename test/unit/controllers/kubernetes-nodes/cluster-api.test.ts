@@ -13,6 +13,7 @@ import {
   finish,
   MINUTE,
   messageOf,
+  REBOOT_PVE3,
   runUntil,
   worldWithGuest,
 } from '../../../support/policies/worker-reboot.ts';
@@ -63,10 +64,13 @@ describe('a guest that is a Machine of Cluster API', () => {
     expect(messageOf(world, 'Stalled')).to.include('may not patch machines');
   });
 
-  it('gets a warning if its Machine is in a cluster that the operator does not know', async () => {
+  it('waits for consent if its Machine is in a cluster that the operator does not know', async () => {
     const world = worldWithGuest();
     const annotations = addMachine(createPolicyWorld(1, 1).api, 'blue-1', 900);
     addKubernetesNode(world.api, 'blue-1', 900, { annotations });
+    await expectUntouched(world, 'cannot reach the Machine of blue-1');
+    expect(messageOf(world, 'Stalled')).to.include('spec.unreachableMachines: Shutdown');
+    world.maintain({ ...REBOOT_PVE3, unreachableMachines: 'Shutdown' });
     await finish(world);
     expect(world.events.map(({ message }) => message).join()).to.include(
       'cannot reach the Machine of blue-1',

@@ -9,7 +9,7 @@ import {
 } from '../../../support/policies/kubernetes-nodes.ts';
 import { OWN_POD } from '../../../support/policies/look-for-nodes.ts';
 import { rebooted } from '../../../support/policies/maintenance-assertions.ts';
-import type { PolicyWorld } from '../../../support/policies/policy-world.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
 import {
   expectUntouched,
   finish,
@@ -167,5 +167,65 @@ describe("the reboot of the host with the operator's own pod", () => {
     await world.run(5 * MINUTE);
     expect(rebooted(world)).to.deep.equal([]);
     expect(messageOf(world, 'Stalled')).to.include('came back to worker-1');
+  });
+
+  describe('with constraints that depend on other pods', () => {
+    const term = { topologyKey: 'zone', labelSelector: {} };
+    const required = (kind: string, more = {}) => ({
+      affinity: { [kind]: { requiredDuringSchedulingIgnoredDuringExecution: [{ ...term, ...more }] } },
+    });
+    const spread = (more = {}) => ({
+      topologySpreadConstraints: [{ ...term, maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...more }],
+    });
+    const absent = { labelSelector: { matchLabels: { app: 'absent' } } };
+    const cases: readonly (readonly [title: string, own: object, obstacle?: string, neighbour?: object])[] = [
+      ['an anti-affinity', required('podAntiAffinity'), 'violates its pod anti-affinity'],
+      ['an anti-affinity for another namespace', required('podAntiAffinity', { namespaces: ['other'] })],
+      ['an affinity', required('podAffinity')],
+      ['an affinity without a partner', required('podAffinity', absent), 'violates its pod affinity'],
+      ['a spread that counts the cordoned node', spread(), 'violates its topology spread'],
+      ['a spread that honours taints', spread({ nodeTaintsPolicy: 'Honor' })],
+      ['a soft spread', spread({ whenUnsatisfiable: 'ScheduleAnyway' })],
+      ["a neighbour's anti-affinity", {}, 'whose anti-affinity excludes it', required('podAntiAffinity')],
+    ];
+    for (const [title, own, obstacle, spec = {}] of cases) {
+      it(`${obstacle ? 'waits' : 'reboots'} with ${title}`, async () => {
+        const world = begin({ labels: { zone: 'b' } }, own);
+        addKubernetesNode(world.api, 'worker-1', 900, { labels: { zone: 'a' } });
+        addPod(world.api, 'neighbour', 'worker-2', { namespace: OWN_POD.namespace, spec });
+        await (obstacle ? expectUntouched(world, obstacle) : finish(world));
+      });
+    }
+  });
+});
+
+describe('the reboot of a host that runs a kubelet itself', () => {
+  function addKubelet({ api }: PolicyWorld, host: number, isReady = true): void {
+    addKubernetesNode(api, `pve${host}`, 990 + host, { roles: [CP], kernelVersion: '6.14.8-2-pve', isReady });
+  }
+
+  function worldWithKubelets(...hosts: readonly number[]): PolicyWorld {
+    const world = createPolicyWorld(4, 1);
+    world.evictsPodsFor = ['lab'];
+    world.lookForNodes();
+    world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
+    for (const host of hosts) addKubelet(world, host);
+    return world;
+  }
+
+  it('waits while another etcd member is down', async () => {
+    const world = worldWithKubelets(2, 3);
+    addKubelet(world, 1, false);
+    await expectUntouched(world, '1 of its 3 etcd members and needs 2 (pve1 is not Ready)');
+    addKubelet(world, 1);
+    await finish(world);
+  });
+
+  it('reboots the only control-plane node, and says what stops', async () => {
+    const world = worldWithKubelets(3);
+    await finish(world);
+    expect(world.events.map(({ message }) => message).join()).to.match(
+      /without a drain.* 0 of its 1 etcd members/,
+    );
   });
 });

@@ -168,4 +168,30 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     await world.run(MINUTE);
     expect(isComplete(world)).to.equal(true);
   });
+
+  it('stalls the deletion with the command if a restart has lost the access to its cluster', async () => {
+    const { world } = await cordoned('other');
+    world.removeCluster();
+    world.removeMaintenance();
+    world.restart();
+    await world.run(15 * MINUTE);
+    expect(messageOf(world, 'Stalled')).to.include(
+      "'blue', so release its nodes there: `kubectl uncordon worker-1 &&",
+    );
+  });
+
+  it('stalls until a user confirms the release if its cluster was removed from the PveCluster', async () => {
+    const { world } = await cordoned('other');
+    world.api.put({ ...(world.api.read('PveCluster', 'lab/lab') ?? expect.fail()), spec: {} });
+    world.maintain({ ...REBOOT_PVE3, suspend: true });
+    world.restart();
+    await world.run(2 * MINUTE);
+    expect(messageOf(world, 'Stalled')).to.match(/kubectl uncordon worker-1.*retry-nodes/);
+    const stored = world.maintenance();
+    world.api.put({
+      ...stored,
+      metadata: { ...stored.metadata, annotations: { 'pve-cslb.io/retry-nodes': 'now' } },
+    });
+    await runUntil(world, () => messageOf(world, 'Stalled') === undefined, 3);
+  });
 });
