@@ -32,6 +32,7 @@ export const BLOCK_REASONS = {
   KeptTogether: 'A required Affinity keeps it with other guests on its node.',
   PinnedElsewhere: 'A required Pin allows none of the targets.',
   KeptApart: 'A required AntiAffinity rules out every target.',
+  RuleUncertain: 'An unreadable guest may belong to one of its required rules.',
   LessEven: 'A required Spread would become less even on every target.',
   InNoDomain: 'A required rule counts by domain, and no target is in one.',
   FurtherApart: 'A required Affinity ties it to guests that are on no target.',

@@ -89,6 +89,8 @@ const TARGET_SENTENCES = sentences({
     `rule '${rule}' of the policy is across domains, and ${target} is in none`,
   FurtherApart: ({ rule }: { rule: string }, target) =>
     `rule '${rule}' of the policy keeps it together with guests that are not on ${target}`,
+  RuleUncertain: ({ rule, partner }: { rule: string; partner: number }, target) =>
+    `guest ${partner} cannot be read, so it is unknown whether rule '${rule}' of the policy allows ${target}`,
   NotReplicated: (_: object, target) => `it is not replicated to ${target}`,
   StorageUnavailable: (
     { volume: { storage, key }, visible }: { volume: GuestVolume; visible: boolean },

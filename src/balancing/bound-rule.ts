@@ -1,6 +1,6 @@
 import { matchesAnyGlob } from '../lib/glob.ts';
-import type { Cluster, Guest } from './cluster.ts';
-import { isOpen, matchesAnyName, matchesAnyTag, type TagStyle } from './exclusions.ts';
+import type { Cluster, Guest, UnreadableGuest } from './cluster.ts';
+import { isOpen, matchesAnyName, matchesAnyTag } from './exclusions.ts';
 import { compareNames, groupPairs } from './order.ts';
 import type { PlacementRule, RuleGuests } from './placement.ts';
 import type { PlacementSettings } from './plan.ts';
@@ -13,6 +13,11 @@ export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {
   readonly name: string;
   /** The selected guests in any state, in ascending order. */
   readonly vmids: readonly number[];
+  /**
+   * The unreadable guests that may belong to the rule, because an attribute that it selects by is unknown.
+   * They can block a migration, but never cause one, and never count as a conflict or a violation.
+   */
+  readonly possibleMembers: readonly UnreadableGuest[];
   /** The existing nodes that the rule's `nodes` match, sorted by name. */
   readonly nodes: readonly string[];
   /** Whether the rule counts guests by failure domain. If so, its guests only move to nodes in a domain. */
@@ -52,7 +57,7 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
     .sort((left, right) => compareNames(left.name, right.name))
     .map((rule) => ({
       ...rule,
-      vmids: membersOf(rule.guests, known, cluster),
+      ...membersOf(rule.guests, known, cluster),
       nodes: names.filter((name) => matchesAnyGlob(rule.nodes, name)),
       acrossDomains: rule.acrossDomains === true,
       domainOf: rule.acrossDomains ? byDomain : itself,
@@ -98,7 +103,7 @@ function kubernetesRules(
       name: `kubernetes-${group}${index === 0 ? '' : '-across-domains'}`,
       type: 'Spread' as const,
       enforcement: 'Preferred' as const,
-      ...{ vmids, nodes: [], acrossDomains: index > 0, domainOf, maxSkew: 1 },
+      ...{ vmids, possibleMembers: [], nodes: [], acrossDomains: index > 0, domainOf, maxSkew: 1 },
     }));
   });
 }
@@ -115,8 +120,9 @@ function rulePerTag(rule: PlacementRule, cluster: Cluster): readonly PlacementRu
 }
 
 /** Returns the guest tags that match the glob, sorted. */
-export function matchingTags(glob: string, { guests, caseSensitiveTags }: Cluster): readonly string[] {
-  const tags = guests.filter(({ template }) => !template).flatMap((guest) => guest.tags);
+export function matchingTags(glob: string, cluster: Cluster): readonly string[] {
+  const { caseSensitiveTags } = cluster;
+  const tags = selectableGuests(cluster).flatMap((guest) => guest.tags ?? []);
   return [...new Set(caseSensitiveTags ? tags : tags.map((tag) => tag.toLowerCase()))]
     .filter((tag) => matchesAnyTag([glob], tag, { caseSensitiveTags }))
     .sort(compareNames);
@@ -144,29 +150,46 @@ function openDomains(
   return new Map([...domainOf].filter(([, domain]) => open.has(domain)));
 }
 
-/** Indexes the guests by every attribute that a rule can select. */
-function guestsByName({ guests, unreadable }: Cluster) {
-  const live = guests.filter(({ template }) => !template);
-  return {
-    vmids: new Set([...live, ...unreadable].map(({ vmid }) => vmid)),
-    live,
-    byTag: groupPairs(live.flatMap(({ vmid, tags }) => tags.map((tag) => [tag, vmid] as const))),
-    byPool: groupPairs(live.flatMap(({ vmid, pool }) => (pool === undefined ? [] : [[pool, vmid] as const]))),
-  };
-}
-
 function membersOf(
   { vmids, names, tags, pools }: RuleGuests,
   known: ReturnType<typeof guestsByName>,
-  style: TagStyle,
-): readonly number[] {
+  cluster: Cluster,
+): Pick<BoundRule, 'vmids' | 'possibleMembers'> {
   const members = new Set([
     ...vmids.filter((vmid) => known.vmids.has(vmid)),
-    ...(names ? known.live.filter(({ name }) => matchesAnyName(names, name)).map(({ vmid }) => vmid) : []),
+    ...(names
+      ? known.live
+          .filter(({ name }) => name !== undefined && matchesAnyName(names, name))
+          .map(({ vmid }) => vmid)
+      : []),
     ...(tags.length > 0 ? [...known.byTag] : []).flatMap(([tag, group]) =>
-      matchesAnyTag(tags, tag, style) ? group : [],
+      matchesAnyTag(tags, tag, cluster) ? group : [],
     ),
     ...[...known.byPool].flatMap(([pool, group]) => (matchesAnyGlob(pools, pool) ? group : [])),
   ]);
-  return [...members].sort((left, right) => left - right);
+  const mayMatch = (guest: UnreadableGuest) =>
+    (guest.name === undefined && names !== undefined && names.length > 0) ||
+    (guest.tags === undefined && tags.length > 0) ||
+    (guest.pool === undefined && pools.length > 0);
+  return {
+    vmids: [...members].sort((left, right) => left - right),
+    possibleMembers: cluster.unreadable.filter(
+      (guest) => !guest.template && !members.has(guest.vmid) && mayMatch(guest),
+    ),
+  };
+}
+
+/** Indexes the guests by every attribute that a rule can select. */
+function guestsByName(cluster: Cluster) {
+  const live = selectableGuests(cluster);
+  return {
+    vmids: new Set(live.map(({ vmid }) => vmid)),
+    live,
+    byTag: groupPairs(live.flatMap(({ vmid, tags = [] }) => tags.map((tag) => [tag, vmid] as const))),
+    byPool: groupPairs(live.flatMap(({ vmid, pool }) => (pool ? [[pool, vmid] as const] : []))),
+  };
+}
+
+function selectableGuests({ guests, unreadable }: Cluster): readonly (Guest | UnreadableGuest)[] {
+  return [...guests, ...unreadable].filter(({ template }) => !template);
 }

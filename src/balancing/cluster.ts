@@ -221,10 +221,19 @@ export interface FailoverFacts extends ClusterServices {
   readonly seesAllGuests: boolean;
 }
 
+/**
+ * A guest without usable stats. Its optional fields are undefined if they are unknown. Proxmox reports tags
+ * and pool even without stats, but not the name or the template flag.
+ */
 export interface UnreadableGuest {
   readonly vmid: number;
   readonly node: string;
   readonly detail: string;
+  readonly name?: string | undefined;
+  readonly tags?: readonly string[] | undefined;
+  /** The guest's pool, or '' if it is in none. */
+  readonly pool?: string | undefined;
+  readonly template?: boolean | undefined;
 }
 
 export interface IncomingMemory {

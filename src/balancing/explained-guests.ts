@@ -124,7 +124,7 @@ export function* explainOneByOne(
         detail,
         unexamined: true,
         tags: [],
-        rules: [],
+        rules: index.requiredRulesOf(vmid).map((rule) => rule.name),
         haRules: [],
         obstacles: NONE,
       };

@@ -3,7 +3,7 @@ import type { BoundRule } from './bound-rule.ts';
 import type { Guest } from './cluster.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 import { haNodeBlock } from './ha-placement.ts';
-import { forbidsNode, keepsTogether, RULE_TYPES } from './rules/rule-types.ts';
+import { dependsOnOtherGuests, forbidsNode, keepsTogether, RULE_TYPES } from './rules/rule-types.ts';
 
 /**
  * Returns a block if the guest belongs to a required `Affinity` that is satisfied. Guests migrate one by one,
@@ -29,7 +29,9 @@ export function placementTargetBlock(
   moved: readonly Guest[] = [guest],
 ): TargetBlock | undefined {
   for (const rule of index.requiredRulesOf(guest.vmid)) {
-    const block = RULE_TYPES[rule.type].targetBlock(rule, { guest, target, moved }, index);
+    const block =
+      RULE_TYPES[rule.type].targetBlock(rule, { guest, target, moved }, index) ??
+      possibleMemberBlock(rule, guest.node, target);
     if (block) return block;
   }
   return undefined;
@@ -47,4 +49,21 @@ export function ruleAgainstNode(vmid: number, node: string, index: ClusterIndex)
   const guest = index.guest(vmid);
   const rule = guest && haNodeBlock(guest, node, index);
   return rule && `HA rule '${rule.name}'`;
+}
+
+/**
+ * Returns a block if a move might break the rule because of an unreadable guest: the move would join a
+ * possible member that must stay apart, or leave one that must stay together.
+ */
+export function possibleMemberBlock(
+  rule: BoundRule,
+  source: string,
+  target: string,
+): TargetBlock | undefined {
+  const { name, domainOf, possibleMembers } = rule;
+  if (possibleMembers.length === 0 || !dependsOnOtherGuests(rule)) return undefined;
+  if (domainOf.get(source) === domainOf.get(target)) return undefined;
+  const domain = domainOf.get(keepsTogether(rule) ? source : target);
+  const partner = possibleMembers.find(({ node }) => domainOf.get(node) === domain);
+  return partner && { kind: 'RuleUncertain', rule: name, partner: partner.vmid };
 }

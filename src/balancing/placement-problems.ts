@@ -37,7 +37,7 @@ export function findPlacementProblems(
   const globsOf = new Map(rules.map(({ name, nodes }) => [name, nodes]));
   const ofRules = index.placementRules.flatMap((rule): readonly PlacementProblem[] => {
     const subject = `rule '${rule.name}'`;
-    if (rule.vmids.length === 0)
+    if (rule.vmids.length + rule.possibleMembers.length === 0)
       return [{ subject, kind: 'NoGuests', reason: 'matches no guest of the cluster now' }];
     // One misspelled node is already a conflict, because the rule would evict guests from the intended node.
     const missing = dependsOnOtherGuests(rule) ? [] : missingNodes(globsOf.get(rule.name) ?? [], names);

@@ -1,5 +1,5 @@
 import { shorten } from '../lib/shortened-text.ts';
-import type { Cluster, Guest } from './cluster.ts';
+import type { Cluster, Guest, UnreadableGuest } from './cluster.ts';
 import { isDrained, isExcludedNode, PROXLB_IGNORE_PREFIX } from './exclusions.ts';
 import { compareNames, groupPairs } from './order.ts';
 import type { PlacementRule } from './placement.ts';
@@ -23,10 +23,12 @@ const PREFIXES = [
 /** The maximum length of a rule name, which has to fit into a GuestReport. */
 const MAX_NAME_LENGTH = 200;
 
+type TaggedGuest = Guest | UnreadableGuest;
+
 export interface TagGroup {
   readonly tag: string;
   readonly meaning: (typeof PREFIXES)[number]['meaning'];
-  readonly guests: readonly Guest[];
+  readonly guests: readonly TaggedGuest[];
 }
 
 /** Returns the prefix and meaning of a ProxLB tag, or undefined for any other tag. */
@@ -41,10 +43,13 @@ export function pinnedNodes(tags: readonly string[], nodeNames: readonly string[
 }
 
 /** Groups guests by ProxLB tag, sorted by tag. As in ProxLB, stopped guests do not count, unless a drain moves them. */
-export function findTagGroups({ guests }: Cluster, { placement }: PlacementSettings): readonly TagGroup[] {
-  const pairs = guests
-    .filter(({ template, tags }) => !template && tags.some(parseProxlbTag))
-    .filter(({ status, node }) => status !== 'stopped' || isDrained(node, placement))
+export function findTagGroups(
+  { guests, unreadable }: Cluster,
+  { placement }: PlacementSettings,
+): readonly TagGroup[] {
+  const active = guests.filter(({ status, node }) => status !== 'stopped' || isDrained(node, placement));
+  const pairs = [...active, ...unreadable]
+    .filter(({ template, tags }) => !template && tags?.some(parseProxlbTag))
     .flatMap((guest) => [...new Set(guest.tags)].map((tag) => [tag, guest] as const));
   return [...groupPairs(pairs)]
     .flatMap(([tag, members]) => {
@@ -72,13 +77,13 @@ export function proxlbRules(cluster: Cluster, settings: PlacementSettings): read
   });
   const pinned = new Set(groups.flatMap(({ meaning, guests }) => (meaning === 'Pin' ? guests : [])));
   // Several pin tags allow any of their nodes, so there is one Pin for each set of nodes.
-  const pins = [...Map.groupBy(pinned, ({ tags }) => pinnedNodes(tags, names).join('+'))]
+  const pins = [...Map.groupBy(pinned, ({ tags = [] }) => pinnedNodes(tags, names).join('+'))]
     .filter(([nodes]) => nodes !== '')
     .map(([nodes, guests]) => ({ ...ruleFor(PIN_PREFIX + nodes, 'Pin', guests), nodes: nodes.split('+') }));
   return [...ofGroups, ...pins];
 }
 
-function ruleFor(title: string, type: PlacementRule['type'], guests: readonly Guest[]): PlacementRule {
+function ruleFor(title: string, type: PlacementRule['type'], guests: readonly TaggedGuest[]): PlacementRule {
   const vmids = guests.map(({ vmid }) => vmid);
   const name =
     title.length > MAX_NAME_LENGTH ? `${shorten(title, MAX_NAME_LENGTH)}/${Math.min(...vmids)}` : title;

@@ -42,10 +42,13 @@ function isCovered(
   cluster: Cluster,
   settings: BalanceSettings,
 ): boolean {
-  const movable = guests.filter(
-    (guest) =>
-      !isExcludedNode(guest.node, settings.exclusions) && exclusionOf(guest, settings, cluster) === undefined,
-  );
+  const movable = guests
+    .filter((guest) => 'status' in guest)
+    .filter(
+      (guest) =>
+        !isExcludedNode(guest.node, settings.exclusions) &&
+        exclusionOf(guest, settings, cluster) === undefined,
+    );
   if (movable.length === 0) return true;
   const hasRule = (...types: readonly BoundRule['type'][]) =>
     rules.some(({ type, vmids }) => types.includes(type) && guests.every(({ vmid }) => vmids.includes(vmid)));

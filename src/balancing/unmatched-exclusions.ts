@@ -48,10 +48,11 @@ function unmatchedByList(
   exclusions: Exclusions,
 ): readonly (readonly [keyof Exclusions, readonly Unmatched[]])[] {
   const { nodes, guests, unreadable } = cluster;
-  const known = new Set([...guests, ...unreadable].map(({ vmid }) => vmid));
+  const all = [...guests, ...unreadable];
+  const known = new Set(all.map(({ vmid }) => vmid));
   const ofNodes = nodes.map(({ name }) => name);
-  const ofPools = guests.flatMap(({ pool }) => pool ?? []);
-  const ofTags = guests.flatMap(({ tags }) => tags);
+  const ofPools = all.flatMap(({ pool }) => pool || []);
+  const ofTags = all.flatMap(({ tags }) => tags ?? []);
   const ofTypes = guests.map(({ type }) => type);
   const unknown = exclusions.vmids.filter((vmid) => !known.has(vmid));
   return [
@@ -60,7 +61,7 @@ function unmatchedByList(
       exclusions.names
         ? findUnmatched(
             exclusions.names,
-            guests.map(({ name }) => name),
+            all.flatMap(({ name }) => name ?? []),
             matchesAnyName,
           )
         : [],

@@ -2,6 +2,7 @@ import type { BoundRule } from '../bound-rule.ts';
 import type { Guest, OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
 import { haGroupBlock, haNodeBlock } from '../ha-placement.ts';
+import { possibleMemberBlock } from '../placement-block.ts';
 import { dependsOnOtherGuests, forbidsNode } from '../rules/rule-types.ts';
 import { ownTargetBlock } from '../target-block.ts';
 import { targetProfile } from '../target-profile.ts';
@@ -94,7 +95,7 @@ function isOrdinary({ guest, companions }: Unit, index: ClusterIndex): boolean {
 
 /** Whether the rule allows its guests only on some nodes. */
 function confines(rule: BoundRule): boolean {
-  return !dependsOnOtherGuests(rule) || rule.acrossDomains;
+  return !dependsOnOtherGuests(rule) || rule.acrossDomains || rule.possibleMembers.length > 0;
 }
 
 function isAllowed(guest: Guest, target: OnlineNode, index: ClusterIndex): boolean {
@@ -103,7 +104,9 @@ function isAllowed(guest: Guest, target: OnlineNode, index: ClusterIndex): boole
       .requiredRulesOf(guest.vmid)
       .filter(confines)
       .every((rule) =>
-        dependsOnOtherGuests(rule) ? rule.domainOf.has(target.name) : !forbidsNode(rule, target.name),
+        dependsOnOtherGuests(rule)
+          ? rule.domainOf.has(target.name) && !possibleMemberBlock(rule, guest.node, target.name)
+          : !forbidsNode(rule, target.name),
       ) &&
     haNodeBlock(guest, target.name, index) === undefined &&
     haGroupBlock(guest, target.name, index) === undefined &&

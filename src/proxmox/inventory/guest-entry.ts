@@ -99,7 +99,7 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     status: entry.status,
     template: Boolean(entry.template),
     lock: entry.lock || undefined,
-    tags: (entry.tags ?? '').split(/[;,\s]+/).filter((tag) => tag !== ''),
+    tags: splitTags(entry.tags ?? ''),
     pool: entry.pool || undefined,
     ha: context.ha.serviceOf(vmid, entry.hastate),
     // Proxmox rejects the target of a job that is being removed, yet the job still rules out all other nodes.
@@ -148,9 +148,26 @@ function secondsSinceMigration(
 /** Describes an unreadable guest. The VMID is 0 and the node is '' if the entry lacks them. */
 function unreadable(entry: Partial<ResourceEntry>, detail: string): UnreadableGuest {
   const { vmid, node } = entry;
+  const tags = readAttribute(entry.tags);
   return {
     vmid: typeof vmid === 'number' && Number.isInteger(vmid) && vmid > 0 ? vmid : 0,
     node: typeof node === 'string' ? node.slice(0, 63) : '',
     detail,
+    name: readAttribute(entry.name) || undefined,
+    tags: tags === undefined ? undefined : splitTags(tags),
+    pool: readAttribute(entry.pool),
+    ...(entry.template === 1 && { template: true }),
   };
+}
+
+const MAX_ATTRIBUTE_LENGTH = 65_536;
+
+/** Reads a text field of an unvalidated entry. Returns '' if it is absent, and undefined if it is malformed. */
+function readAttribute(value: unknown): string | undefined {
+  if (value === undefined || value === null) return '';
+  return typeof value === 'string' && value.length <= MAX_ATTRIBUTE_LENGTH ? value : undefined;
+}
+
+function splitTags(tags: string): readonly string[] {
+  return tags.split(/[;,\s]+/).filter((tag) => tag !== '');
 }
