@@ -19,6 +19,10 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
         aliases: { 'pve-cslb': 'balance' },
       }),
   },
+  init: {
+    summary: 'creates a Proxmox token and a configuration file, and shows the first plan',
+    load: async () => (await import('./init.ts')).init,
+  },
   operator: {
     summary: 'runs the controllers that keep clusters balanced from Kubernetes',
     load: async () => (await import('./operator.ts')).operator,

@@ -21,7 +21,7 @@ const PORT_OF_HTTPS = '8006';
  * @throws OperatorError
  */
 export async function readConnection(settings: ConnectionSettings, io: CommandIo) {
-  const port = portOf(settings) ?? PORT_OF_HTTPS;
+  const port = portOf(settings);
   const endpoints = hostsOf(settings).map((host) => endpointOf(host, port));
   return {
     endpoints,
@@ -47,7 +47,7 @@ function hostsOf({ 'proxmox-node': hosts = [] }: ConnectionSettings): readonly s
   throw usageError('No cluster is given: name one of its nodes with --proxmox-node.');
 }
 
-function portOf({ 'proxmox-port': port }: ConnectionSettings): string | undefined {
+export function portOf({ 'proxmox-port': port }: ConnectionSettings): string | undefined {
   if (port === undefined || (/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535))
     return port;
   throw usageError(`--proxmox-port is a number from 1 to 65535, not '${port}'.`);
@@ -76,11 +76,12 @@ export function sshDestinations(settings: ConnectionSettings): readonly string[]
   });
 }
 
-function endpointOf(host: string, port: string): string {
+/** Converts a host, HOST:PORT or URL to an endpoint. `source` names the argument in error messages. */
+export function endpointOf(host: string, port = PORT_OF_HTTPS, source = '--proxmox-node'): string {
   const address = isIPv6(host) ? `[${host}]` : host;
   const url = host.includes('://') ? host : `https://${address}${/:\d+$/.test(address) ? '' : `:${port}`}`;
   if (URL.canParse(url)) return parseEndpoint(url);
-  throw usageError(`--proxmox-node is a host, HOST:PORT or a URL, not '${host}'.`);
+  throw usageError(`${source} is a host, HOST:PORT or a URL, not '${host}'.`);
 }
 
 async function credentialsOf(settings: ConnectionSettings, io: CommandIo): Promise<Credentials> {

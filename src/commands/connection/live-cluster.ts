@@ -5,7 +5,11 @@ import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.t
 import { silentLogger } from '../../lib/logger.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { type ClusterProbe, probe } from '../../proxmox/access/probe.ts';
-import { createProxmoxClient, type ProxmoxClient } from '../../proxmox/client/client.ts';
+import {
+  createProxmoxClient,
+  type ProxmoxClient,
+  type ProxmoxClientOptions,
+} from '../../proxmox/client/client.ts';
 import { shownFingerprint } from '../../proxmox/client/tls-agent.ts';
 import { createLocalShell } from '../../proxmox/pvesh/node-shell.ts';
 import { createPveshClient } from '../../proxmox/pvesh/pvesh-client.ts';
@@ -56,24 +60,33 @@ export async function withLiveCluster<T>(
 }
 
 /** Returns the client and, for the HTTPS backend, its connection settings. */
-async function connect(settings: ConnectionSettings, io: CommandIo) {
-  const logger = io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
+export async function connect(settings: ConnectionSettings, io: CommandIo) {
   const backend = backendOf(settings);
   if (backend !== 'https') {
     const [endpoints, shell] =
       backend === 'local'
         ? [['localhost'], createLocalShell(io.env)]
         : [sshDestinations(settings), createSshShell(io.env, settings['proxmox-ssh-key-file'])];
-    return { client: createPveshClient({ endpoints, shell, clock: systemClock, logger }) };
+    return { client: createPveshClient({ endpoints, shell, clock: systemClock, logger: loggerOf(io) }) };
   }
   const connection = await readConnection(settings, io);
-  const client = createProxmoxClient({
+  return { client: openHttpsClient(connection, io), connection };
+}
+
+export function openHttpsClient(
+  connection: Connection & Pick<ProxmoxClientOptions, 'secondFactor'>,
+  io: CommandIo,
+): ProxmoxClient {
+  return createProxmoxClient({
     ...connection,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     clock: systemClock,
-    logger,
+    logger: loggerOf(io),
   });
-  return { client, connection };
+}
+
+function loggerOf(io: CommandIo) {
+  return io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
 }
 
 /** Adds command-line advice to a connection error. */

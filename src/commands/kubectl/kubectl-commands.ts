@@ -8,6 +8,10 @@ export const KUBECTL_CSLB: Program = {
 
 /** The subcommands of `kubectl cslb`, in the order of its help. */
 export const KUBECTL_COMMANDS = commandEntries({
+  init: {
+    summary: 'connects a Proxmox VE cluster, and shows the first plan',
+    load: async () => (await import('../init/kubectl-init.ts')).kubectlInit,
+  },
   status: {
     summary: 'shows what the policies do, the load of the nodes and the migrations',
     load: async () => (await import('./status.ts')).status,

@@ -4,7 +4,7 @@ import { list, object, partial, text } from '../answers/schema.ts';
 
 const FINGERPRINT = text({ pattern: '^([A-Fa-f0-9]{2}:){31}[A-Fa-f0-9]{2}$' });
 /** GET /nodes/{node}/certificates/info. */
-const certificates = list(partial({ filename: text(), fingerprint: FINGERPRINT, pem: text() }));
+export const certificates = list(partial({ filename: text(), fingerprint: FINGERPRINT, pem: text() }));
 /** GET /nodes (docs/proxmox-api.md §4.4). */
 const nodeList = list(object({ node: text() }, { ssl_fingerprint: FINGERPRINT }), { minItems: 1 });
 
@@ -60,8 +60,7 @@ export async function readIdentity(
 function isSignedBy(pem: string | undefined, fingerprint: string, { certificate }: ProxmoxAnswer): boolean {
   if (!certificate || pem === undefined || pem.length > LONGEST_PEM) return false;
   try {
-    // Decode the PEM body directly, because its line breaks may have been altered.
-    const authority = new X509Certificate(Buffer.from(pem.replace(/-----[A-Z ]+-----/g, ''), 'base64'));
+    const authority = parsePem(pem);
     return (
       authority.fingerprint256 === fingerprint &&
       certificate.checkIssued(authority) &&
@@ -71,6 +70,11 @@ function isSignedBy(pem: string | undefined, fingerprint: string, { certificate 
     // An endpoint that is not Proxmox may send anything.
     return false;
   }
+}
+
+/** Parses a certificate from a response, in which line breaks may have been replaced. Throws if it is invalid. */
+export function parsePem(pem: string): X509Certificate {
+  return new X509Certificate(Buffer.from(pem.replace(/-----[A-Z ]+-----/g, ''), 'base64'));
 }
 
 async function nodesDigest(reader: BoundReader): Promise<string> {

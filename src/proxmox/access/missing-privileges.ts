@@ -31,6 +31,13 @@ export const LOCK_PRIVILEGES = [
   needed('Pool.Audit', '/pool', ['/pool'], 'to see who holds the reboot lock'),
 ];
 
+/** The privileges that each feature uses. `cslb init` creates one role per feature. */
+export const PRIVILEGES_BY_FEATURE = {
+  balance: NEEDED_PRIVILEGES,
+  maintenance: [...POWER_PRIVILEGES, ...LOCK_PRIVILEGES],
+  sdn: [needed('SDN.Audit', '/sdn/zones', ['/sdn'], 'to see which nodes have a VNet')],
+};
+
 type NeededPrivilege = ReturnType<typeof needed>;
 
 /**

@@ -1,0 +1,105 @@
+import { invalidInput } from '../../lib/errors.ts';
+import { type AccountChange, type Accounts, userOfToken } from '../../proxmox/access/account.ts';
+import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.ts';
+import { type ClusterAccess, PENDING_SECRET } from './destination.ts';
+
+/** The comment that identifies a user as created by init. Later versions must recognise it. */
+const USER_COMMENT = 'Created by cslb init';
+
+export type Feature = keyof typeof PRIVILEGES_BY_FEATURE;
+type StoredToken = Pick<ClusterAccess, 'tokenId' | 'tokenSecret'>;
+
+interface AccountRequest {
+  /** The value of `--account`. */
+  readonly account: string | undefined;
+  readonly features: readonly Feature[];
+  readonly stored: StoredToken | undefined;
+  /** The name for a new token. It must be unique, so that each installation has its own token. */
+  readonly tokenName: string;
+  readonly tokenComment: string;
+}
+
+export interface AccountPlan extends StoredToken {
+  readonly changes: readonly AccountChange[];
+}
+
+/**
+ * Returns the changes that are still needed for a working token, in order.
+ * @throws OperatorError `InvalidInput` if a user or role of the same name cannot be reused
+ */
+export function planAccount(accounts: Accounts, request: AccountRequest): AccountPlan {
+  const { stored } = request;
+  const owner = accounts.users.find(({ name }) => stored && name === userOfToken(stored.tokenId));
+  const isOwnerManaged = owner?.comment === USER_COMMENT;
+  // A token that was supplied with --token-id is kept, and its permissions are left alone.
+  if (
+    stored &&
+    stored.tokenSecret !== PENDING_SECRET &&
+    !isOwnerManaged &&
+    owner?.tokenIds.includes(stored.tokenId)
+  ) {
+    return { tokenId: stored.tokenId, tokenSecret: stored.tokenSecret, changes: [] };
+  }
+  const account = request.account ?? (isOwnerManaged ? owner.name.replace(/@pve$/, '') : 'cslb');
+  const user = `${account}@pve`;
+  const userChanges = planUser(accounts, user);
+  const token = planToken(accounts, user, request);
+  const isGranted = (role: string) =>
+    token.changes.length === 0 &&
+    [user, token.tokenId].every((id) =>
+      accounts.acl.some(({ path, ugid, roleid }) => path === '/' && ugid === id && roleid === role),
+    );
+  const ungranted = request.features
+    .map((feature) => ({ feature, role: `${account}-${feature}` }))
+    .filter(({ role }) => !isGranted(role));
+  const grant = { kind: 'Grant', tokenId: token.tokenId, roles: ungranted.map(({ role }) => role) } as const;
+  return {
+    ...token,
+    changes: [
+      ...ungranted.flatMap(({ role, feature }) => planRole(accounts, role, feature)),
+      ...userChanges,
+      ...token.changes,
+      ...(ungranted.length > 0 ? [grant] : []),
+    ],
+  };
+}
+
+function planRole({ roles }: Accounts, role: string, feature: Feature): readonly AccountChange[] {
+  const privileges = [...new Set(PRIVILEGES_BY_FEATURE[feature].map(({ privilege }) => privilege))].sort();
+  const existing = roles.find(({ name }) => name === role);
+  if (!existing) return [{ kind: 'CreateRole', role, privileges }];
+  if (existing.privileges.toSorted().join() === privileges.join()) return [];
+  throw invalidInput(
+    `The role ${role} already exists with other privileges: choose another name with --account.`,
+  );
+}
+
+function planUser({ users }: Accounts, user: string): readonly AccountChange[] {
+  const existing = users.find(({ name }) => name === user);
+  if (!existing) return [{ kind: 'CreateUser', user, comment: USER_COMMENT }];
+  if (existing.comment !== USER_COMMENT) {
+    throw invalidInput(
+      `The user ${user} was not created by init: choose another name with --account, or pass one of its tokens with --token-id.`,
+    );
+  }
+  if (existing.isActive) return [];
+  throw invalidInput(
+    `The user ${user} is disabled or expired: enable it with \`pveum user modify ${user} --enable 1 --expire 0\`.`,
+  );
+}
+
+function planToken({ users }: Accounts, user: string, request: AccountRequest): AccountPlan {
+  const { stored, tokenName, tokenComment: comment } = request;
+  const own = stored && userOfToken(stored.tokenId) === user ? stored : undefined;
+  const tokenId = own?.tokenId ?? `${user}!${tokenName}`;
+  const exists = own !== undefined && users.some(({ tokenIds }) => tokenIds.includes(tokenId));
+  if (exists && own.tokenSecret !== PENDING_SECRET)
+    return { tokenId, tokenSecret: own.tokenSecret, changes: [] };
+  const create = { kind: 'CreateToken', tokenId, comment } as const;
+  // Proxmox reveals a secret only once. If an interrupted run lost it, no client can be using the token.
+  return {
+    tokenId,
+    tokenSecret: PENDING_SECRET,
+    changes: exists ? [{ kind: 'DeleteToken', tokenId }, create] : [create],
+  };
+}

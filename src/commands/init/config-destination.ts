@@ -1,0 +1,63 @@
+import { createHash } from 'node:crypto';
+import { type Document, parseDocument } from 'yaml';
+import { invalidInput } from '../../lib/errors.ts';
+import { fieldsOf, textOf } from '../../lib/fields.ts';
+import { commandLine, quoted } from '../../proxmox/pvesh/node-shell.ts';
+import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
+import { fileHeader, readOptionalFile, readOwnFile, writePrivateFile } from './private-file.ts';
+
+const INITIAL_SETTINGS = `
+strategy: Optimize
+dry_run: true # Remove this line to migrate guests.
+`;
+
+/** Opens a configuration file for `cslb balance`. Saving preserves the user's other settings and comments. */
+export async function openConfigFile(
+  file: string,
+  { identity }: ClusterName,
+): Promise<Omit<Destination, 'finish'>> {
+  const existing = await readOwnFile(file, identity, '--config-file');
+  const document = existing ?? parseDocument(fileHeader(identity) + INITIAL_SETTINGS);
+  const stored = existing && (await accessIn(existing, file));
+  const set = (key: string, value: unknown) =>
+    value === undefined ? document.delete(key) : document.set(key, value);
+  return {
+    name: file,
+    stored,
+    async save({ endpoints, tokenId, tokenSecret, ca }) {
+      set('proxmox_node', endpoints);
+      set('token_id', tokenId);
+      set('token_secret', tokenSecret);
+      if (ca !== stored?.ca) set('ca_file', ca && (await saveCa(file, ca)));
+      await writePrivateFile(file, document.toString({ lineWidth: 0 }));
+    },
+    undo: `${commandLine('rm', '-f', file)} ${quoted(file)}.ca-*.pem`,
+  };
+}
+
+/** Writes the CA next to the configuration. The name contains a digest, so no other content is overwritten. */
+async function saveCa(configFile: string, ca: string): Promise<string> {
+  const file = `${configFile}.ca-${createHash('sha256').update(ca).digest('hex').slice(0, 8)}.pem`;
+  await writePrivateFile(file, `${ca}\n`);
+  return file;
+}
+
+async function accessIn(document: Document, file: string): Promise<ClusterAccess> {
+  const settings = fieldsOf(document.toJS());
+  const tokenId = textOf(settings.token_id);
+  const tokenSecret = textOf(settings.token_secret);
+  if (!tokenId || !tokenSecret)
+    throw invalidInput(
+      `${file} no longer has token_id and token_secret: choose another file with --config-file.`,
+    );
+  const caFile = textOf(settings.ca_file);
+  const ca = caFile ? await readOptionalFile(caFile) : undefined;
+  const isCaLost = Boolean(caFile) && ca === undefined;
+  return {
+    tokenId,
+    tokenSecret,
+    // Without endpoints, both the endpoints and the CA are discovered again.
+    endpoints: isCaLost ? [] : [settings.proxmox_node].flat().flatMap((node) => textOf(node) ?? []),
+    ca: ca?.trim(),
+  };
+}

@@ -1,0 +1,84 @@
+import type { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import { invalidInput } from '../../lib/errors.ts';
+import { present, someOf } from '../../lib/listing.ts';
+import type { ClusterCertificates, NodeCertificate } from '../../proxmox/access/node-certificates.ts';
+import { endpointOf } from '../connection/connection.ts';
+
+/** The maximum length of a PveCluster's `spec.endpoints`. */
+export const MAX_ENDPOINTS = 10;
+
+export interface DiscoveryInput extends ClusterCertificates {
+  /** The login's endpoint, and whether the default CAs verify it. Undefined for the ssh and local backends. */
+  readonly login?: { readonly endpoint: string; readonly isTrusted: boolean } | undefined;
+  /** The value of `--endpoint`. */
+  readonly endpoints?: readonly string[] | undefined;
+  /** The content of `--ca-file`. */
+  readonly ca?: string | undefined;
+}
+
+/**
+ * Chooses the endpoints and the CA to store. An undefined CA means the public CAs. Fingerprints are never
+ * stored, because they change with each renewal.
+ * @throws OperatorError `InvalidInput` if no endpoint can be verified through a CA
+ */
+export function discoverEndpoints(input: DiscoveryInput) {
+  const { rootCa, presented, nodes, login, endpoints: given } = input;
+  const isFromCluster = (certificate: X509Certificate) =>
+    certificate.checkIssued(rootCa) && certificate.verify(rootCa.publicKey);
+  const certificates = [presented, ...nodes.flatMap(({ certificate }) => certificate ?? [])];
+  const [preferred] = given ?? [];
+  const reference = certificates.find((each) => preferred && covers(each, hostOf(preferred))) ?? presented;
+  const usesClusterCa = isFromCluster(reference);
+  const ca = usesClusterCa ? rootCa.toString() : input.ca;
+  if (ca === undefined && login?.isTrusted === false) {
+    const [name = 'another name'] = dnsNamesOf(reference);
+    throw invalidInput(
+      `The node has an ACME or custom certificate for ${name}, whose fingerprint changes with each renewal: use that name as HOST, and add --ca-file unless its CA is public.`,
+    );
+  }
+  if (given) return { endpoints: given, ca, warnings: [] };
+
+  const addresses = nodes.map((node) =>
+    node.certificate && isFromCluster(node.certificate) === usesClusterCa ? addressOf(node) : undefined,
+  );
+  const found = present([
+    login && covers(presented, hostOf(login.endpoint)) && login.endpoint,
+    ...addresses.map((address) => address && endpointOf(address)),
+  ]);
+  if (found.length === 0) {
+    throw invalidInput("No node's certificate contains a usable address: name the nodes with --endpoint.");
+  }
+  const skipped = nodes.filter((_, index) => addresses[index] === undefined).map(({ name }) => name);
+  return {
+    endpoints: [...new Set(found)].slice(0, MAX_ENDPOINTS),
+    ca,
+    warnings: present([
+      skipped.length > 0 &&
+        `found no endpoint for ${someOf(skipped)} (offline, or another kind of certificate); all nodes are still balanced`,
+    ]),
+  };
+}
+
+/** Returns an address in the node's certificate. The IP address is preferred, because it needs no DNS. */
+function addressOf({ name, ip, certificate }: NodeCertificate): string | undefined {
+  if (!certificate) return undefined;
+  if (ip !== undefined && covers(certificate, ip)) return ip;
+  const names = dnsNamesOf(certificate).filter((each) => !each.startsWith('*'));
+  return names.find((each) => each.startsWith(`${name}.`)) ?? names[0];
+}
+
+/** Returns the fully qualified names in a certificate. */
+function dnsNamesOf({ subjectAltName = '' }: X509Certificate): readonly string[] {
+  return subjectAltName
+    .split(', ')
+    .flatMap((entry) => /^DNS:([a-z\d*-]+\.[a-z\d.-]+)$/i.exec(entry)?.[1] ?? []);
+}
+
+function covers(certificate: X509Certificate, host: string): boolean {
+  return (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+}
+
+function hostOf(endpoint: string): string {
+  return new URL(endpoint).hostname.replace(/^\[|\]$/g, '');
+}

@@ -1,0 +1,93 @@
+import { usageError } from '../../lib/errors.ts';
+import type { CommandIo } from '../command.ts';
+import { endpointOf } from '../connection/connection.ts';
+import {
+  backendOf,
+  CONNECTION_OPTIONS,
+  type ConnectionSettings,
+  connectionSettings,
+} from '../connection/connection-options.ts';
+import { type OptionValues, variablesOf } from '../option-table.ts';
+import { MAX_ENDPOINTS } from './discovery.ts';
+
+/** The options that `cslb init` and `kubectl cslb init` share. */
+export const INIT_OPTIONS = {
+  yes: {
+    short: 'y',
+    help: 'do not ask for confirmation; an untrusted certificate still needs --fingerprint or --ca-file',
+  },
+  'dry-run': { help: 'print the `pveum` commands instead; connects to nothing' },
+  maintenance: { help: 'also grant the privileges to reboot nodes and take the reboot lock' },
+  endpoint: { value: 'HOST', many: true, help: 'store these endpoints instead of the discovered ones' },
+  account: {
+    value: 'NAME',
+    form: {
+      name: "a name of letters, digits and dashes that does not start with 'pve'",
+      matches: (text: string) => /^(?!pve)[a-z][a-z\d-]{0,39}$/i.test(text),
+    },
+    help: 'the Proxmox user to create, and the prefix of its roles; default cslb',
+  },
+  totp: { value: 'CODE', help: "the admin's current TOTP code; default: prompt if needed" },
+} as const;
+
+const {
+  'proxmox-node': _node,
+  'proxmox-proxy': _proxy,
+  'trust-on-first-use': _firstUse,
+  insecure: _insecure,
+  ...loginOptions
+} = CONNECTION_OPTIONS;
+
+/** The connection options for the login. An admin's credentials never go to an unverified server. */
+export const LOGIN_OPTIONS = loginOptions;
+
+export const LOGIN_HELP = `The login is root@pam by default. A token that can manage users or permissions is used like an admin's password, and
+is not stored. Any other token is stored as it is, and nothing is created in Proxmox VE.`;
+
+export type InitOptions = ReturnType<typeof readInitOptions>;
+
+/**
+ * Validates the shared options and the HOST argument.
+ * @throws OperatorError `Usage`
+ */
+export function readInitOptions(
+  values: OptionValues<typeof INIT_OPTIONS & typeof LOGIN_OPTIONS>,
+  hosts: readonly string[],
+  io: CommandIo,
+) {
+  const variables = Object.entries(LOGIN_OPTIONS).flatMap(([name, option]) => variablesOf(name, option));
+  const env = Object.fromEntries(variables.map((name) => [name, io.env[name]]));
+  // The CA is stored for later HTTPS connections, so it is valid with every backend.
+  const { 'ca-file': caFile, ...others } = values;
+  const login: ConnectionSettings = {
+    ...connectionSettings(
+      { ...others, 'proxmox-node': hosts },
+      { ...io, env },
+      { 'proxmox-user': 'root@pam' },
+    ),
+    ...(caFile !== undefined && { 'ca-file': caFile }),
+  };
+  const [host = 'localhost'] = hosts;
+  if (hosts.length > 1 || (hosts.length === 0 && backendOf(login) !== 'local')) {
+    throw usageError('init needs one HOST: the name or address of any node of the cluster.');
+  }
+  const endpoints = values.endpoint && [...new Set(values.endpoint.map(parseEndpointOption))];
+  if (endpoints && (endpoints.length === 0 || endpoints.length > MAX_ENDPOINTS)) {
+    throw usageError(`--endpoint takes 1 to ${MAX_ENDPOINTS} endpoints.`);
+  }
+  return {
+    host,
+    login,
+    endpoints,
+    account: values.account,
+    totp: values.totp,
+    maintenance: values.maintenance === true,
+    isConfirmed: values.yes === true,
+  };
+}
+
+function parseEndpointOption(text: string): string {
+  const endpoint = endpointOf(text, undefined, '--endpoint');
+  if (new URL(endpoint).origin === endpoint) return endpoint;
+  throw usageError(`--endpoint '${text}' has a path: give only the host and port.`);
+}

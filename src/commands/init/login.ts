@@ -1,0 +1,105 @@
+import { isOperatorError, OperatorError, usageError } from '../../lib/errors.ts';
+import { permissions } from '../../proxmox/access/missing-privileges.ts';
+import { bind } from '../../proxmox/answers/reader.ts';
+import { ProxmoxError } from '../../proxmox/client/proxmox-error.ts';
+import { inspectCertificate } from '../../proxmox/client/tls-agent.ts';
+import type { CommandIo } from '../command.ts';
+import { endpointOf, portOf, readConnection } from '../connection/connection.ts';
+import { backendOf } from '../connection/connection-options.ts';
+import { connect, openHttpsClient } from '../connection/live-cluster.ts';
+import type { InitOptions } from './init-options.ts';
+import { confirm, printSection, report } from './progress.ts';
+
+/** A token with any of these privileges belongs to an admin, and is never stored. */
+const ADMIN_PRIVILEGES = ['Permissions.Modify', 'User.Modify'];
+
+export type Session = Awaited<ReturnType<typeof logIn>>;
+
+/** Verifies the host and logs in. The caller closes the session's client. */
+export async function logIn(options: InitOptions, io: CommandIo) {
+  const https = backendOf(options.login) === 'https' ? await prepareHttps(options, io) : undefined;
+  const totp = createTotpResponder(options.totp, io);
+  const client = https
+    ? openHttpsClient({ ...https.connection, secondFactor: totp.respond }, io)
+    : (await connect(options.login, io)).client;
+  const reader = bind(client, new AbortController().signal);
+  const credentials = https?.connection.credentials;
+  try {
+    const { data } = await reader.read(permissions, '/access/permissions');
+    const isAdmin = Object.values(data).some((held) => ADMIN_PRIVILEGES.some((name) => name in held));
+    report(io, 'done', `logged in to ${options.host} as ${client.user}`);
+    return {
+      client,
+      reader,
+      https,
+      existingToken: credentials?.kind === 'Token' && !isAdmin ? credentials : undefined,
+    };
+  } catch (error) {
+    await client.close();
+    const isRejected = error instanceof ProxmoxError && isOperatorError(error, 'Unauthorized');
+    if (!isRejected || credentials?.kind !== 'Password') throw error;
+    throw new OperatorError(
+      'Unauthorized',
+      totp.wasUsed()
+        ? `Proxmox VE rejected the TOTP code of ${client.user}: wait for the next code and run the command again (eight wrong codes lock TOTP).`
+        : `Proxmox VE rejected the login of ${client.user}: check the password, the realm in --proxmox-user, and that the node has quorum.`,
+    );
+  }
+}
+
+/** Establishes trust in the host's certificate, and only then asks for credentials. */
+async function prepareHttps({ host, login }: InitOptions, io: CommandIo) {
+  // A URL copied from the Proxmox web UI ends in a fragment.
+  const endpoint = endpointOf(host.replace(/#.*/, ''), portOf(login), 'HOST');
+  const certificate = await inspectCertificate(endpoint);
+  if (!certificate) {
+    throw new OperatorError(
+      'Unreachable',
+      `${endpoint} cannot be reached: check HOST, the port (Proxmox VE listens on 8006) and the firewall.`,
+    );
+  }
+  const { fingerprint, isTrusted } = certificate;
+  const needsConfirmation = !isTrusted && login['ca-file'] === undefined && !login.fingerprint?.length;
+  if (needsConfirmation) {
+    printSection(io, `The certificate of ${endpoint} has this SHA-256 fingerprint:`, [fingerprint]);
+    await confirm(
+      io,
+      'Does `pvenode cert info` on that node show the same?',
+      `The certificate is not trusted: if \`pvenode cert info\` on the node shows the same fingerprint, add --fingerprint ${fingerprint}`,
+    );
+  }
+  const connection = await readConnection(
+    { ...login, 'proxmox-node': [endpoint], ...(needsConfirmation && { fingerprint: [fingerprint] }) },
+    io,
+  );
+  const settingNames = { ...connection.settingNames, endpoints: 'HOST' };
+  return { endpoint, isTrusted, connection: { ...connection, settingNames } };
+}
+
+/** Supplies one TOTP code per run, even if the client repeats the login after a network error. */
+function createTotpResponder(given: string | undefined, io: CommandIo) {
+  let wasUsed = false;
+  return {
+    wasUsed: () => wasUsed,
+    async respond(challenge: string): Promise<string> {
+      if (wasUsed) {
+        throw usageError(
+          'The login was interrupted, and a TOTP code is never sent twice: run the command again with the next code.',
+        );
+      }
+      // The challenge ticket lists the user's factors as URL-encoded JSON.
+      if (!/totp(?:"|%22)(?::|%3A)true/i.test(challenge)) {
+        throw usageError(
+          "This user's second factor is not TOTP, or TOTP is locked: use --proxmox-backend ssh, an admin's --token-id, or the commands that --dry-run prints.",
+        );
+      }
+      const code = (given ?? (await io.askSecret('TOTP code: ')) ?? '').replaceAll(' ', '');
+      if (!/^\d{6,8}$/.test(code))
+        throw usageError(
+          'The login needs a TOTP code of 6 to 8 digits: type it at the prompt, or pass --totp.',
+        );
+      wasUsed = true;
+      return `totp:${code}`;
+    },
+  };
+}

@@ -1,0 +1,65 @@
+import { randomUUID } from 'node:crypto';
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { dirname, isAbsolute, join } from 'node:path';
+import { type Document, parseDocument } from 'yaml';
+import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
+import { makeFolder, readIfPresent } from '../files/state-directory.ts';
+import type { Environment } from '../option-table.ts';
+
+/**
+ * Returns the path of a file in the user's configuration directory.
+ * @param flag The option that selects another file, for error messages.
+ */
+export function defaultFile(
+  { XDG_CONFIG_HOME: config = '', HOME }: Environment,
+  name: string,
+  flag: string,
+): string {
+  if (isAbsolute(config)) return join(config, 'cslb', name);
+  if (HOME) return join(HOME, '.config', 'cslb', name);
+  throw usageError(`HOME is not set: choose a file with ${flag}.`);
+}
+
+export function readOptionalFile(file: string): Promise<string | undefined> {
+  return orInvalidInput(readIfPresent(file), (why) => `${file} cannot be read: ${why}.`);
+}
+
+/** Returns the comment that identifies a file as created by init. Later versions must recognise it. */
+export function fileHeader(identity: string): string {
+  return `# Created by cslb init for ${identity}\n`;
+}
+
+/**
+ * Reads a YAML file that an earlier run wrote. Returns undefined if the file does not exist.
+ * @throws OperatorError `InvalidInput` if the file has another origin
+ */
+export async function readOwnFile(
+  file: string,
+  identity: string,
+  flag: string,
+): Promise<Document | undefined> {
+  const text = await readOptionalFile(file);
+  if (text === undefined) return undefined;
+  if (!text.includes(fileHeader(identity))) {
+    throw invalidInput(`${file} was not created by init for this cluster: choose another file with ${flag}.`);
+  }
+  const document = parseDocument(text, { schema: 'failsafe' });
+  // The parser's messages quote the file, which contains a secret.
+  if (document.errors.length > 0) throw invalidInput(`${file} is not valid YAML: fix or delete it.`);
+  return document;
+}
+
+/** Replaces a file atomically with one that only its owner can read. */
+export async function writePrivateFile(file: string, text: string): Promise<void> {
+  const temporary = `${file}.${randomUUID()}`;
+  const write = async () => {
+    await makeFolder(dirname(file));
+    try {
+      await writeFile(temporary, text, { mode: 0o600, flag: 'wx', flush: true });
+      await rename(temporary, file);
+    } finally {
+      await rm(temporary, { force: true });
+    }
+  };
+  await orInvalidInput(write(), (why) => `${file} cannot be written: ${why}.`);
+}

@@ -1,0 +1,29 @@
+import { usageError } from '../../lib/errors.ts';
+import type { CommandIo } from '../command.ts';
+import { styleFor } from '../terminal/style.ts';
+import { printable } from '../terminal/table.ts';
+
+const MARKERS = { done: ['green', '✔'], waiting: ['cyan', '◎'], warning: ['yellow', '!'] } as const;
+
+/** Prints one step on stderr, which leaves stdout to the plan or the exported manifests. */
+export function report(io: CommandIo, kind: keyof typeof MARKERS, message: string): void {
+  const [colour, marker] = MARKERS[kind];
+  io.stderr.write(`${styleFor(io)(colour, marker)} ${printable(message)}\n`);
+}
+
+/** Prints a heading with indented lines. The lines are not wrapped, so that commands can be pasted. */
+export function printSection(io: CommandIo, heading: string, lines: readonly string[]): void {
+  if (lines.length === 0) return;
+  io.stderr.write(`\n${printable(heading)}\n${lines.map((line) => `  ${printable(line)}\n`).join('')}`);
+}
+
+/**
+ * Asks a question that defaults to no.
+ * @param unattended The error message if there is no terminal.
+ * @throws OperatorError `Usage` unless the user agrees
+ */
+export async function confirm(io: CommandIo, question: string, unattended: string): Promise<void> {
+  const reply = await io.askSecret(`\n${question} [y/N] `, { echo: true });
+  if (reply === undefined) throw usageError(unattended);
+  if (!/^y(es)?$/i.test(reply.trim())) throw usageError('Cancelled; nothing was changed.');
+}

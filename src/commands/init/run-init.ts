@@ -1,0 +1,265 @@
+import { randomBytes } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
+import {
+  type AccountChange,
+  applyChange,
+  describeChange,
+  missingAdminPrivileges,
+  pveumCommand,
+  readAccounts,
+} from '../../proxmox/access/account.ts';
+import { readIdentity } from '../../proxmox/access/identity.ts';
+import {
+  MissingPrivilegesError,
+  missingPrivileges,
+  PRIVILEGES_BY_FEATURE,
+  permissions,
+} from '../../proxmox/access/missing-privileges.ts';
+import { readClusterCertificates } from '../../proxmox/access/node-certificates.ts';
+import { type ClusterStatusEntry, isQuorate, readClusterStatus } from '../../proxmox/answers/cluster.ts';
+import { type BoundReader, bind, unlessError } from '../../proxmox/answers/reader.ts';
+import { ANYTHING, list } from '../../proxmox/answers/schema.ts';
+import { checkCaCertificates } from '../../proxmox/client/settings.ts';
+import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
+import type { CommandIo } from '../command.ts';
+import { openHttpsClient } from '../connection/live-cluster.ts';
+import { readText } from '../files/manifest-file.ts';
+import { type AccountPlan, type Feature, planAccount } from './account-plan.ts';
+import { type ClusterAccess, type Destination, type OpenDestination, PENDING_SECRET } from './destination.ts';
+import { discoverEndpoints } from './discovery.ts';
+import type { InitOptions } from './init-options.ts';
+import { logIn, type Session } from './login.ts';
+import { confirm, printSection, report } from './progress.ts';
+
+interface InitContext extends Session {
+  readonly options: InitOptions;
+  readonly io: CommandIo;
+  readonly destination: Destination;
+}
+
+/** Logs in, plans the missing steps, asks once, and executes the steps. Only reads precede the question. */
+export async function runInit(options: InitOptions, io: CommandIo, open: OpenDestination): Promise<void> {
+  const session = await logIn(options, io);
+  try {
+    const { status, ...cluster } = await readCluster(session.reader);
+    const destination = await open(cluster);
+    const context = { ...session, options, io, destination };
+    const { changes, ...token } = await planCredentials(context);
+    const planned = { ...token, ...(await chooseEndpoints(context, status)) };
+    report(io, 'done', `cluster ${cluster.name}: ${planned.endpoints.join(', ')}`);
+    await confirmChanges(context, changes, planned);
+    const access = await applyChanges(context, changes, planned);
+    await verifyToken(context, access);
+    await destination.finish(access);
+    if (!destination.stored) {
+      printSection(io, 'To undo the set-up:', [
+        destination.undo,
+        ...changes.toReversed().flatMap(undoCommands),
+      ]);
+    }
+  } finally {
+    await session.client.close();
+  }
+}
+
+/**
+ * Prints the commands that set up a cluster without an earlier installation, as a shell script.
+ * @param program `cslb` or `kubectl cslb`
+ * @param flags The destination's options, to repeat in the follow-up command.
+ */
+export function printDryRun(
+  options: InitOptions,
+  io: CommandIo,
+  program: string,
+  flags: readonly string[],
+): void {
+  if (options.login['token-id'] !== undefined) {
+    report(
+      io,
+      'warning',
+      "these commands apply only if --token-id is an admin's token; any other token is stored as it is",
+    );
+  }
+  const { changes, tokenId } = planAccount(
+    { roles: [], users: [], acl: [] },
+    {
+      account: options.account,
+      features: featuresOf(options),
+      stored: undefined,
+      tokenName: newTokenName(),
+      tokenComment: `For ${program}`,
+    },
+  );
+  const endpoints = options.endpoints ? ['--endpoint', options.endpoints.join(',')] : [];
+  const lines = [
+    '# Run these commands as root on any node. `token add` prints the secret once.',
+    ...changes.map(pveumCommand),
+    '# Then store the token:',
+    `# ${program} ${commandLine('init', options.host, '--token-id', tokenId, ...endpoints, ...flags)}`,
+  ];
+  io.stdout.write(`${lines.join('\n')}\n`);
+}
+
+function featuresOf({ maintenance }: InitOptions): readonly Feature[] {
+  return maintenance ? ['balance', 'maintenance'] : ['balance'];
+}
+
+function newTokenName(): string {
+  return `init-${randomBytes(4).toString('hex')}`;
+}
+
+async function readCluster(reader: BoundReader) {
+  const { data: status } = await readClusterStatus(reader);
+  const { name = '' } = status.find(({ type }) => type === 'cluster') ?? status[0] ?? {};
+  if (!isQuorate(status)) {
+    throw new OperatorError(
+      'NotQuorate',
+      `The cluster ${name} has no quorum: bring its nodes back (see \`pvecm status\`), and run the command again.`,
+    );
+  }
+  const { identity } = await readIdentity(reader, name, []);
+  return { name, identity, status };
+}
+
+async function planCredentials({
+  client,
+  reader,
+  existingToken,
+  options,
+  destination,
+}: InitContext): Promise<AccountPlan> {
+  if (existingToken) {
+    await requirePrivileges(reader, options);
+    return { tokenId: existingToken.id, tokenSecret: existingToken.secret, changes: [] };
+  }
+  const [accounts, vnets] = await Promise.all([
+    readAccounts(reader),
+    unlessError(reader.read(list(ANYTHING), '/cluster/sdn/vnets'), 'NotImplemented'),
+  ]);
+  const plan = planAccount(accounts, {
+    account: options.account,
+    features: vnets?.data.length ? [...featuresOf(options), 'sdn'] : featuresOf(options),
+    stored: destination.stored,
+    tokenName: newTokenName(),
+    tokenComment: `Stored in ${destination.name}`,
+  });
+  const missing = await missingAdminPrivileges(reader, plan.changes);
+  if (missing.length === 0) return plan;
+  throw new OperatorError(
+    'Forbidden',
+    `${client.user} lacks ${missing.join(', ')}: log in with the Administrator role, or have an admin run the commands that --dry-run prints.`,
+  );
+}
+
+/** Keeps the stored endpoints and CA, which the user may have edited, unless `--endpoint` is given. */
+async function chooseEndpoints(
+  { reader, https, options, io, destination: { stored } }: InitContext,
+  status: readonly ClusterStatusEntry[],
+) {
+  if (stored?.endpoints.length && !options.endpoints) return { endpoints: stored.endpoints, ca: stored.ca };
+  const caFile = options.login['ca-file'];
+  const givenCa = https?.connection.caCertificates ?? (caFile && (await readText(caFile, io)));
+  if (givenCa !== undefined) checkCaCertificates(givenCa, '--ca-file');
+  const certificates = await readClusterCertificates(reader, status);
+  const { endpoints, ca, warnings } = discoverEndpoints({
+    ...certificates,
+    login: https,
+    endpoints: options.endpoints,
+    ca: givenCa,
+  });
+  for (const warning of warnings) report(io, 'warning', warning);
+  return { endpoints, ca: ca?.trim() };
+}
+
+function isStored({ stored }: Destination, access: ClusterAccess): boolean {
+  return access.tokenSecret !== PENDING_SECRET && isDeepStrictEqual(stored, access);
+}
+
+async function confirmChanges(
+  { options, io, destination }: InitContext,
+  changes: readonly AccountChange[],
+  access: ClusterAccess,
+): Promise<void> {
+  const { name, stored } = destination;
+  const lines = [
+    ...changes.map(describeChange),
+    ...(isStored(destination, access)
+      ? []
+      : [`${stored ? 'update' : 'create'} ${name} with token ${access.tokenId}`]),
+    ...(destination.otherChanges?.(access) ?? []),
+  ];
+  if (lines.length === 0) {
+    report(io, 'done', 'everything is already set up');
+    return;
+  }
+  printSection(io, 'Planned changes:', lines);
+  if (!options.isConfirmed)
+    await confirm(io, 'Continue?', 'Nothing was changed: add --yes to confirm without a terminal.');
+  io.stderr.write('\n');
+}
+
+async function applyChanges(
+  { client, io, destination }: InitContext,
+  changes: readonly AccountChange[],
+  planned: ClusterAccess,
+): Promise<ClusterAccess> {
+  let access = planned;
+  // Storing the token's ID first proves that the destination is writable, and lets a rerun find the token.
+  if (!isStored(destination, access)) await destination.save(access);
+  for (const change of changes) {
+    const tokenSecret = await applyChange(client, change);
+    report(io, 'done', describeChange(change));
+    if (tokenSecret === undefined) continue;
+    access = { ...access, tokenSecret };
+    await destination.save(access);
+  }
+  report(io, 'done', `${destination.name} holds the token`);
+  return access;
+}
+
+/** Tries the stored token. After an SSH login, the API may be unreachable from here, so the check is skipped. */
+async function verifyToken(
+  { https, reader, options, io, destination }: InitContext,
+  { tokenId, tokenSecret }: ClusterAccess,
+): Promise<void> {
+  if (!https) return;
+  const client = openHttpsClient(
+    { ...https.connection, credentials: { kind: 'Token', id: tokenId, secret: tokenSecret } },
+    io,
+  );
+  try {
+    await requirePrivileges(bind(client, reader.signal), options);
+    report(io, 'done', 'the token has the required privileges');
+  } catch (error) {
+    if (!isOperatorError(error, 'Unauthorized')) throw error;
+    throw invalidInput(
+      `Proxmox VE rejects the token in ${destination.name}: delete it with \`${pveumCommand({ kind: 'DeleteToken', tokenId })}\`, and run the command again for a new one.`,
+    );
+  } finally {
+    await client.close();
+  }
+}
+
+async function requirePrivileges(reader: BoundReader, options: InitOptions): Promise<void> {
+  const { data } = await reader.read(permissions, '/access/permissions');
+  const missing = missingPrivileges(
+    data,
+    featuresOf(options).flatMap((feature) => PRIVILEGES_BY_FEATURE[feature]),
+  );
+  if (missing.length > 0) throw new MissingPrivilegesError([...new Set(missing)]);
+}
+
+function undoCommands(change: AccountChange): readonly string[] {
+  switch (change.kind) {
+    case 'CreateRole':
+      return [`pveum role delete ${change.role}`];
+    case 'CreateUser':
+      return [`pveum user delete ${change.user}`];
+    case 'CreateToken':
+      return [pveumCommand({ kind: 'DeleteToken', tokenId: change.tokenId })];
+    case 'DeleteToken':
+    case 'Grant':
+      return [];
+  }
+}

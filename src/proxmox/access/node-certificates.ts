@@ -1,0 +1,54 @@
+import type { X509Certificate } from 'node:crypto';
+import type { ClusterStatusEntry } from '../answers/cluster.ts';
+import { apiPath, type BoundReader, unlessError } from '../answers/reader.ts';
+import { unexpected } from '../answers/schema.ts';
+import { certificates, parsePem } from './identity.ts';
+
+export interface NodeCertificate {
+  readonly name: string;
+  readonly ip: string | undefined;
+  /** The certificate that the node serves. Undefined if it could not be read. */
+  readonly certificate: X509Certificate | undefined;
+}
+
+export interface ClusterCertificates {
+  readonly rootCa: X509Certificate;
+  /** The certificate of the responding endpoint. Behind a reverse proxy, it belongs to no node. */
+  readonly presented: X509Certificate;
+  readonly nodes: readonly NodeCertificate[];
+}
+
+/** Reads the cluster's CA and every online node's certificate through the connected endpoint. */
+export async function readClusterCertificates(
+  reader: BoundReader,
+  status: readonly ClusterStatusEntry[],
+): Promise<ClusterCertificates> {
+  const { rootCa, served, presented } = await readNode(reader, 'localhost');
+  const nodes = status
+    .filter((entry) => entry.type === 'node')
+    .toSorted((left, right) => left.name.localeCompare(right.name, 'en', { numeric: true }))
+    .map(async ({ name, ip, online, local }) => {
+      if (local) return { name, ip, certificate: served };
+      return {
+        name,
+        ip,
+        certificate: online ? (await unlessError(readNode(reader, name)))?.served : undefined,
+      };
+    });
+  return { rootCa, presented: presented ?? served, nodes: await Promise.all(nodes) };
+}
+
+async function readNode(reader: BoundReader, node: string) {
+  const path = apiPath('nodes', node, 'certificates', 'info');
+  const { data, certificate: presented } = await reader.read(certificates, path);
+  const pemOf = (name: string) => data.find(({ filename }) => filename === name)?.pem;
+  try {
+    return {
+      rootCa: parsePem(pemOf('pve-root-ca.pem') ?? ''),
+      served: parsePem(pemOf('pveproxy-ssl.pem') ?? pemOf('pve-ssl.pem') ?? ''),
+      presented,
+    };
+  } catch {
+    throw unexpected(path, "it lacks the cluster's CA or the node's certificate");
+  }
+}
