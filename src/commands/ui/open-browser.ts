@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -12,28 +12,28 @@ const OPENERS: Readonly<Partial<Record<NodeJS.Platform, readonly [string, ...str
 const LINUX_OPENER = ['xdg-open'] as const;
 
 export interface OpenedBrowser {
-  /** Whether there is a program that opens browsers. */
+  /** Whether the desktop's URL opener could be started. */
   readonly isOpen: boolean;
   /** Removes the file with the secret. */
   forget(): void;
 }
 
-/** Whether the user sits in front of this machine, as far as one can tell. */
+/** Whether this machine appears to have a graphical session. */
 export function hasDisplay(env: Readonly<Record<string, string | undefined>>): boolean {
   return process.platform !== 'linux' || Boolean(env.DISPLAY || env.WAYLAND_DISPLAY);
 }
 
 /**
- * Opens the address in the browser of the user. All users of the machine can read the arguments of a program, so the browser gets the name
- * of a private file, which leads it to the address.
+ * Opens the address in the user's browser. Every local user can read process arguments, so the browser is
+ * given a private file that redirects to the address.
  */
 export async function openBrowser(
   address: string,
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<OpenedBrowser> {
-  const folder = mkdtempSync(join(tmpdir(), 'cslb-page-'));
+  const folder = createPrivateDirectory(env.HOME);
   const file = join(folder, 'open.html');
-  const page = `<!doctype html><meta charset="utf-8"><meta name="referrer" content="no-referrer"><meta http-equiv="refresh" content="0;url=${address}"><a href="${address}">Open the page</a>\n`;
+  const page = `<!doctype html><meta charset="utf-8"><meta name="referrer" content="no-referrer"><meta http-equiv="refresh" content="0;url=${address}"><a href="${address}">Open the web UI</a>\n`;
   writeFileSync(file, page, { mode: 0o600 });
   const [program, ...args] = OPENERS[process.platform] ?? LINUX_OPENER;
   const child = spawn(program, [...args, pathToFileURL(file).href], { env, stdio: 'ignore', detached: true });
@@ -43,4 +43,18 @@ export async function openBrowser(
     () => false,
   );
   return { isOpen, forget: () => rmSync(folder, { recursive: true, force: true }) };
+}
+
+/**
+ * Creates a directory that only the user and their browser can read. A snap has its own /tmp and may not read
+ * hidden directories, so snap users get a visible directory in their home.
+ */
+function createPrivateDirectory(home: string | undefined): string {
+  const prefix = 'cslb-ui-';
+  try {
+    if (home && existsSync(join(home, 'snap'))) return mkdtempSync(join(home, prefix));
+  } catch {
+    // The home directory is not writable. Browsers that are not snaps can still use the temporary directory.
+  }
+  return mkdtempSync(join(tmpdir(), prefix));
 }

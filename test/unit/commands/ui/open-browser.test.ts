@@ -1,4 +1,14 @@
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -41,6 +51,19 @@ describe('opening a browser', () => {
     expect(statSync(dirname(file)).mode & 0o777).to.equal(0o700);
     browser.forget();
     expect(existsSync(dirname(file))).to.equal(false);
+  });
+
+  it('puts the private file into a visible directory of the home, where a snap can read it', async () => {
+    const home = join(folder, 'home');
+    mkdirSync(join(home, 'snap'), { recursive: true });
+    const browser = await openBrowser(ADDRESS, { HOME: home, PATH: join(folder, 'nothing') });
+    const [directory = ''] = readdirSync(home).filter((name) => name !== 'snap');
+
+    expect(directory).to.match(/^cslb-ui-/);
+    expect(statSync(join(home, directory)).mode & 0o777).to.equal(0o700);
+    expect(readFileSync(join(home, directory, 'open.html'), 'utf8')).to.include(ADDRESS);
+    browser.forget();
+    expect(readdirSync(home)).to.deep.equal(['snap']);
   });
 
   it('says when there is no program for it', async () => {
