@@ -105,7 +105,10 @@ export function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType
   try {
     return parseArgs({ ...config, options }) as ReturnType<typeof parseArgs<T>>;
   } catch (error) {
-    throw usageError(messageOf(error), error);
+    // Node's own message for an unknown option gives advice about positional arguments instead.
+    const unknown = /^Unknown option ('[^']*')/.exec(messageOf(error))?.[1];
+    const message = unknown ? `unknown option ${unknown}: --help lists the options.` : messageOf(error);
+    throw usageError(message, error);
   }
 }
 
