@@ -59,7 +59,7 @@ export async function photographPage(lab: Lab, folder: URL): Promise<PagePicture
         lab.simulated.simulator.control.installKernel(node, '6.17.4-1-pve');
       const apply = ['apply', '--namespace', NAMESPACE, '--filename', '-'];
       await lab.kubectl(apply, readFileSync(MANIFEST, 'utf8'));
-      const reboots = page.locator('.maintenance li').filter({ hasText: 'reboots' });
+      const reboots = page.locator('.maintenance li').filter({ hasText: 'is rebooting' });
       await lab.maintenance.until(({ status }) => status?.reboot !== undefined, signal);
       await reboots.waitFor();
       await cutOut('maintenances', 'page-maintenance.png');

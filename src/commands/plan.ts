@@ -7,7 +7,7 @@ import {
   PLANNED_CLUSTER_OPTIONS,
   withSeenCluster,
 } from './plan/cluster-source.ts';
-import { explainPlan, readWantedPlan } from './plan/explained-plan.ts';
+import { type ExplainedPlan, explainPlan, readWantedPlan } from './plan/explained-plan.ts';
 import { planReport, writeReport } from './plan/plan-report.ts';
 import { formatPlan } from './plan/plan-table.ts';
 import { styleFor } from './terminal/style.ts';
@@ -49,19 +49,21 @@ Examples:
     const source = clusterSource('plan', values, io);
     const output = outputForm(values.output, OUTPUT_FORMS);
     const wanted = await readWantedPlan(values, io);
-    const explain = output === 'html' ? (await import('./ui/plan-feed.ts')).explainForPage : explainPlan;
+    const exitCode = ({ made }: ExplainedPlan) => (values['exit-code'] && made.migrations.length > 0 ? 3 : 0);
+    if (output === 'html') {
+      const { explainForPage, planPage } = await import('./ui/plan-feed.ts');
+      const shown = await withSeenCluster(source, io, (cluster, signal) =>
+        explainForPage(cluster, wanted, signal),
+      );
+      io.stdout.write(await planPage(shown));
+      return exitCode(shown);
+    }
     const explained = await withSeenCluster(source, io, (cluster, signal) =>
-      explain(cluster, wanted, signal),
+      explainPlan(cluster, wanted, signal),
     );
     const { made, notes } = explained;
-    if (output === 'table') {
-      io.stdout.write(formatPlan(made, noteLines(notes), styleFor(io)));
-    } else if (output === 'html') {
-      const { planPage } = await import('./ui/plan-feed.ts');
-      io.stdout.write(await planPage(explained));
-    } else {
-      writeReport(planReport(made), output, notes, io);
-    }
-    return values['exit-code'] && made.migrations.length > 0 ? 3 : 0;
+    if (output === 'table') io.stdout.write(formatPlan(made, noteLines(notes), styleFor(io)));
+    else writeReport(planReport(made), output, notes, io);
+    return exitCode(explained);
   },
 };

@@ -23,7 +23,7 @@ export const ui: Command = {
        cslb ui --snapshot FILE [OPTIONS]
 
 Shows a cluster in a browser: the load of each node, which migrations a policy asks for, and why every other guest stays. The
-page changes nothing, and only you can open it. With the operator, use \`kubectl cslb ui\`.
+web UI is read-only, and only you can open it. With the operator, use \`kubectl cslb ui\`.
 
 Options:
 ${describeOptions(OPTIONS)}

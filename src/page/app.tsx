@@ -1,10 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ClusterView } from '../presentation/cluster-view.ts';
 import type { PageState } from '../presentation/page-data.ts';
+import { useActions } from './actions.tsx';
 import { ClusterPage } from './cluster-page.tsx';
-import { StopEverything, useSteering } from './controls.tsx';
-import { OldFigures } from './old-figures.tsx';
-import { Overview } from './overview.tsx';
+import { StopEverything } from './controls.tsx';
+import { Overview, overviewHeadline } from './overview.tsx';
+import { asLastKnown, StaleBanner } from './problems.tsx';
 import { SignIcon } from './sign-icon.tsx';
 import type { Source } from './source.ts';
 
@@ -12,17 +13,26 @@ export function App({ source }: { readonly source: Source }) {
   const [state, setState] = useState<PageState>();
   useEffect(() => source.follow(setState), [source]);
   const chosen = useFragment();
+  const { clusters: received = [], trouble } = state ?? {};
+  const clusters = trouble ? received.map(asLastKnown) : received;
   const cluster =
-    state &&
-    (state.clusters.find(({ id }) => id === chosen) ??
-      (state.clusters.length === 1 ? state.clusters[0] : undefined));
-  const { steering, result } = useSteering(source, state?.rights);
-  const title = cluster?.headline ?? 'Proxmox VE clusters';
+    clusters.length === 1 ? clusters[0] : clusters.find(({ id }) => encodeURIComponent(id) === chosen);
+  const { actions, notices } = useActions(source, state);
+  const title =
+    cluster?.headline ?? (clusters.length > 0 ? overviewHeadline(clusters) : 'Proxmox VE clusters');
   useEffect(() => {
     document.title = title;
   }, [title]);
   if (!state) return <main class="empty">Reading the clusters …</main>;
-  const { clusters, trouble } = state;
+  if (trouble && clusters.length === 0) {
+    return (
+      <main class="empty">
+        <h1>Not connected.</h1>
+        <p>{trouble.message}</p>
+      </main>
+    );
+  }
+  const isStale = Boolean(trouble || cluster?.problems.some(({ kind }) => kind === 'Stale'));
   return (
     <>
       <header>
@@ -30,30 +40,36 @@ export function App({ source }: { readonly source: Source }) {
           <nav aria-label="Clusters">
             <Tab id="" name="All clusters" isCurrent={cluster === undefined} />
             {clusters
-              .filter((each) => each === cluster || clusters.length <= MOST_TABS)
+              .filter((each) => each === cluster || clusters.length <= MAX_TABS)
               .map((each) => (
                 <Tab key={each.id} {...each} isCurrent={each === cluster} />
               ))}
           </nav>
         )}
-        {steering && clusters.length > 0 && <StopEverything steering={steering} />}
+        <span class="scope">{state.source}</span>
+        {actions && clusters.length > 0 && <StopEverything actions={actions} />}
       </header>
-      <main>
-        {trouble && <OldFigures {...trouble} />}
+      <main class={isStale ? 'stale' : ''}>
+        {trouble && <StaleBanner {...trouble} />}
         {cluster ? (
-          <ClusterPage key={cluster.id} cluster={cluster} source={source} steering={steering} />
+          <ClusterPage
+            key={cluster.id}
+            cluster={cluster}
+            source={source}
+            isStale={isStale}
+            actions={actions}
+          />
         ) : (
           <Overview clusters={clusters} />
         )}
       </main>
-      <footer>{state.source}</footer>
-      {result}
+      {notices}
     </>
   );
 }
 
 /** The maximum number of clusters that get a tab each. The overview lists all clusters. */
-const MOST_TABS = 6;
+const MAX_TABS = 6;
 
 interface TabProps extends Pick<ClusterView, 'id' | 'name'>, Partial<Pick<ClusterView, 'sign'>> {
   readonly isCurrent: boolean;
@@ -69,7 +85,7 @@ function Tab({ id, name, sign, isCurrent }: TabProps) {
 }
 
 function useFragment(): string {
-  const read = () => decodeURIComponent(location.hash.slice(1));
+  const read = () => location.hash.slice(1);
   const [fragment, setFragment] = useState(read);
   useEffect(() => {
     const follow = () => {

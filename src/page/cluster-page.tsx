@@ -1,12 +1,13 @@
 import type { ClusterView } from '../presentation/cluster-view.ts';
+import type { Actions } from './actions.tsx';
 import { LoadHistory } from './charts/load-history.tsx';
 import { Nodes } from './charts/nodes.tsx';
-import { PolicyControls, type Steering } from './controls.tsx';
+import { MaintenanceToggle, PolicyControls } from './controls.tsx';
 import { GuestSearch } from './guest-search.tsx';
 import { History } from './history.tsx';
 import { Maintenances } from './maintenances.tsx';
-import { Overdue } from './old-figures.tsx';
 import { Plan } from './plan.tsx';
+import { Problems, withUnknownFailover } from './problems.tsx';
 import { SignIcon } from './sign-icon.tsx';
 import type { Source } from './source.ts';
 import { Countdown } from './times.tsx';
@@ -14,25 +15,29 @@ import { Countdown } from './times.tsx';
 interface ClusterPageProps {
   readonly cluster: ClusterView;
   readonly source: Source;
-  readonly steering: Steering | undefined;
+  readonly actions: Actions | undefined;
+  readonly isStale: boolean;
 }
 
 /** Shows one cluster: first its state, then what happens next, then the details. */
-export function ClusterPage({ cluster, source, steering }: ClusterPageProps) {
-  const { sign, headline, why, next, failover, notes, policy, plan, history, maintenances } = cluster;
+export function ClusterPage({ cluster, source, actions, isStale }: ClusterPageProps) {
+  const { sign, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
+    cluster;
+  // A problem either repeats the failover verdict or may have outdated it.
+  const showsFailover =
+    !isStale && !problems.some(({ kind, severity }) => kind === 'NoFailover' || severity === 'Critical');
   return (
     <>
-      <Overdue {...cluster} />
       <div class="headline">
         <SignIcon sign={sign} />
         <h1>{headline}</h1>
       </div>
+      <Problems problems={problems} />
       <p class="why">
-        {why} {next && <Countdown to={next} />}
+        {why} {next && !isStale && <Countdown to={next} />}
       </p>
-      {failover && (
+      {failover && showsFailover && (
         <p class="why">
-          {failover.answer === 'No' && <SignIcon sign="Wrong" />}{' '}
           <strong>Survives a node loss: {failover.answer.toLowerCase()}.</strong> {failover.message}
         </p>
       )}
@@ -41,15 +46,24 @@ export function ClusterPage({ cluster, source, steering }: ClusterPageProps) {
           {note}
         </p>
       ))}
-      {policy && steering && <PolicyControls policy={policy} plan={plan} steering={steering} />}
-      {cluster.nodes.length > 0 && <Nodes cluster={cluster} source={source} />}
+      {actions && (
+        <div class="buttons">
+          {policy && <PolicyControls {...cluster} policy={policy} actions={actions} />}
+          {maintenances.map((maintenance) => (
+            <MaintenanceToggle key={maintenance.name} {...maintenance} actions={actions} />
+          ))}
+        </div>
+      )}
+      {cluster.nodes.length > 0 && (
+        <Nodes cluster={isStale ? withUnknownFailover(cluster) : cluster} source={source} />
+      )}
       {cluster.evaluated && cluster.loadSeries && (
         <LoadHistory series={cluster.loadSeries} history={history} />
       )}
       <div class="columns">
         <div>
-          {plan && <Plan {...plan} />}
-          {history && (steering || history.entries.length > 0) && <History {...history} />}
+          {plan && <Plan {...plan} isStale={isStale} />}
+          {history && (actions || history.entries.length > 0) && <History {...history} />}
         </div>
         <div>
           {policy && <GuestSearch {...cluster} source={source} />}

@@ -1,150 +1,187 @@
-import { useRef, useState } from 'preact/hooks';
-import type { ClusterView, PolicyView } from '../presentation/cluster-view.ts';
-import type { ActionResult, PageAction, PageState } from '../presentation/page-data.ts';
-import type { Source } from './source.ts';
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { countOf } from '../lib/listing.ts';
+import type { ClusterView, MaintenanceView, PlanView, PolicyView } from '../presentation/cluster-view.ts';
+import type { PageAction } from '../presentation/page-data.ts';
+import type { Actions } from './actions.tsx';
 import { shortTime } from './times.tsx';
 
-/** Runs the actions of buttons. Results are shown elsewhere, because a button may disappear meanwhile. */
-export interface Steering {
-  press(action: PageAction): Promise<void>;
-  /** Returns a message that names the permission which the user lacks for the action. */
-  lackOf(action: PageAction): string | undefined;
+interface WithActions {
+  readonly actions: Actions;
 }
 
-/** Returns the controls and the last action's result. A read-only UI has no controls. */
-export function useSteering(source: Source, rights: PageState['rights']) {
-  const [result, setResult] = useState<ActionResult>();
-  const steering: Steering | undefined = rights && {
-    lackOf: (action) => lackOf(action, rights),
-    async press(action) {
-      const refuse = (why: unknown) => ({ lines: [String(why)], isDone: false });
-      const lack = lackOf(action, rights);
-      setResult(lack ? refuse(lack) : await source.act(action).catch(refuse));
-    },
-  };
-  return { steering, result: result && <Result result={result} close={() => setResult(undefined)} /> };
-}
-
-function lackOf(action: PageAction, rights: NonNullable<PageState['rights']>): string | undefined {
-  if (action.kind !== 'StopEverything') return rights[action.namespace] ?? undefined;
-  // Stopping everything needs permission in at least one namespace.
-  const lacks = Object.values(rights);
-  return lacks.includes(null) ? undefined : (lacks[0] ?? undefined);
-}
-
-function Result({ result, close }: { readonly result: ActionResult; readonly close: () => void }) {
-  return (
-    <div class={result.isDone ? 'result' : 'result refused'} role="status">
-      <pre>{result.lines.join('\n')}</pre>
-      <button type="button" onClick={close}>
-        Close
-      </button>
-    </div>
-  );
-}
-
-interface ActionButtonProps {
-  readonly steering: Steering;
+interface ActionButtonProps extends WithActions {
   readonly action: PageAction;
   readonly isMain?: boolean;
-  /** The confirmation dialog, if the action needs one. */
-  readonly question?: { readonly title: string; readonly text: string; readonly answer: string };
+  /** Opens a confirmation instead of running the action. */
+  readonly confirm?: () => void;
   readonly children: string;
 }
 
-/** A button that runs an action. Without permission, it stays visible and names the missing permission. */
-function ActionButton({ steering, action, isMain, question, children }: ActionButtonProps) {
-  const lack = steering.lackOf(action);
-  const dialog = useRef<HTMLDialogElement>(null);
-  const [isBusy, setBusy] = useState(false);
+/** A button that runs an action. Without the permission it stays visible, and names the missing role. */
+function ActionButton({ actions, action, isMain, confirm, children }: ActionButtonProps) {
+  const denial = actions.denial(action);
+  const isDisabled = denial !== undefined || actions.isPending(action);
+  return (
+    <button
+      type="button"
+      class={isMain ? 'main' : ''}
+      aria-disabled={isDisabled}
+      title={denial}
+      aria-description={denial}
+      onClick={({ detail: clicks }) => {
+        // The second click of a double click on Suspend would hit Resume.
+        if (clicks > 1) return;
+        if (confirm && !isDisabled) confirm();
+        else void actions.run(action);
+      }}
+    >
+      {children}
+    </button>
+  );
+}
 
-  async function run(): Promise<void> {
+interface ConfirmationProps extends WithActions {
+  readonly title: string;
+  readonly label: string;
+  /** Undefined once the action can no longer be confirmed. */
+  readonly action: PageAction | undefined;
+  readonly onClose: () => void;
+  readonly children: ComponentChildren;
+}
+
+function Confirmation({ actions, title, label, action, onClose, children }: ConfirmationProps) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+
+  function confirm(): void {
+    if (!action) return;
     dialog.current?.close();
-    setBusy(true);
-    await steering.press(action);
-    setBusy(false);
+    void actions.run(action);
   }
 
   return (
+    <dialog ref={dialog} aria-label={title} onClose={onClose}>
+      <h2>{title}</h2>
+      {children}
+      <p class="quiet">{actions.scope}</p>
+      <div class="buttons">
+        <button type="button" class="main" aria-disabled={!action} onClick={confirm}>
+          {label}
+        </button>
+        <button type="button" onClick={() => dialog.current?.close()}>
+          Cancel
+        </button>
+      </div>
+    </dialog>
+  );
+}
+
+interface PolicyControlsProps extends WithActions, Pick<ClusterView, 'plan' | 'approvable'> {
+  readonly policy: PolicyView;
+}
+
+const MAX_CONFIRMED_STEPS = 8;
+
+/** The dialog keeps the plan that it was opened for, so that a newer plan is never approved unseen. */
+function Approval({ policy: { namespace, name }, plan, approvable, actions }: PolicyControlsProps) {
+  const [opened, setOpened] = useState<PlanView & NonNullable<ClusterView['approvable']>>();
+  const approve = (id: string): PageAction => ({ kind: 'Approve', namespace, name, plan: id });
+  const isCurrent = opened?.id === approvable?.id;
+  return (
     <>
-      <button
-        type="button"
-        class={isMain ? 'main' : ''}
-        aria-disabled={Boolean(lack) || isBusy}
-        title={lack}
-        aria-description={lack}
-        onClick={() => {
-          if (dialog.current && !lack) dialog.current.showModal();
-          else void run();
-        }}
-      >
-        {children}
-      </button>
-      {question && (
-        <dialog ref={dialog} aria-label="Please confirm">
-          <h2>{question.title}</h2>
-          <p>{question.text}</p>
-          <div class="buttons">
-            <button type="button" class="main" onClick={() => void run()}>
-              {question.answer}
-            </button>
-            <button type="button" onClick={() => dialog.current?.close()}>
-              Cancel
-            </button>
-          </div>
-        </dialog>
+      {plan && approvable && (
+        <ActionButton
+          actions={actions}
+          action={approve(approvable.id)}
+          isMain
+          confirm={() => setOpened({ ...plan, ...approvable })}
+        >
+          Approve the plan
+        </ActionButton>
+      )}
+      {opened && (
+        <Confirmation
+          actions={actions}
+          title={`Approve plan ${opened.id} of ${name}?`}
+          label={`Approve ${opened.id}`}
+          action={isCurrent ? approve(opened.id) : undefined}
+          onClose={() => setOpened(undefined)}
+        >
+          {isCurrent ? (
+            <p>
+              This allows {countOf(opened.count, 'migration')}. The plan expires at{' '}
+              {shortTime(opened.expires)}.
+            </p>
+          ) : (
+            <p class="failed" role="alert">
+              This plan is gone.{' '}
+              {approvable ? 'Cancel, and review the new one.' : 'No plan awaits approval now.'}
+            </p>
+          )}
+          <ul>
+            {opened.steps.slice(0, MAX_CONFIRMED_STEPS).map((step) => (
+              <li key={step.vmid}>
+                <b>{step.name}</b> {step.vmid}: {step.source} → {step.target}
+                {step.type === 'lxc' && ', restarts'}
+              </li>
+            ))}
+            {opened.count > MAX_CONFIRMED_STEPS && <li>and {opened.count - MAX_CONFIRMED_STEPS} more</li>}
+          </ul>
+        </Confirmation>
       )}
     </>
   );
 }
 
-interface PolicyControlsProps extends Pick<ClusterView, 'plan'> {
-  readonly policy: PolicyView;
-  readonly steering: Steering;
-}
-
-export function PolicyControls({ policy, plan, steering }: PolicyControlsProps) {
+export function PolicyControls(props: PolicyControlsProps) {
+  const { actions, policy } = props;
   const { namespace, name, suspended } = policy;
-  const object = { namespace, name };
-  const approvable = plan?.approvable;
+  const toggle = suspended ? 'Resume' : 'Suspend';
   return (
-    <div class="buttons">
-      {approvable && (
-        <ActionButton
-          steering={steering}
-          action={{ kind: 'Approve', ...object, plan: approvable.id }}
-          isMain
-          question={{
-            title: `Approve plan ${approvable.id}?`,
-            text: `Its migrations begin at once: ${plan?.count}. It waits until ${shortTime(approvable.expires)}.`,
-            answer: `Approve ${approvable.id}`,
-          }}
-        >
-          Approve the plan
-        </ActionButton>
-      )}
-      <ActionButton steering={steering} action={{ kind: 'Run', ...object }}>
+    <>
+      <Approval {...props} />
+      <ActionButton actions={actions} action={{ kind: 'Run', namespace, name }}>
         Run now
       </ActionButton>
-      <ActionButton steering={steering} action={{ kind: suspended ? 'Resume' : 'Suspend', ...object }}>
-        {suspended ? 'Resume' : 'Suspend'}
+      <ActionButton actions={actions} action={{ kind: toggle, namespace, name }}>
+        {`${toggle} balancing`}
       </ActionButton>
-    </div>
+    </>
   );
 }
 
-export function StopEverything({ steering }: { readonly steering: Steering }) {
+export function MaintenanceToggle({ actions, namespace, name, suspended }: WithActions & MaintenanceView) {
+  const toggle = suspended ? 'Resume' : 'Suspend';
   return (
-    <ActionButton
-      steering={steering}
-      action={{ kind: 'StopEverything' }}
-      question={{
-        title: 'Stop everything?',
-        text: 'This suspends every policy and every maintenance that you may change. Migrations and reboots under way go on to their end.',
-        answer: 'Stop everything',
-      }}
-    >
-      Stop everything
+    <ActionButton actions={actions} action={{ kind: `${toggle}Maintenance`, namespace, name }}>
+      {`${toggle} maintenance ${name}`}
     </ActionButton>
+  );
+}
+
+export function StopEverything({ actions }: WithActions) {
+  const [isOpen, setOpen] = useState(false);
+  const action = { kind: 'StopEverything' } as const;
+  return (
+    <>
+      <ActionButton actions={actions} action={action} confirm={() => setOpen(true)}>
+        Stop everything
+      </ActionButton>
+      {isOpen && (
+        <Confirmation
+          actions={actions}
+          action={action}
+          title="Stop everything?"
+          label="Stop everything"
+          onClose={() => setOpen(false)}
+        >
+          <p>
+            This suspends every policy and maintenance that you may change. Migrations and reboots in flight
+            still finish.
+          </p>
+        </Confirmation>
+      )}
+    </>
   );
 }

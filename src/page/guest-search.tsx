@@ -1,29 +1,26 @@
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { countOf, someOf } from '../lib/listing.ts';
 import type { ClusterView } from '../presentation/cluster-view.ts';
 import {
   answerFor,
   type ExplainedGuest,
-  type ExplainedGuests,
   type GuestAnswer,
   meaningOf,
 } from '../presentation/guest-reasons.ts';
 import { LongList } from './long-list.tsx';
 import type { Source } from './source.ts';
+import { useGuests } from './use-guests.ts';
 
-interface GuestSearchProps extends Pick<ClusterView, 'id' | 'evaluated' | 'blocked'> {
+interface GuestSearchProps extends Pick<ClusterView, 'id' | 'reportsVersion' | 'blocked'> {
   readonly source: Source;
 }
 
 /** A search field that explains why a guest stays, where it could go, and which rules apply to it. */
-export function GuestSearch({ source, id, evaluated, blocked = [] }: GuestSearchProps) {
-  const [found, setFound] = useState<ExplainedGuests>();
+export function GuestSearch({ source, id, reportsVersion, blocked = [] }: GuestSearchProps) {
+  const { found, error } = useGuests(source, { id, reportsVersion });
   const [text, setText] = useState('');
   const [chosen, setChosen] = useState<number>();
   const wanted = text.trim().toLowerCase();
-  const asks = wanted !== '';
-  // Reports are written shortly after each evaluation, so fetch them again when a search starts.
-  useEffect(() => void source.guests(id).then(setFound), [source, id, evaluated, asks]);
   const { guests = [], nodes = [] } = found ?? {};
   const matching = useMemo(
     () =>
@@ -41,6 +38,7 @@ export function GuestSearch({ source, id, evaluated, blocked = [] }: GuestSearch
         Why does a guest stay?{' '}
         {guests.length > 0 && <small>{guests.length.toLocaleString('en')} guests</small>}
       </h2>
+      {error && <p class="quiet failed">The guests could not be refreshed: {error}</p>}
       {found?.guests.length === 0 ? (
         <p class="quiet">
           There are no GuestReports, which say it for each guest. Update the operator and its
@@ -58,7 +56,7 @@ export function GuestSearch({ source, id, evaluated, blocked = [] }: GuestSearch
           }}
         />
       )}
-      {wanted !== '' && matching.length === 0 && (
+      {found && wanted !== '' && matching.length === 0 && (
         <p class="quiet" role="status">
           No guest has “{text.trim()}” in its name, VMID or tags, or is on a node of that name.
         </p>

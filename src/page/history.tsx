@@ -12,7 +12,7 @@ export function History({ entries, forgotten }: HistoryView) {
     return (
       <section aria-labelledby="history">
         <h2 id="history">History</h2>
-        <p class="quiet">This policy has not migrated anything yet.</p>
+        <p class="quiet">No migration has finished yet.</p>
       </section>
     );
   }
@@ -23,7 +23,7 @@ export function History({ entries, forgotten }: HistoryView) {
         History{' '}
         <small>
           {countOf(entries.length, 'migration')}
-          {failed > 0 && `, ${failed} did not work`}
+          {failed > 0 && `, ${failed} did not succeed`}
         </small>
       </h2>
       <FirstItems items={entries} most={5}>
@@ -48,7 +48,7 @@ function Past(entry: PastMigration) {
             {shortTime(endTime)}
           </time>
           <span>
-            <b>{name}</b> {vmid}
+            <b>{name}</b> {vmid} {entry.maintenance && <small>maintenance {entry.maintenance}</small>}
           </span>
           <span class="way">
             {source} → <b>{target}</b>

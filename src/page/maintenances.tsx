@@ -7,16 +7,20 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
   return (
     <section aria-labelledby="maintenances">
       <h2 id="maintenances">Maintenance</h2>
-      {maintenances.map(({ namespace, name, sign, action, message, nodes }) => (
+      {maintenances.map(({ namespace, name, sign, purpose, suspended, message, nodes }) => (
         <div class="maintenance" key={`${namespace}/${name}`}>
           <p class="said">
-            <SignIcon sign={sign} /> <b>{name}</b>,{' '}
-            {action === 'Reboot' ? 'reboots nodes' : 'keeps a node empty'}
+            <SignIcon sign={sign} /> <b>{name}</b>, {purpose}
+            {suspended && ', suspended'}
           </p>
           <p class="quiet">{message}</p>
           <ul>
             {nodes.map((node) => (
-              <Node key={node.name} {...node} />
+              <Node
+                key={node.name}
+                {...node}
+                message={message.includes(node.message ?? '') ? undefined : node.message}
+              />
             ))}
           </ul>
         </div>
@@ -25,26 +29,26 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
   );
 }
 
-function Node({ name, state, done, steps, isFailed, since, message }: MaintainedNodeView) {
-  const isAtWork = done < steps && state !== 'waits' && !isFailed;
+function Node({ name, state, done, steps, isActive, isFailed, since, message }: MaintainedNodeView) {
   return (
     <li>
       <b>{name}</b>
       <span class="bars" aria-hidden="true">
         {Array.from({ length: steps }, (_, index) => (
-          <i key={`${index}`} class={index < done ? 'done' : index === done && isAtWork ? 'current' : ''} />
+          <i key={`${index}`} class={index < done ? 'done' : index === done && isActive ? 'current' : ''} />
         ))}
       </span>
       <span class={isFailed ? 'failed' : ''}>
         {isFailed && '✕ '}
         {state}
-        {isAtWork && (
+        {since && (
           <>
-            , began <Ago time={since} />
+            {isActive ? ', started ' : ', '}
+            <Ago time={since} />
           </>
         )}
       </span>
-      {(isAtWork || isFailed) && message && <p>{message}</p>}
+      {message && <p>{message}</p>}
     </li>
   );
 }

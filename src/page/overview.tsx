@@ -1,7 +1,27 @@
 import type { ClusterView, Sign } from '../presentation/cluster-view.ts';
+import { ProblemMessage } from './problems.tsx';
 import { SignIcon } from './sign-icon.tsx';
 
-const URGENCY: readonly Sign[] = ['Wrong', 'Asking', 'Working', 'Paused', 'Unknown', 'Good'];
+const URGENCY: readonly Sign[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];
+
+export function overviewHeadline(clusters: readonly ClusterView[]): string {
+  const total = `of ${clusters.length} clusters`;
+  const urgent = clusters.filter(({ sign, problems }) => problems.length > 0 || sign === 'Asking').length;
+  if (urgent > 0) return `${urgent} ${total} ${urgent === 1 ? 'needs' : 'need'} you.`;
+  const unknown = clusters.filter(({ sign }) => sign === 'Unknown').length;
+  return unknown > 0 ? `The state of ${unknown} ${total} is unknown.` : `None ${total} needs you.`;
+}
+
+function Details({ problems: [worst, ...others], why }: ClusterView) {
+  return (
+    <>
+      <small>{worst ? <ProblemMessage {...worst} /> : why}</small>
+      {others.length > 0 && (
+        <small class="also">Also: {others.map(({ title }) => `${title}.`).join(' ')}</small>
+      )}
+    </>
+  );
+}
 
 /** Lists the clusters with their headlines, the most urgent first. */
 export function Overview({ clusters }: { readonly clusters: readonly ClusterView[] }) {
@@ -17,14 +37,9 @@ export function Overview({ clusters }: { readonly clusters: readonly ClusterView
     );
   }
   const sorted = clusters.toSorted((a, b) => URGENCY.indexOf(a.sign) - URGENCY.indexOf(b.sign));
-  const urgent = clusters.filter(({ sign }) => sign === 'Wrong' || sign === 'Asking').length;
   return (
     <>
-      <h1>
-        {urgent === 0
-          ? `None of ${clusters.length} clusters needs you.`
-          : `${urgent} of ${clusters.length} clusters ${urgent === 1 ? 'needs' : 'need'} you.`}
-      </h1>
+      <h1>{overviewHeadline(clusters)}</h1>
       <ol class="overview">
         {sorted.map((cluster) => (
           <li key={cluster.id}>
@@ -32,7 +47,7 @@ export function Overview({ clusters }: { readonly clusters: readonly ClusterView
               <SignIcon sign={cluster.sign} />
               <span>
                 <b>{cluster.headline}</b>
-                <small>{cluster.why}</small>
+                <Details {...cluster} />
               </span>
               <Sparkline cluster={cluster} />
             </a>

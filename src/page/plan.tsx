@@ -1,42 +1,36 @@
-import { countOf } from '../lib/listing.ts';
 import type { PlanView, StepView } from '../presentation/cluster-view.ts';
 import { FirstItems } from './first-items.tsx';
 import { Reason } from './reason.tsx';
 
+interface Freshness {
+  /** Whether the status is outdated, so that an unfinished migration may be in any state by now. */
+  readonly isStale: boolean;
+}
+
 /** Lists the plan's migrations with their reasons, those in flight first. */
-export function Plan({ steps, count, effect }: PlanView) {
-  const left = count - steps.filter(({ state }) => state === 'Succeeded' || state === 'Failed').length;
+export function Plan({ steps, count, summary, maintenance, isStale }: PlanView & Freshness) {
   const sorted = steps.toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
   return (
     <section aria-labelledby="plan">
       <h2 id="plan">
-        Plan{' '}
-        <small>
-          {progressOf(left, count)}
-          {effect && `, imbalance ${effect}`}
-        </small>
+        {maintenance === undefined ? 'Plan' : `Plan of maintenance ${maintenance}`} <small>{summary}</small>
       </h2>
       <FirstItems items={sorted} most={6} unknown={count - steps.length}>
-        {(step) => <Step key={step.vmid} {...step} />}
+        {(step) => <Step key={step.vmid} {...step} isStale={isStale} />}
       </FirstItems>
     </section>
   );
 }
 
-/** @param left The number of migrations that have not ended. */
-function progressOf(left: number, count: number): string {
-  if (left === 0) return `all ${count} done`;
-  return left === count ? countOf(count, 'migration') : `${left} of ${count} still to come`;
-}
-
 /** The label of each state. Migrations are listed in this order. */
 const WORDS: Readonly<Record<StepView['state'], string>> = {
-  Overdue: 'takes too long',
-  Running: 'on its way',
+  Overdue: 'overdue',
+  Running: 'migrating',
   Queued: 'with Proxmox HA',
-  Pending: 'begins',
-  Failed: '✕ did not work',
-  Waiting: 'to come',
+  Pending: 'starting',
+  Failed: '✕ failed',
+  Waiting: 'planned',
+  Superseded: 'superseded',
   Succeeded: '✓ done',
 };
 const ORDER = Object.keys(WORDS);
@@ -46,11 +40,13 @@ const CLASSES: Readonly<Partial<Record<StepView['state'], string>>> = {
   Succeeded: 'done',
 };
 
-function Step(step: StepView) {
+function Step(step: StepView & Freshness) {
   const { vmid, type, name, source, target, memory, reason, companions = [], state, progress = '' } = step;
   // Only some states report progress.
   const percentage = Number.parseInt(progress, 10);
-  const isMeasured = percentage >= 0;
+  const isUnknown = step.isStale && !['Succeeded', 'Superseded', 'Failed', 'Waiting'].includes(state);
+  const isMeasured = percentage >= 0 && !isUnknown;
+  const label = isMeasured && state !== 'Overdue' ? progress : WORDS[state];
   return (
     <li class="step">
       <span>
@@ -61,12 +57,13 @@ function Step(step: StepView) {
         {source} → <b>{target}</b>
         {memory && `, ${memory}`}
       </span>
-      <span class={`state ${CLASSES[state] ?? ''}`}>{isMeasured ? progress : WORDS[state]}</span>
+      <span class={`state ${CLASSES[state] ?? ''}`}>{isUnknown ? 'state unknown' : label}</span>
       {isMeasured && (
         <progress max="100" value={percentage} aria-label={`Migration of ${name}`}>
           {progress}
         </progress>
       )}
+      {step.error && <p class="failed">{step.error}</p>}
       {step.notConverging && <p>Not converging, pause allowed: {step.allowedDowntime ?? 'unknown'}</p>}
       {reason && <Reason text={reason} />}
       {companions.length > 0 && (

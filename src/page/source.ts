@@ -1,12 +1,14 @@
 import { type ExplainedGuests, type ReportContents, readReports } from '../presentation/guest-reasons.ts';
 import {
   type ActionResult,
+  HEARTBEAT_MS,
   type PageAction,
   type PageChanges,
   type PageState,
   type SavedPage,
   SECRET_HEADER,
 } from '../presentation/page-data.ts';
+import type { Secret } from './secret.ts';
 
 /** The UI's data source: the local server, or the data embedded in a saved HTML file. */
 export interface Source {
@@ -20,72 +22,99 @@ export function savedSource({ state, guests }: SavedPage): Source {
   return {
     follow: (show) => show(state),
     guests: async (cluster) => readReports(guests[cluster] ?? []),
-    act: async () => ({ lines: ['This page only shows.'], isDone: false }),
+    act: async () => ({ lines: ['This page is read-only.'], isDone: false }),
   };
 }
 
+/** The delay before reconnecting, and the polling interval if the server has no stream to spare. */
 const RETRY_MS = 1_000;
+/** How long to wait for another tab to share its secret. */
+const HANDOVER_MS = 200;
+const SILENCE_TIMEOUT_MS = 4 * HEARTBEAT_MS;
+const DISCONNECTED =
+  'The command that serves this web UI does not respond. Start it again, and open the address that it prints.';
 
-export function liveSource(secret: string): Source {
-  const headers = { [SECRET_HEADER]: secret };
+export function liveSource(secret: Secret): Source {
+  const request = (path: string, init: RequestInit = {}) =>
+    fetch(path, {
+      ...init,
+      headers: { [SECRET_HEADER]: secret.value(), 'content-type': 'application/json' },
+    });
 
   async function follow(show: (state: PageState) => void): Promise<void> {
     let state: PageState = { source: '', clusters: [], trouble: null, rights: undefined };
+    let receivedAt = new Date();
+    if (secret.value() === '') {
+      secret.setAccepted(false);
+      await sleep(HANDOVER_MS);
+    }
     for (;;) {
       try {
-        for await (const changes of changesIn(await fetch('/updates', { headers }))) {
-          const { clusters: known } = state;
-          const clusters = changes.clusters?.flatMap((each) =>
-            typeof each === 'string' ? known.filter(({ id }) => id === each) : each,
-          );
-          state = { ...state, ...changes, clusters: clusters ?? known };
+        for await (const line of readLines((signal) => request('/updates', { signal }))) {
+          secret.setAccepted(true);
+          receivedAt = new Date();
+          // An empty line is a heartbeat.
+          if (line === '') continue;
+          state = withChanges(state, JSON.parse(line) as PageChanges);
           show(state);
         }
-        throw new Error('the connection has ended');
       } catch (error) {
-        const isRefused = error instanceof RefusedError;
-        const message = isRefused
-          ? error.message
-          : 'The program that shows this page has ended. Start it again for new figures.';
-        state = { ...state, trouble: { since: state.trouble?.since ?? new Date().toISOString(), message } };
-        show(state);
-        if (isRefused) return;
+        secret.setAccepted(false);
+        const message = error instanceof ForbiddenError ? error.message : DISCONNECTED;
+        show({ ...state, trouble: { since: state.trouble?.since ?? receivedAt.toISOString(), message } });
       }
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      await sleep(RETRY_MS);
     }
   }
 
   return {
     follow: (show) => void follow(show),
     async guests(cluster) {
-      const response = await fetch(`/guests?cluster=${encodeURIComponent(cluster)}`, { headers });
-      return readReports(response.ok ? ((await response.json()) as ReportContents[]) : []);
+      const response = await request(`/guests?cluster=${encodeURIComponent(cluster)}`);
+      if (!response.ok) throw new Error(await response.text());
+      return readReports((await response.json()) as ReportContents[]);
     },
     async act(action) {
-      const response = await fetch('/actions', {
-        method: 'POST',
-        headers: { ...headers, 'content-type': 'application/json' },
-        body: JSON.stringify(action),
-      });
+      const response = await request('/actions', { method: 'POST', body: JSON.stringify(action) });
       if (!response.ok) return { lines: [await response.text()], isDone: false };
       return (await response.json()) as ActionResult;
     },
   };
 }
 
-class RefusedError extends Error {}
+function withChanges(state: PageState, changes: PageChanges): PageState {
+  const clusters = changes.clusters?.flatMap((each) =>
+    typeof each === 'string' ? state.clusters.filter(({ id }) => id === each) : each,
+  );
+  return { ...state, ...changes, clusters: clusters ?? state.clusters };
+}
 
-async function* changesIn(response: Response): AsyncGenerator<PageChanges> {
-  if (response.status === 403) throw new RefusedError(await response.text());
-  if (!response.ok || !response.body) throw new Error(`status ${response.status}`);
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) return;
-    const lines = (rest + value).split('\n');
-    rest = lines.pop() ?? '';
-    // Empty lines are keep-alives.
-    for (const line of lines) if (line !== '') yield JSON.parse(line) as PageChanges;
+class ForbiddenError extends Error {}
+
+/** Yields the lines of a streamed response, and throws if the stream stays silent for too long. */
+async function* readLines(open: (signal: AbortSignal) => Promise<Response>): AsyncGenerator<string> {
+  const connection = new AbortController();
+  const withTimeout = <T>(step: Promise<T>) => {
+    const timer = setTimeout(() => connection.abort(), SILENCE_TIMEOUT_MS);
+    return step.finally(() => clearTimeout(timer));
+  };
+  try {
+    const response = await withTimeout(open(connection.signal));
+    if (response.status === 403) throw new ForbiddenError(await response.text());
+    if (!response.ok || !response.body) throw new Error(`status ${response.status}`);
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    for (let partial = ''; ; ) {
+      const { done, value } = await withTimeout(reader.read());
+      if (done) return;
+      const lines = (partial + value).split('\n');
+      partial = lines.pop() ?? '';
+      yield* lines;
+    }
+  } finally {
+    connection.abort();
   }
+}
+
+function sleep(milliseconds: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, milliseconds));
 }

@@ -3,14 +3,37 @@ import type { ClusterView } from '../presentation/cluster-view.ts';
 import type { ExplainedGuests } from '../presentation/guest-reasons.ts';
 import type { Source } from './source.ts';
 
-/** Fetches a cluster's guests after each evaluation. After an error, the last result is kept. */
-export function useGuests(source: Source, { id, evaluated }: ClusterView) {
-  const [state, setState] = useState<{ readonly found?: ExplainedGuests; readonly error?: string }>({});
+const RETRY_MS = 5_000;
+
+interface LoadedGuests {
+  /** The last successful result, which is kept when a later request fails. */
+  readonly found?: ExplainedGuests;
+  readonly error?: string;
+}
+
+/** Loads a cluster's guests, and reloads them whenever their reports change. */
+export function useGuests(
+  source: Source,
+  { id, reportsVersion }: Pick<ClusterView, 'id' | 'reportsVersion'>,
+): LoadedGuests {
+  const [loaded, setLoaded] = useState<LoadedGuests>({});
   useEffect(() => {
-    source.guests(id).then(
-      (found) => setState({ found }),
-      (error) => setState((last) => ({ ...last, error: String(error) })),
-    );
-  }, [source, id, evaluated]);
-  return state;
+    let isCurrent = true;
+    async function load(): Promise<void> {
+      try {
+        const found = await source.guests(id);
+        if (isCurrent) setLoaded({ found });
+      } catch (error) {
+        if (!isCurrent) return;
+        const message = error instanceof Error ? error.message : String(error);
+        setLoaded((last) => ({ ...last, error: message }));
+        setTimeout(() => void load(), RETRY_MS);
+      }
+    }
+    void load();
+    return () => {
+      isCurrent = false;
+    };
+  }, [source, id, reportsVersion]);
+  return loaded;
 }

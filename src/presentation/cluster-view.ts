@@ -1,5 +1,4 @@
 import type { BlockedEntry, HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
-import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import type { LoadSeriesView } from './load-chart.ts';
 import type { NodesView } from './node-view.ts';
 
@@ -14,7 +13,9 @@ export interface ClusterView extends NodesView {
   readonly sign: Sign;
   /** The cluster's state in one sentence. */
   readonly headline: string;
-  /** The explanation below the headline. */
+  /** Everything that is wrong, worst first. The headline names the first problem. */
+  readonly problems: readonly Problem[];
+  /** What the policy or a maintenance is doing, and why. Empty if a problem makes that unknown. */
   readonly why: string;
   /** When the next evaluation is due. */
   readonly next?: string | undefined;
@@ -29,6 +30,10 @@ export interface ClusterView extends NodesView {
   /** Undefined if nothing follows the cluster over time, as with a snapshot. */
   readonly loadSeries?: LoadSeriesView | undefined;
   readonly plan?: PlanView | undefined;
+  /** The plan's ID and the approval deadline. Undefined unless the plan awaits approval. */
+  readonly approvable?: { readonly id: string; readonly expires: string } | undefined;
+  /** Changes whenever the guest reports do, which the browser fetches separately. */
+  readonly reportsVersion: string;
   /** Why guests may not migrate, the most frequent reason first. */
   readonly blocked?: readonly BlockedEntry[];
   readonly history?: HistoryView;
@@ -36,11 +41,46 @@ export interface ClusterView extends NodesView {
 }
 
 /**
- * The status icon. `Good`: nothing to do. `Working`: guests are migrating or nodes are rebooting. `Paused`:
- * nothing will happen automatically. `Asking`: a plan awaits approval. `Wrong`: the user must act. `Unknown`:
- * there is no current data.
+ * The status icon.
+ * - `Good`: the cluster is balanced, has no problems, and its status is fresh.
+ * - `Working`: guests are migrating or nodes are rebooting.
+ * - `Paused`: nothing will happen automatically.
+ * - `Asking`: a plan awaits approval.
+ * - `Warning` and `Wrong`: the worst problem is a warning, or is critical.
+ * - `Unknown`: there is no current data.
  */
-export type Sign = 'Good' | 'Working' | 'Paused' | 'Asking' | 'Wrong' | 'Unknown';
+export type Sign = 'Good' | 'Working' | 'Paused' | 'Asking' | 'Warning' | 'Wrong' | 'Unknown';
+
+/** `Critical`: something is down or has stopped. `Warning`: the cluster is at risk, or is not as specified. */
+export type Severity = 'Critical' | 'Warning';
+
+export const SEVERITY_SIGNS: Readonly<Record<Severity, Sign>> = { Critical: 'Wrong', Warning: 'Warning' };
+
+/** The kinds of problems, most urgent first. `kubectl cslb status` prints them as JSON. */
+export const PROBLEM_KINDS = [
+  'Stale',
+  'NoOperator',
+  'ClusterNotReady',
+  'NodeDown',
+  'MaintenanceStalled',
+  'MigrationFailed',
+  'MigrationSlow',
+  'PolicyNotReady',
+  'DrainStuck',
+  'RuleBroken',
+  'NoFailover',
+  'DataIncomplete',
+] as const;
+
+export interface Problem {
+  readonly kind: (typeof PROBLEM_KINDS)[number];
+  readonly severity: Severity;
+  /** A short sentence without its period, such as `pve3 is offline`. */
+  readonly title: string;
+  readonly message: string;
+  /** When the problem started, if that is known. */
+  readonly since?: string;
+}
 
 /** Whether the cluster survives the loss of a node. */
 export interface FailoverView {
@@ -60,17 +100,18 @@ export interface PolicyView {
 
 export interface PlanView {
   readonly count: number;
-  /** The predicted change in imbalance, such as `61.5% → 8.1%`. */
-  readonly effect: string | undefined;
+  /** The plan's progress, such as `1 of 2 done, imbalance 61.5% → 8.1%` or `2 of 2 failed`. */
+  readonly summary: string;
   /** The migrations that the status lists, which may be fewer than `count`. */
   readonly steps: readonly StepView[];
-  /** The plan's ID and the approval deadline. Undefined unless the plan awaits approval. */
-  readonly approvable: { readonly id: string; readonly expires: string } | undefined;
+  /** The name of the maintenance that owns the plan. Undefined for the policy's plan. */
+  readonly maintenance?: string;
 }
 
 /** A planned migration with its current state. */
 export interface StepView extends Omit<MigrationEntry, 'id' | 'state' | 'identity' | 'intentTime'> {
-  readonly state: MigrationEntry['state'] | 'Waiting' | 'Succeeded' | 'Failed';
+  readonly state: MigrationEntry['state'] | 'Waiting' | 'Succeeded' | 'Superseded' | 'Failed';
+  readonly error?: string;
 }
 
 export interface HistoryView {
@@ -86,25 +127,32 @@ export interface PastMigration extends HistoryEntry {
    * migration.
    */
   readonly undo?: string;
+  /** The name of the maintenance that requested the migration. Undefined if the policy did. */
+  readonly maintenance?: string;
 }
 
 export interface MaintenanceView {
   readonly namespace: string;
   readonly name: string;
-  readonly action: 'Reboot' | 'Drain';
+  /** The action in words, such as `reboots nodes`. */
+  readonly purpose: string;
+  readonly suspended: boolean;
   readonly sign: Sign;
   /** What the maintenance is doing or waiting for. */
   readonly message: string;
-  /** The node that is in maintenance now. */
-  readonly node: string | undefined;
   readonly nodes: readonly MaintainedNodeView[];
 }
 
-export interface MaintainedNodeView extends Pick<MaintainedNode, 'name' | 'since' | 'message'> {
+export interface MaintainedNodeView {
+  readonly name: string;
+  readonly since?: string | undefined;
+  readonly message: string | undefined;
   /** The node's state in words, such as `is draining, guests left: 3`. */
   readonly state: string;
   /** The number of completed steps, out of `steps`. */
   readonly done: number;
   readonly steps: number;
+  /** Whether the next step is in progress. */
+  readonly isActive: boolean;
   readonly isFailed: boolean;
 }

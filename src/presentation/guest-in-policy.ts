@@ -1,11 +1,9 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { StoredPolicy } from '../controllers/resources.ts';
-import { OperatorError } from '../lib/errors.ts';
 
-/** @throws OperatorError `Usage` */
-export function readVmid(text: string | undefined): number {
-  if (text !== undefined && /^[1-9]\d{2,8}$/.test(text)) return Number(text);
-  throw new OperatorError('Usage', `'${text}' is no VMID: name the guest by its number, such as 104.`);
+/** Returns a label such as `web-1 (104)`. */
+export function guestLabel({ vmid, name }: { readonly vmid: number; readonly name?: string }): string {
+  return name ? `${name} (${vmid})` : `guest ${vmid}`;
 }
 
 /** Whether a migration moves the guest, either directly or as an HA companion. */
@@ -21,7 +19,11 @@ export function concerns(
  * `qm` and `pct` only find local guests. Both tools delegate an HA guest to Proxmox HA, which also moves its
  * companions.
  */
-export function wayBack({ type, vmid, source }: HistoryEntry, { spec }: Pick<StoredPolicy, 'spec'>): string {
+export function undoCommand(
+  { type, vmid, source }: HistoryEntry,
+  policy: Pick<StoredPolicy, 'spec'> | undefined,
+): string {
   if (type === 'lxc') return `pct migrate ${vmid} ${source} --restart`;
-  return `qm migrate ${vmid} ${source} --online${spec.migration.localDisks || spec.migration.replicatedDisks ? ' --with-local-disks' : ''}`;
+  const { localDisks, replicatedDisks } = policy?.spec.migration ?? {};
+  return `qm migrate ${vmid} ${source} --online${localDisks || replicatedDisks ? ' --with-local-disks' : ''}`;
 }

@@ -30,7 +30,8 @@ export function answerFor(
   maxNamed = nodes.length,
 ): GuestAnswer {
   const { rules, haRules } = guest;
-  const others = nodes.filter(({ name }) => name !== guest.node);
+  const isStranded = nodes.some(({ name, closed }) => name === guest.node && closed === 'is offline');
+  const others = isStranded ? [] : nodes.filter(({ name }) => name !== guest.node);
   const found = [...Map.groupBy(others, (node) => obstacleAt(guest, node))].map(
     ([detail, alike]) => [detail, alike.map(({ name }) => name)] as const,
   );
@@ -43,6 +44,7 @@ export function answerFor(
     ...(isUncertain && {
       uncertainty: `Its configuration has not been read yet, so it is unknown whether ${someOf(open)} can take it.`,
     }),
+    ...(isStranded && { uncertainty: `It cannot migrate until ${guest.node} is back online.` }),
     obstacles: found.flatMap(([detail, names]) =>
       detail === undefined ? [] : { nodes: names, why: describeObstacle(detail, names, maxNamed) },
     ),

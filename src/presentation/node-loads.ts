@@ -1,8 +1,8 @@
 import type { BalancePolicyStatus, NodeEntry } from '../api/generated/balance-policy.ts';
-import type { StoredPolicy } from '../controllers/resources.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { matchesAnyGlob } from '../lib/glob.ts';
 import { isOfPlan } from '../migrations/record/migration-record.ts';
+import type { PolicyFacts } from './cluster-facts.ts';
 import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './node-view.ts';
 import { viewNodeFailover } from './view-failover.ts';
 
@@ -20,7 +20,7 @@ const ROUNDING = 0.0006;
 type NodeInPlan = NodeEntry & ReturnType<typeof planProgress> & { readonly state: NodeState };
 
 /** Returns a policy's nodes with their loads and failover verdicts, and the scales for drawing them. */
-export function viewNodes(policy: StoredPolicy, nowMs: number): NodesView {
+export function viewNodes(policy: PolicyFacts, nowMs: number): NodesView {
   const { spec, status = {} } = policy;
   const nodes = (status.nodes ?? []).map((node) => ({
     ...node,

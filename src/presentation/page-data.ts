@@ -1,21 +1,21 @@
 import type { ClusterView } from './cluster-view.ts';
 import type { ReportContents } from './guest-reasons.ts';
 
-/** Everything that the page shows at a time. The server sends all of it, and then what has changed, as lines of JSON. */
+/** Everything that the web UI shows. The server streams it as JSON lines: first in full, then the changes. */
 export interface PageState {
-  /** Where the figures come from: `Namespace lab`, `Recorded in lab.json`. */
+  /** The origin of the data, such as `Context prod, namespace lab` or `Recorded in lab.json`. */
   readonly source: string;
   readonly clusters: readonly ClusterView[];
-  /** Since when the figures are old, and why. Null, which JSON can say, when they are not. */
+  /** Set while the data cannot be refreshed. Null clears it, because JSON has no undefined. */
   readonly trouble: Trouble | null | undefined;
   /**
-   * Which right the user lacks to change the policies of each namespace, as a sentence, or null. Undefined where the page only
-   * shows.
+   * For each `permissionKey`, why the user may not change those objects, or null if they may. Undefined if the
+   * UI is read-only.
    */
   readonly rights: Readonly<Record<string, string | null>> | undefined;
 }
 
-/** The fields that have changed. A cluster that has not changed is only its id. */
+/** The fields that have changed. An unchanged cluster is sent as its ID. */
 export type PageChanges = Partial<Omit<PageState, 'clusters'>> & {
   readonly clusters?: readonly (ClusterView | string)[];
 };
@@ -25,24 +25,40 @@ export interface Trouble {
   readonly message: string;
 }
 
-/** What a person wants done. */
+export function permissionKey(kind: string, namespace: string): string {
+  return `${kind}/${namespace}`;
+}
+
+/** The actions that need only an object's namespace and name. */
+export const OBJECT_ACTIONS = [
+  'Run',
+  'Suspend',
+  'Resume',
+  'SuspendMaintenance',
+  'ResumeMaintenance',
+] as const;
+
+/** The request that a button sends. */
 export type PageAction =
   | { readonly kind: 'Approve'; readonly namespace: string; readonly name: string; readonly plan: string }
-  | { readonly kind: 'Run' | 'Suspend' | 'Resume'; readonly namespace: string; readonly name: string }
+  | { readonly kind: (typeof OBJECT_ACTIONS)[number]; readonly namespace: string; readonly name: string }
   | { readonly kind: 'StopEverything' };
 
 export interface ActionResult {
-  /** What was done, or why not, as the command line says it. */
+  /** The output of the equivalent command. */
   readonly lines: readonly string[];
   readonly isDone: boolean;
 }
 
-/** A page that needs no server. */
+/** The data embedded in a self-contained HTML file. */
 export interface SavedPage {
   readonly state: PageState;
-  /** By the id of the cluster. */
+  /** The guest reports, by cluster ID. */
   readonly guests: Readonly<Record<string, readonly ReportContents[]>>;
 }
 
-/** The header of a request with the secret. Other websites cannot set it. */
+/** The request header that carries the secret. Other websites cannot set it. */
 export const SECRET_HEADER = 'x-cslb-secret';
+
+/** How often the update stream sends an empty line, so that the browser notices a hung connection. */
+export const HEARTBEAT_MS = 5_000;

@@ -1,27 +1,27 @@
 import type { Condition } from '../api/generated/condition.ts';
 import { APPROVE_ADVICE } from '../controllers/balance-policy/status/activity.ts';
 import { findCondition } from '../controllers/conditions.ts';
-import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../controllers/resources.ts';
-
-type Conditioned = Pick<StoredPolicy | StoredCluster | StoredMaintenance, 'kind' | 'status'>;
-
-const NOUNS = { BalancePolicy: 'policy', PveCluster: 'cluster', NodeMaintenance: 'maintenance' } as const;
+import type { StoredMaintenance } from '../controllers/resources.ts';
+import type { PolicyFacts } from './cluster-facts.ts';
 
 /** Returns the Ready condition, or a placeholder if no operator has reconciled the object. */
-export function readyOf({ kind, status }: Conditioned): Pick<Condition, 'status' | 'reason' | 'message'> {
-  return (
-    findCondition(status?.conditions, 'Ready') ?? {
-      status: 'Unknown',
-      reason: 'Unseen',
-      message: `No operator has looked at this ${NOUNS[kind]} yet. Does one run, and does it watch this namespace?`,
-    }
-  );
+export function readyOf(
+  { status }: PolicyFacts | StoredMaintenance,
+  subject = 'this policy',
+): Pick<Condition, 'status' | 'reason' | 'message'> {
+  const placeholder = {
+    status: 'Unknown',
+    reason: 'Unseen',
+    message: notReconciledMessage(subject),
+  } as const;
+  return findCondition(status?.conditions, 'Ready') ?? placeholder;
 }
 
-/**
- * Returns the Ready message without its trailing kubectl command, because callers offer an easier way to
- * approve.
- */
-export function whyOf(policy: StoredPolicy): string {
+export function notReconciledMessage(subject: string): string {
+  return `No operator has looked at ${subject} yet. Check that one is running and watches this namespace.`;
+}
+
+/** Returns the Ready message without its trailing kubectl command. Callers offer an easier way to approve. */
+export function readyMessage(policy: PolicyFacts): string {
   return readyOf(policy).message.split(` ${APPROVE_ADVICE} `)[0] ?? '';
 }

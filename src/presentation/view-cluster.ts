@@ -1,8 +1,17 @@
 import { stringify } from 'yaml';
-import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../controllers/resources.ts';
-import { objectKey } from '../kubernetes/kubernetes-object.ts';
+import { frozenPlan } from '../controllers/balance-policy/evaluation/approval.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../controllers/resources.ts';
+import { policyOf } from '../controllers/stored-policy.ts';
 import { parseDuration } from '../lib/duration.ts';
-import { headlineOf, headlineWithoutPolicy } from './cluster-headline.ts';
+import { formatTime } from '../lib/timestamp.ts';
+import {
+  type ClusterFacts,
+  groupByCluster,
+  type PolicyFacts,
+  type StoredClusterFacts,
+  type VisibleObjects,
+} from './cluster-facts.ts';
+import { summarizeCluster } from './cluster-headline.ts';
 import type { ClusterView, PolicyView } from './cluster-view.ts';
 import { viewNodes } from './node-loads.ts';
 import { viewFailover } from './view-failover.ts';
@@ -10,75 +19,61 @@ import { viewLoadSeries } from './view-load-series.ts';
 import { viewMaintenance } from './view-maintenance.ts';
 import { viewHistory, viewPlan } from './view-migrations.ts';
 
-/** The objects that the user may read. */
-export interface SeenObjects {
-  readonly policies: readonly StoredPolicy[];
-  readonly clusters: readonly StoredCluster[];
-  readonly maintenances: readonly StoredMaintenance[];
-}
-
 /** Returns a view for each policy and for each cluster without a policy, sorted by name. */
-export function viewClusters(
-  { policies, clusters, maintenances }: SeenObjects,
-  now: number,
-): readonly ClusterView[] {
-  const refersTo = (object: StoredPolicy | StoredMaintenance) =>
-    `${object.metadata.namespace}/${object.spec.clusterRef.name}`;
-  const maintained = (key: string) => maintenances.filter((each) => refersTo(each) === key);
-  const known = new Map(clusters.map((cluster) => [objectKey(cluster), cluster]));
-  const balanced = new Set(policies.map(refersTo));
-  const views = [
-    ...policies.map((policy) =>
-      viewPolicy(policy, known.get(refersTo(policy)), maintained(refersTo(policy)), now),
-    ),
-    ...clusters
-      .filter((cluster) => !balanced.has(objectKey(cluster)))
-      .map((cluster) => viewUnbalanced(cluster, maintained(objectKey(cluster)))),
-  ];
+export function viewClusters(objects: VisibleObjects, now: number): readonly ClusterView[] {
+  const views = groupByCluster(objects).map((facts) => viewStoredCluster(facts, now));
   return withoutNamesakes(views).toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
 }
 
-export function viewPolicy(
-  policy: StoredPolicy,
-  cluster: StoredCluster | undefined,
-  maintenances: readonly StoredMaintenance[],
-  now: number,
-): ClusterView {
-  const { spec, status = {} } = policy;
-  const { name } = spec.clusterRef;
-  const maintained = maintenances.map(viewMaintenance);
+function viewStoredCluster(facts: StoredClusterFacts, now: number): ClusterView {
+  const { id, policy, reports } = facts;
+  const view = viewCluster(facts, now);
+  const showsPolicyPlan = view.plan !== undefined && view.plan.maintenance === undefined;
   return {
-    id: `policy/${objectKey(policy)}`,
+    ...view,
+    id,
+    reportsVersion: reports.map(({ metadata }) => metadata.resourceVersion).join(),
+    approvable: policy && showsPolicyPlan ? approvablePlan(policy, now) : undefined,
+  };
+}
+
+/** Builds the part of a view that is the same with and without Kubernetes. */
+export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView, 'id' | 'reportsVersion'> {
+  const { name, policy, maintenances } = facts;
+  const view = {
     name,
-    ...headlineOf(name, policy, cluster, maintained),
-    next: status.nextEvaluationTime,
+    ...summarizeCluster(facts, now),
+    plan: viewPlan(facts),
+    maintenances: maintenances.map(viewMaintenance),
+    ...((policy || maintenances.length > 0) && { history: viewHistory(facts) }),
+  };
+  if (!policy) return { ...view, scales: [], nodes: [] };
+  const { status = {} } = policy;
+  return {
+    ...view,
+    next: dueEvaluation(policy),
     failover: viewFailover(policy, now),
-    policy: viewSettings(policy),
+    policy: viewSettings(policy, name),
     evaluated: status.lastEvaluationTime,
     ...viewNodes(policy, now),
-    loadSeries: viewLoadSeries(status, parseDuration(spec.interval) ?? 0),
-    plan: viewPlan(policy, maintenances, now),
+    loadSeries: viewLoadSeries(status, parseDuration(policy.spec.interval) ?? 0),
     blocked: status.plan?.blocked ?? [],
-    history: viewHistory(policy),
-    maintenances: maintained,
   };
 }
 
-function viewUnbalanced(cluster: StoredCluster, maintenances: readonly StoredMaintenance[]): ClusterView {
-  const { name } = cluster.metadata;
-  const maintained = maintenances.map(viewMaintenance);
-  return {
-    id: `cluster/${objectKey(cluster)}`,
-    name,
-    ...headlineWithoutPolicy(name, cluster, maintained),
-    scales: [],
-    nodes: [],
-    maintenances: maintained,
-  };
+/** Returns the time of the next evaluation, or undefined while a run postpones it. */
+function dueEvaluation({ status }: PolicyFacts): string | undefined {
+  return status?.activity === 'Migrating' ? undefined : status?.nextEvaluationTime;
 }
 
-function viewSettings({ apiVersion, kind, metadata, spec }: StoredPolicy): PolicyView {
-  const { namespace, name } = metadata;
+function approvablePlan(policy: StoredPolicy, now: number): ClusterView['approvable'] {
+  const frozen = policy.spec.suspend ? undefined : frozenPlan(policyOf(policy), now);
+  return frozen && { id: frozen.plan.id, expires: formatTime(frozen.expires) };
+}
+
+function viewSettings({ metadata, spec }: PolicyFacts, clusterName: string): PolicyView {
+  const { apiVersion, kind } = BALANCE_POLICIES;
+  const { namespace = '', name = clusterName } = metadata ?? {};
   const place = namespace === '' ? {} : { namespace };
   return {
     namespace,

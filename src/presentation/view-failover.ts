@@ -1,6 +1,6 @@
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
 import { findCondition } from '../controllers/conditions.ts';
-import type { StoredPolicy } from '../controllers/resources.ts';
+import type { PolicyFacts } from './cluster-facts.ts';
 import type { FailoverView } from './cluster-view.ts';
 import type { NodeFailoverView } from './node-view.ts';
 
@@ -10,13 +10,10 @@ const ANSWERS = { True: 'Yes', False: 'No', Unknown: 'Unknown' } as const;
 const MAX_DELAY_MS = 900_000;
 
 /** The operator's failover verdict, unless it is outdated. Undefined if the policy asks for none. */
-export function viewFailover(
-  { metadata, spec, status }: StoredPolicy,
-  now: number,
-): FailoverView | undefined {
+export function viewFailover({ metadata, spec, status }: PolicyFacts, now: number): FailoverView | undefined {
   if (spec.placement.failures === undefined) return undefined;
   const condition = findCondition(status?.conditions, 'SurvivesNodeLoss');
-  if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata.generation ?? 0)) {
+  if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata?.generation ?? 0)) {
     return { answer: 'Unknown', message: 'The operator has not evaluated this version of the policy yet.' };
   }
   if (condition.status !== 'Unknown' && now - Date.parse(status?.nextEvaluationTime ?? '') > MAX_DELAY_MS) {
@@ -35,7 +32,7 @@ export function failoverHeadline({ answer, message }: FailoverView): string {
 
 /** Returns the verdict on losing one node. It is unknown unless the latest evaluation produced it. */
 export function viewNodeFailover(
-  policy: StoredPolicy,
+  policy: PolicyFacts,
   { role, failover }: NodeEntry,
   now: number,
 ): NodeFailoverView | undefined {
@@ -52,9 +49,9 @@ export function viewNodeFailover(
   return { answer: ANSWERS[survives], ...details };
 }
 
-function hasCurrentVerdicts({ metadata, status }: StoredPolicy, now: number): boolean {
+function hasCurrentVerdicts({ metadata, status }: PolicyFacts, now: number): boolean {
   const condition = findCondition(status?.conditions, 'SurvivesNodeLoss');
-  if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata.generation ?? 0))
+  if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata?.generation ?? 0))
     return false;
   // A failed evaluation keeps the previous `status.nodes`, but removes `nextEvaluationTime`.
   const due = status?.nextEvaluationTime;

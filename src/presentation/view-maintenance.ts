@@ -1,8 +1,9 @@
-import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { findCondition } from '../controllers/conditions.ts';
 import type { StoredMaintenance } from '../controllers/resources.ts';
-import type { MaintainedNodeView, MaintenanceView, Sign } from './cluster-view.ts';
+import { type MaintainedNodeView, type MaintenanceView, SEVERITY_SIGNS, type Sign } from './cluster-view.ts';
+import { maintenanceProblems } from './problems/condition-problems.ts';
 import { readyOf } from './readiness.ts';
 
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {
@@ -10,49 +11,53 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
   return {
     namespace: metadata.namespace,
     name: metadata.name,
-    action: spec.action,
+    purpose: rebootsNodes(spec.action) ? 'reboots nodes' : 'keeps a node empty',
+    suspended: spec.suspend,
     sign: signOf(maintenance),
-    message: readyOf(maintenance).message,
-    node: status.node,
-    nodes: (status.nodes ?? []).map((node) => viewNode(node, rebootsNodes(spec.action) ? 4 : 1)),
+    message: readyOf(maintenance, 'this maintenance').message,
+    nodes: (status.nodes ?? []).map((node) => viewNode(node, spec)),
   };
 }
 
-function signOf({ spec, status = {} }: StoredMaintenance): Sign {
-  if (findCondition(status.conditions, 'Stalled')?.status === 'True') return 'Wrong';
+function signOf(maintenance: StoredMaintenance): Sign {
+  const { spec, status = {} } = maintenance;
+  const [problem] = maintenanceProblems(maintenance);
+  if (problem) return SEVERITY_SIGNS[problem.severity];
   if (status.node !== undefined) return 'Working';
   if (spec.suspend) return 'Paused';
   return findCondition(status.conditions, 'Complete')?.status === 'True' ? 'Good' : 'Paused';
 }
 
-const STATES: Readonly<Record<MaintainedNode['state'], string>> = {
-  Waiting: 'waits',
-  Draining: 'is being emptied',
-  Drained: 'is empty',
-  Rebooting: 'reboots',
-  Settling: 'has booted',
-  Returning: 'gets its guests back',
-  Done: 'is done',
-  Failed: 'has failed',
+/** Each state's label, and how many steps precede it. The steps are drain, reboot, settle and return. */
+const STATES: Readonly<Record<MaintainedNode['state'], { readonly label: string; readonly done: number }>> = {
+  Waiting: { label: 'is waiting', done: 0 },
+  Draining: { label: 'is draining', done: 0 },
+  Drained: { label: 'is drained', done: 1 },
+  Rebooting: { label: 'is rebooting', done: 1 },
+  Settling: { label: 'has booted', done: 2 },
+  Returning: { label: 'is getting its guests back', done: 3 },
+  Done: { label: 'was rebooted', done: 4 },
+  Failed: { label: 'has failed', done: 0 },
 };
 
-/** How many steps of a reboot are behind a node: it is emptied, reboots, settles, and gets its guests back. A drain has the first. */
-const STEPS_BEHIND: Readonly<Partial<Record<MaintainedNode['state'], number>>> = {
-  Drained: 1,
-  Rebooting: 1,
-  Settling: 2,
-  Returning: 3,
-  Done: 4,
-};
-
-function viewNode(node: MaintainedNode, steps: number): MaintainedNodeView {
-  const { state, guestsLeft } = node;
-  const left = state === 'Draining' && guestsLeft !== undefined ? `, guests left: ${guestsLeft}` : '';
+function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNodeView {
+  const { name, state, since, message, guestsLeft, doneTime } = node;
+  const view = { name, message, isFailed: state === 'Failed', isActive: false };
+  if (state === 'Done' && doneTime === undefined)
+    return { ...view, state: 'needs no reboot', done: 0, steps: 0 };
+  const steps = stepCount(spec);
+  const { label, done } = STATES[state];
   return {
-    ...node,
-    state: `${STATES[state]}${left}`,
-    done: Math.min(steps, STEPS_BEHIND[state] ?? 0),
+    ...view,
+    state: state === 'Draining' && guestsLeft !== undefined ? `${label}, guests left: ${guestsLeft}` : label,
+    done: Math.min(steps, done),
     steps,
-    isFailed: state === 'Failed',
+    isActive: done < steps && !['Waiting', 'Drained', 'Failed'].includes(state),
+    ...(state !== 'Waiting' && { since: state === 'Done' ? doneTime : since }),
   };
+}
+
+function stepCount({ action, afterwards }: NodeMaintenanceSpec): number {
+  if (!rebootsNodes(action)) return 1;
+  return afterwards === 'Return' ? 4 : 3;
 }

@@ -1,59 +1,111 @@
-import type { HistoryEntry } from '../api/generated/balance-policy.ts';
-import { frozenPlan } from '../controllers/balance-policy/evaluation/approval.ts';
-import type { StoredMaintenance, StoredPolicy } from '../controllers/resources.ts';
-import { policyOf } from '../controllers/stored-policy.ts';
-import { formatTime } from '../lib/timestamp.ts';
+import type { BalancePolicyStatus, HistoryEntry } from '../api/generated/balance-policy.ts';
+import type { StoredMaintenance } from '../controllers/resources.ts';
+import { countOf, present } from '../lib/listing.ts';
 import { isOfPlan } from '../migrations/record/migration-record.ts';
-import type { HistoryView, PlanView, StepView } from './cluster-view.ts';
-import { concerns, wayBack } from './guest-in-policy.ts';
+import type { ClusterFacts } from './cluster-facts.ts';
+import type { HistoryView, PastMigration, PlanView, StepView } from './cluster-view.ts';
+import { concerns, undoCommand } from './guest-in-policy.ts';
 
-/** The present plan with what has become of each migration. Undefined when nothing is planned or under way. */
-export function viewPlan(
-  policy: StoredPolicy,
-  maintenances: readonly StoredMaintenance[],
-  now: number,
-): PlanView | undefined {
-  const { plan, migrations: own = [], history = [], imbalance } = policy.status ?? {};
-  const migrations = [...own, ...maintenances.flatMap(({ status }) => status?.migrations ?? [])];
+type Owners = Pick<ClusterFacts, 'policy' | 'maintenances'>;
+
+/** Returns the status of every object that migrates guests in the cluster. */
+export function statusesOf({ policy, maintenances }: Owners) {
+  return [policy, ...maintenances].flatMap((owner) => owner?.status ?? []);
+}
+
+/** Returns the finished migrations of the policy and of all maintenances, newest first. */
+export function clusterHistory({ policy, maintenances }: Owners): readonly PastMigration[] {
+  return [
+    ...(policy?.status?.history ?? []),
+    ...maintenances.flatMap(({ metadata, status }) =>
+      (status?.history ?? []).map((entry) => ({ ...entry, maintenance: metadata.name })),
+    ),
+  ].toSorted((a, b) => Date.parse(b.endTime) - Date.parse(a.endTime));
+}
+
+/**
+ * Returns the current plan with the state of each migration, or undefined if there is none. A maintenance's
+ * plan replaces the policy's, which cannot run meanwhile.
+ */
+export function viewPlan({ policy, maintenances }: Owners): PlanView | undefined {
+  const { status = {} } = policy ?? {};
+  const maintenance =
+    maintenances.find((each) => each.status?.migrations?.length) ??
+    maintenances.find((each) => each.status?.node !== undefined);
+  const plan = maintenance && !status.migrations?.length ? maintenancePlan(maintenance) : policyPlan(status);
+  return plan.steps.length === 0 ? undefined : plan;
+}
+
+function policyPlan({ plan, migrations = [], history = [], imbalance }: BalancePolicyStatus): PlanView {
   const planned = plan?.migrations ?? [];
   const ended = plan === undefined ? [] : history.filter((entry) => isOfPlan(entry, plan.id));
-  // Some migrations under way are of no plan that is known: their record was lost, or the plan is an earlier one.
-  const others = migrations.filter((entry) => !planned.some(({ vmid }) => vmid === entry.vmid));
-  const steps: readonly StepView[] = [
-    ...others,
-    ...planned.map((entry) => {
-      const isSame = ({ vmid }: Pick<HistoryEntry, 'vmid'>) => vmid === entry.vmid;
-      const running = migrations.find(isSame);
-      return running
-        ? { ...entry, ...running, reason: entry.reason }
-        : { ...entry, state: stateAfter(ended.find(isSame)) };
+  // A migration in flight may belong to an earlier plan, or may have been adopted after its record was lost.
+  const unplanned = migrations.filter((entry) => !planned.some(({ vmid }) => vmid === entry.vmid));
+  const steps = [
+    ...unplanned,
+    ...planned.map((entry): StepView => {
+      const finished = ended.find(({ vmid }) => vmid === entry.vmid);
+      const started =
+        migrations.find(({ vmid }) => vmid === entry.vmid) ?? (finished && finishedStep(finished));
+      return { ...entry, state: 'Waiting', ...started, reason: entry.reason };
     }),
   ];
-  if (steps.length === 0) return undefined;
-  const frozen = policy.spec.suspend ? undefined : frozenPlan(policyOf(policy), now);
-  const { predictedImbalance: after } = plan ?? {};
+  const count = Math.max(steps.length, (plan?.migrationCount ?? 0) + unplanned.length);
   const before = imbalance?.value;
+  const after = plan?.predictedImbalance;
   return {
-    count: Math.max(steps.length, (plan?.migrationCount ?? 0) + others.length),
-    effect: before === undefined || after === undefined ? undefined : `${before} → ${after}`,
+    count,
     steps,
-    approvable: frozen && { id: frozen.plan.id, expires: formatTime(frozen.expires) },
+    summary: summarize(steps, count, before && after && `imbalance ${before} → ${after}`),
   };
 }
 
-function stateAfter(ended: HistoryEntry | undefined): StepView['state'] {
-  if (ended === undefined) return 'Waiting';
-  return ended.outcome === 'Succeeded' ? 'Succeeded' : 'Failed';
+/** A maintenance stores no plan, so this lists its migrations for the current node and counts the rest. */
+function maintenancePlan({ metadata, status = {} }: StoredMaintenance): PlanView {
+  const { migrations = [], history = [], nodes = [] } = status;
+  const node = nodes.find(({ name, state }) => name === status.node && state !== 'Waiting');
+  const isReturning = node?.state === 'Returning';
+  const startedAt = Date.parse((isReturning ? undefined : node?.drainTime) ?? node?.since ?? '');
+  const ended = history.filter(
+    ({ source, target, endTime }) =>
+      (isReturning ? target : source) === node?.name && Date.parse(endTime) >= startedAt,
+  );
+  const attempts = [...migrations, ...ended.map(finishedStep)];
+  const steps = attempts.filter((step) => attempts.find(({ vmid }) => vmid === step.vmid) === step);
+  const listed = (node?.guests ?? []).filter(({ vmid }) => steps.some((step) => concerns(vmid, step)));
+  const count =
+    steps.length + Math.max(0, (node?.guestsLeft ?? 0) - Math.max(listed.length, migrations.length));
+  return { count, steps, summary: summarize(steps, count), maintenance: metadata.name };
 }
 
-export function viewHistory(policy: StoredPolicy): HistoryView {
-  const { history = [], totals } = policy.status ?? {};
-  const counted = history.filter(({ outcome }) => ['Succeeded', 'Failed', 'Refused'].includes(outcome));
+function finishedStep({ outcome, message, ...entry }: HistoryEntry): StepView {
+  if (outcome === 'Succeeded' || outcome === 'Superseded') return { ...entry, state: outcome };
+  return { ...entry, state: 'Failed', error: message ?? outcome };
+}
+
+/** @param forecast The plan's predicted effect, which no longer holds once a migration goes differently. */
+function summarize(steps: readonly StepView[], count: number, forecast?: string): string {
+  const countIn = (wanted: StepView['state']) => steps.filter(({ state }) => state === wanted).length;
+  const done = countIn('Succeeded');
+  const deviations = present([
+    countIn('Failed') > 0 && `${countIn('Failed')} of ${count} failed`,
+    countIn('Superseded') > 0 && `${countIn('Superseded')} superseded`,
+  ]);
+  if (deviations.length > 0) return present([...deviations, done > 0 && `${done} done`]).join(', ');
+  return present([done === 0 ? countOf(count, 'migration') : `${done} of ${count} done`, forecast]).join(
+    ', ',
+  );
+}
+
+export function viewHistory(owners: Owners): HistoryView {
+  const { history: own = [], totals } = owners.policy?.status ?? {};
+  const counted = own.filter(({ outcome }) => ['Succeeded', 'Failed', 'Refused'].includes(outcome));
+  const history = clusterHistory(owners);
   const succeeded = history.filter(({ outcome }) => outcome === 'Succeeded');
   return {
     entries: history.map((entry) => {
       const isLast = succeeded.find((other) => concerns(entry.vmid, other)) === entry;
-      return isLast ? { ...entry, undo: wayBack(entry, policy) } : entry;
+      return isLast ? { ...entry, undo: undoCommand(entry, owners.policy) } : entry;
     }),
     forgotten: Math.max(0, (totals?.succeeded ?? 0) + (totals?.failed ?? 0) - counted.length),
   };

@@ -182,7 +182,7 @@ describe('kubectl cslb, with an operator at work,', () => {
     expect(screen).to.match(/\nqemu\/101 .*pve1 → pve2 .*%/);
   });
 
-  it('resumes many policies and maintenances with the two commands that it prints', async () => {
+  it('resumes many policies and maintenances with the one command that it prints', async () => {
     const names = Array.from({ length: 11 }, (_, index) => `many-${index}`);
     for (const name of names) {
       await lab.addPolicy(name, { mode: 'DryRun' });
@@ -191,7 +191,7 @@ describe('kubectl cslb, with an operator at work,', () => {
     }
     const [, printed = ''] = (await answer('editor', 'stop --all')).split('Resume each of them later:\n');
     const commands = printed.trimEnd().split('\n');
-    expect(commands).to.have.lengthOf(2);
+    expect(commands).to.have.lengthOf(1);
     for (const command of commands) await paste('editor', command);
     const suspended = ['get', 'bpol,nmaint', '--output=jsonpath={.items[*].spec.suspend}'];
     expect(new Set((await lab.kubectl(suspended)).split(' '))).to.deep.equal(new Set(['false']));

@@ -65,7 +65,7 @@ describe('the page, in a real browser,', () => {
     await headline(page, 'lab is not balanced.');
     expect(faults).to.deep.equal([]);
     expect(await shown.close()).to.equal(0);
-    await page.getByText(/^Old figures, since \d\d:\d\d\.$/).waitFor();
+    await page.getByText(/^Stale data since \d\d:\d\d\.$/).waitFor();
     await page.close();
   });
 
@@ -90,8 +90,9 @@ describe('the page, in a real browser,', () => {
 
   it('speaks of no policy where a cluster has none', async () => {
     const metadata = { namespace: 'proxmox', name: 'lab', uid: 'c', resourceVersion: '1' };
+    const status = { conditions: [{ type: 'Ready', status: 'True', reason: 'Succeeded' }] };
     // Only what the page reads.
-    const cluster = { kind: 'PveCluster', metadata, status: {} } as unknown as StoredCluster;
+    const cluster = { kind: 'PveCluster', metadata, status } as unknown as StoredCluster;
     const clusters = viewClusters({ policies: [], clusters: [cluster], maintenances: [] }, Date.now());
     const state = { source: 'A test', clusters, trouble: null, rights: {} };
     writeFileSync(join(folder, 'alone.html'), savedDocument(await pageAssets(), { state, guests: {} }));
@@ -111,7 +112,7 @@ describe('the page, in a real browser,', () => {
 
     await page.getByRole('img', { name: 'Memory: 5 of 99 nodes are well above the rest' }).waitFor();
     await page.getByRole('rowheader', { name: 'pve042 offline' }).waitFor();
-    await page.getByText('The operator has not looked at this cluster since.').waitFor();
+    await page.getByText('No operator has looked at this policy yet.').waitFor();
     await page.getByRole('searchbox').fill('prod');
     const found = page.getByRole('list', { name: 'Guests' });
     await found.getByText('web-100', { exact: true }).waitFor();
@@ -152,7 +153,7 @@ describe('the page, in a real browser,', () => {
       const { page, faults } = await openAs('editor');
       await headline(page, 'lab has a plan for you: 1 migration.');
       const step = page.getByRole('listitem').filter({ hasText: 'guest-101' });
-      expect(await step.textContent()).to.match(/pve1 → pve2.*to come.*pve1 weighs/);
+      expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 weighs/);
       expect(await accessibilityFaults(page)).to.deep.equal([]);
 
       await page.getByRole('button', { name: 'Approve the plan' }).press('Enter');
@@ -215,10 +216,10 @@ describe('the page, in a real browser,', () => {
       const { page } = await openAs('viewer');
       await headline(page, /suspended/);
       await lab.killApiServer();
-      await page.getByText('Kubernetes does not answer.').waitFor({ timeout: 120_000 });
-      await page.getByText(/^Old figures, since \d\d:\d\d\.$/).waitFor();
+      await page.getByText('The Kubernetes API server does not respond.').waitFor({ timeout: 120_000 });
+      await page.getByText(/^Stale data since \d\d:\d\d\.$/).waitFor();
       await lab.restartApiServer();
-      await page.getByText('Old figures').waitFor({ state: 'hidden', timeout: 120_000 });
+      await page.getByText('Stale data').waitFor({ state: 'hidden', timeout: 120_000 });
       await lab.patch(BALANCE_POLICIES, 'lab', { spec: { suspend: false } });
       await headline(page, /^lab(?!.*suspended)/);
     });

@@ -7,8 +7,8 @@ import { policyCommand, reportOf, titleOf } from './policy-command.ts';
 
 export const approve = policyCommand({
   name: 'approve',
-  about: `Lets the plan run that waits for approval, once. \`kubectl cslb plan\` shows it.`,
-  options: { plan: { value: 'ID', help: 'approve only this plan; default: the one that waits' } },
+  about: `Approves the pending plan for one run. \`kubectl cslb plan\` shows it.`,
+  options: { plan: { value: 'ID', help: 'approve only this plan; default: the pending one' } },
   examples: ['approve', 'approve lab --plan 1-31fe5a8bf287'],
   async answer({ policies, values, io, commandFor }) {
     const policy = await policies.one();

@@ -1,34 +1,46 @@
-import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../controllers/resources.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
+import type { PastMigration } from '../../presentation/cluster-view.ts';
 import { DAY_MS, durationOf } from '../../presentation/relative-time.ts';
+import { clusterHistory } from '../../presentation/view-migrations.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import { outcomeOf } from '../terminal/migration-table.ts';
 import type { Style } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf } from '../terminal/table.ts';
-import { answerEach, policyCommand } from './policy-command.ts';
+import { unreadableNotes } from './cluster-reader.ts';
+import { joinSections, policyCommand, reportOf, titleOf } from './policy-command.ts';
 
 export const history = policyCommand({
   name: 'history',
-  about: `Lists the migrations of a policy that have ended, the newest last. The policy remembers as many as its \`historyLimit\` says.
+  about: `Lists the finished migrations of policies and maintenances, newest last. A policy keeps \`historyLimit\` entries.
 Times are those of the Proxmox VE cluster, in UTC.`,
   options: {
     since: { value: 'DURATION', help: 'only those that ended in this time, such as 7d or 12h; default: all' },
   },
   examples: ['history --since 7d', 'history lab --output json'],
-  async answer({ policies, values, io, style }) {
+  async answer({ clusters, values, io, style }) {
     const since = values.since === undefined ? 0 : io.clock.now() - durationIn(values.since);
-    return answerEach(await policies.all(), style, ({ status }) => {
-      const ended = (status?.history ?? []).filter(({ endTime }) => Date.parse(endTime) >= since);
-      return { lines: historyLines(ended, style), report: { history: ended } };
-    });
+    const all = await clusters.withMaintenances();
+    const isWanted = ({ endTime }: PastMigration) => Date.parse(endTime) >= since;
+    const report = (object: StoredPolicy | StoredMaintenance) =>
+      reportOf(object, { history: (object.status?.history ?? []).filter(isWanted) });
+    const sections = all.map((facts) => ({
+      title: facts.policy ? titleOf(facts.policy) : `PveCluster ${facts.name}`,
+      lines: historyLines(clusterHistory(facts).filter(isWanted), style),
+    }));
+    return {
+      lines: [...joinSections(sections, style), ...unreadableNotes(all)],
+      reports: all.flatMap(({ policy }) => policy ?? []).map(report),
+      maintenances: [...new Set(all.flatMap(({ maintenances }) => maintenances))].map(report),
+    };
   },
 });
 
 /** @param ended Finished migrations, newest first. */
-function historyLines(ended: readonly HistoryEntry[], style: Style): readonly string[] {
+function historyLines(ended: readonly PastMigration[], style: Style): readonly string[] {
   if (ended.length === 0) return ['No migration has ended in this time.'];
-  const columns: readonly (ItemColumn<HistoryEntry> | false)[] = [
+  const columns: readonly (ItemColumn<PastMigration> | false)[] = [
     { title: 'ENDED', cell: ({ endTime }) => endTime.slice(0, 16).replace('T', ' ') },
     GUEST,
     NAME,
@@ -39,6 +51,10 @@ function historyLines(ended: readonly HistoryEntry[], style: Style): readonly st
       title: 'DOWNTIME',
       align: 'right',
       cell: ({ downtime = '-' }) => downtime,
+    },
+    ended.some(({ maintenance }) => maintenance) && {
+      title: 'MAINTENANCE',
+      cell: ({ maintenance = '-' }) => maintenance,
     },
   ];
   return tableOf(ended.toReversed(), columns, style, ({ outcome, message }) =>

@@ -3,7 +3,7 @@ import type { Program } from '../command-line.ts';
 
 export const KUBECTL_CSLB: Program = {
   name: 'kubectl cslb',
-  purpose: 'shows and steers how the operator balances Proxmox VE clusters',
+  purpose: 'shows and controls how the operator balances Proxmox VE clusters',
 };
 
 /** The subcommands of `kubectl cslb`, in the order of its help. */
@@ -13,43 +13,43 @@ export const KUBECTL_COMMANDS = commandEntries({
     load: async () => (await import('../init/kubectl-init.ts')).kubectlInit,
   },
   status: {
-    summary: 'shows what the policies do, the load of the nodes and the migrations',
+    summary: 'shows problems, node loads and migrations',
     load: async () => (await import('./status.ts')).status,
   },
   ui: {
-    summary: 'shows all of it in a browser, live, with buttons to steer it',
+    summary: 'opens the web UI',
     load: async () => (await import('./ui.ts')).ui,
   },
   why: {
-    summary: 'says why a guest is migrated, or why it stays',
+    summary: 'explains why a guest is migrated, or why it stays',
     load: async () => (await import('./why.ts')).why,
   },
   plan: {
-    summary: 'shows the present plan, and which guests may not migrate',
+    summary: 'shows the current plan, and which guests may not migrate',
     load: async () => (await import('./present-plan.ts')).presentPlan,
   },
   check: {
-    summary: 'says whether the guests run again if a node is lost',
+    summary: 'reports whether the cluster survives a node loss',
     load: async () => (await import('./check.ts')).check,
   },
   history: {
-    summary: 'lists the migrations that have ended',
+    summary: 'lists finished migrations',
     load: async () => (await import('./history.ts')).history,
   },
   approve: {
-    summary: 'lets the plan run that waits for approval',
+    summary: 'approves the pending plan',
     load: async () => (await import('./approve.ts')).approve,
   },
   run: {
-    summary: 'evaluates the cluster at once',
+    summary: 'evaluates the cluster immediately',
     load: async () => (await import('./run.ts')).run,
   },
   suspend: {
-    summary: 'keeps a policy from beginning migrations',
+    summary: 'suspends a policy or a maintenance',
     load: async () => (await import('./suspension.ts')).suspend,
   },
   resume: {
-    summary: 'resumes a suspended policy',
+    summary: 'resumes a policy, a maintenance, or everything',
     load: async () => (await import('./suspension.ts')).resume,
   },
   stop: {
@@ -57,7 +57,7 @@ export const KUBECTL_COMMANDS = commandEntries({
     load: async () => (await import('./stop.ts')).stop,
   },
   undo: {
-    summary: 'says how to migrate a guest back',
+    summary: 'prints the command that migrates a guest back',
     load: async () => (await import('./undo.ts')).undo,
   },
 });

@@ -32,6 +32,9 @@ export const KUBERNETES_OPTIONS = {
 const MANAGER = 'cslb';
 
 export interface CommandClient extends ApiClient {
+  /** The name of the kubeconfig context. Undefined if a pod's ServiceAccount is used. */
+  readonly context: string | undefined;
+  readonly server: string;
   /** Gives up ownership of the fields that this command changed. See `disownFields`. */
   disown(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void>;
   /** Whether the user has an RBAC permission. */
@@ -75,6 +78,8 @@ export async function withKubernetes<T>(
   const exchange = createApiExchange(options);
   const client: CommandClient = {
     ...createApiClient(options),
+    context: kubeConfig.context,
+    server: kubeConfig.server,
     disown: (kind, object, signal) => disownFields(exchange, kind, object, MANAGER, signal),
     may: (right, signal) => hasRight(exchange, right, signal),
   };

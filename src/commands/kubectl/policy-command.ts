@@ -1,6 +1,6 @@
 import type { ExplainedGuests } from '../../balancing/explained-guests.ts';
 import { readReports } from '../../controllers/guest-report/report-contents.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../controllers/resources.ts';
 import type { KubernetesObject } from '../../kubernetes/kubernetes-object.ts';
 import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
 import { usageError } from '../../lib/errors.ts';
@@ -14,6 +14,7 @@ import {
 } from '../option-table.ts';
 import { type Style, styleFor } from '../terminal/style.ts';
 import { printable, wrapText } from '../terminal/table.ts';
+import { type ClusterReader, createClusterReader } from './cluster-reader.ts';
 import { KUBERNETES_OPTIONS, withKubernetes } from './kubernetes-options.ts';
 import { createObjects, createPolicies, listGuestReports, type Objects, type Policies } from './objects.ts';
 
@@ -30,6 +31,9 @@ export interface PolicyRequest<T extends OptionTable> {
   readonly values: OptionValues<T>;
   /** The policies that the command line selects. */
   readonly policies: Policies;
+  /** The POLICY argument, if it was given. */
+  readonly policyName: string | undefined;
+  readonly clusters: ClusterReader;
   /**
    * Accesses the objects of a kind. `Here` is the context's namespace and `Everywhere` is all namespaces.
    * `--namespace` overrides both.
@@ -42,7 +46,7 @@ export interface PolicyRequest<T extends OptionTable> {
   /** Sanitizes untrusted text and wraps it to the terminal's width. */
   wrap(text: string): readonly string[];
   /** Returns a command that can be pasted, such as `kubectl cslb approve lab --namespace proxmox`. */
-  commandFor(subcommand: string, policy: StoredPolicy): string;
+  commandFor(subcommand: string, object: StoredPolicy | StoredMaintenance): string;
   /** The `--context` and `--kubeconfig` options to repeat in printed commands, each with a leading space. */
   readonly clusterOptions: string;
 }
@@ -107,18 +111,21 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
         io,
         (client, namespace) => {
           const { signal } = new AbortController();
+          const scope = access['all-namespaces'] ? undefined : namespace;
           return definition.answer({
             guest: given[words.indexOf('GUEST')],
             values,
-            policies: createPolicies(client, access['all-namespaces'] ? undefined : namespace, policyName),
+            policies: createPolicies(client, scope, policyName),
+            policyName,
+            clusters: createClusterReader(client, scope, policyName),
             objects: (kind, where) =>
               createObjects(client, kind, where === 'Here' ? namespace : access.namespace),
             guestsOf: async ({ metadata }) => readReports(await listGuestReports(client, metadata, signal)),
             io,
             style: styleFor(io),
             wrap: (text) => wrapText(printable(text), io.screenSize().columns - 1),
-            commandFor: (subcommand, { metadata }) =>
-              `kubectl cslb ${subcommand} ${metadata.name} --namespace ${metadata.namespace}${clusterOptions}`,
+            commandFor: (subcommand, { kind, metadata }) =>
+              `kubectl cslb ${subcommand} ${kind === 'NodeMaintenance' ? '--maintenance ' : ''}${metadata.name} --namespace ${metadata.namespace}${clusterOptions}`,
             clusterOptions,
           });
         },
@@ -139,13 +146,21 @@ export function answerEach(
 ): Answer {
   const answers = policies.map((policy) => ({ policy, ...answer(policy) }));
   return {
-    lines: answers.flatMap(({ policy, lines }, index) =>
-      policies.length === 1
-        ? lines
-        : [...(index === 0 ? [] : ['']), style('bold', titleOf(policy)), ...lines],
+    lines: joinSections(
+      answers.map(({ policy, lines }) => ({ title: titleOf(policy), lines })),
+      style,
     ),
     reports: answers.map(({ policy, report }) => reportOf(policy, report)),
   };
+}
+
+/** Concatenates sections of output. Titles are printed only if there are several sections. */
+export function joinSections(
+  sections: readonly { readonly title: string; readonly lines: readonly string[] }[],
+  style: Style,
+): readonly string[] {
+  if (sections.length === 1) return sections.flatMap(({ lines }) => lines);
+  return sections.flatMap(({ title, lines }) => ['', style('bold', title), ...lines]).slice(1);
 }
 
 export function reportOf({ metadata }: Pick<KubernetesObject, 'metadata'>, report: object): PolicyReport {

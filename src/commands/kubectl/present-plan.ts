@@ -1,13 +1,17 @@
 import { meaningOf } from '../../api/block-reasons.ts';
-import type { BlockedEntry, PlanEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { findCondition } from '../../controllers/conditions.ts';
 import type { StoredPolicy } from '../../controllers/resources.ts';
+import { objectKey } from '../../kubernetes/kubernetes-object.ts';
 import { present } from '../../lib/listing.ts';
+import type { ClusterFacts } from '../../presentation/cluster-facts.ts';
+import type { PlanView, StepView } from '../../presentation/cluster-view.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
+import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { OptionTable } from '../option-table.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import type { Style } from '../terminal/style.ts';
-import { type ItemColumn, tableOf, wrapText } from '../terminal/table.ts';
+import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table.ts';
 import { answerEach, type PolicyRequest, policyCommand } from './policy-command.ts';
 
 const MOST_MIGRATIONS = 12;
@@ -17,12 +21,31 @@ export const presentPlan = policyCommand({
   about: `Shows the plan that the operator made at its last evaluation, and why other guests may not migrate.`,
   examples: ['plan', 'plan lab --output json'],
   async answer(request) {
-    return answerEach(await request.policies.all(), request.style, (policy) => ({
-      lines: planLines(policy, request),
+    const [policies, clusters] = await Promise.all([
+      request.policies.all(),
+      request.clusters.withMaintenances(),
+    ]);
+    return answerEach(policies, request.style, (policy) => ({
+      lines: [
+        ...clusters
+          .filter((facts) => facts.policy && objectKey(facts.policy) === objectKey(policy))
+          .flatMap((facts) => maintenanceLines(facts, request.style)),
+        ...planLines(policy, request),
+      ],
       report: { plan: policy.status?.plan ?? null },
     }));
   },
 });
+
+function maintenanceLines(facts: ClusterFacts, style: Style): readonly string[] {
+  const view = viewPlan(facts);
+  if (view?.maintenance === undefined) return [];
+  return [
+    `Maintenance ${view.maintenance}: ${view.summary}. The policy waits until it is done.`,
+    ...migrationLines(view, style),
+    '',
+  ];
+}
 
 function planLines(
   policy: StoredPolicy,
@@ -33,9 +56,10 @@ function planLines(
     const found = findCondition(conditions, 'Balanced')?.message ?? 'The cluster was not evaluated yet.';
     return wrap(`There is nothing to migrate. ${found}`);
   }
+  const view = viewPlan({ policy, maintenances: [] });
   return [
-    ...wrap(headline(policy, plan, io.clock.now())),
-    ...migrationLines(plan, style),
+    ...wrap(headline(policy, plan, view, io.clock.now())),
+    ...(view ? migrationLines(view, style) : []),
     ...(activity === 'AwaitingApproval'
       ? ['', `Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
       : []),
@@ -46,22 +70,35 @@ function planLines(
   ];
 }
 
-function headline({ status }: StoredPolicy, plan: PlanStatus, now: number): string {
+function headline(
+  { status }: StoredPolicy,
+  plan: PlanStatus,
+  view: PlanView | undefined,
+  now: number,
+): string {
   const made = `Plan ${plan.id} ${relativeTime(plan.time, now, 'is made', 'was made')}`;
   if (plan.migrationCount === 0) return `${made} and migrates nothing.`;
+  if (view?.steps.some(({ state }) => state === 'Failed')) return `${made}. Migrations: ${view.summary}.`;
   const after = plan.predictedImbalance;
   const course = present([status?.imbalance?.value, after]).join(' → ');
   const effect = after === undefined ? '' : ` Imbalance: ${course} afterwards.`;
   return `${made}. Migrations: ${plan.migrationCount}.${effect}`;
 }
 
-function migrationLines({ migrations, migrationCount }: PlanStatus, style: Style): readonly string[] {
-  if (migrations.length === 0) return [];
-  const shown = migrations.slice(0, MOST_MIGRATIONS);
-  const hidden = migrationCount - shown.length;
-  const memory: ItemColumn<PlanEntry> = { title: 'MEMORY', align: 'right', cell: (entry) => entry.memory };
+function migrationLines({ steps, count }: PlanView, style: Style): readonly string[] {
+  const shown = steps.slice(0, MOST_MIGRATIONS);
+  const hidden = count - shown.length;
+  const columns: readonly (ItemColumn<StepView> | false)[] = [
+    GUEST,
+    NAME,
+    MIGRATION,
+    { title: 'MEMORY', align: 'right', cell: ({ memory = '' }) => memory },
+    steps.some(({ state }) => state !== 'Waiting') && { title: 'STATE', cell: ({ state }) => state },
+  ];
   return [
-    ...tableOf(shown, [GUEST, NAME, MIGRATION, memory], style),
+    ...tableOf(shown, columns, style, ({ error }) =>
+      error ? [style('dim', `    ${printable(error)}`)] : [],
+    ),
     ...(hidden > 0 ? [`and ${hidden} more`] : []),
   ];
 }

@@ -5,6 +5,7 @@ import { OperatorError } from '../../lib/errors.ts';
 const MISSING_RIGHT = / cannot ([a-z]{1,20}) resource "([a-z]{1,40})/;
 const KINDS: Readonly<Record<string, string>> = {
   balancepolicies: 'BalancePolicies',
+  guestreports: 'GuestReports',
   nodemaintenances: 'NodeMaintenances',
 };
 const NAMESPACE = / in the namespace "([a-z0-9-]{1,63})"/;

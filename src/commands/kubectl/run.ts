@@ -5,10 +5,10 @@ import { policyCommand, reportOf, titleOf } from './policy-command.ts';
 
 export const run = policyCommand({
   name: 'run',
-  about: `Has the operator evaluate the cluster at once, and migrate what the policy then allows. Mode, windows, cooldowns and \`suspend\` still hold.`,
+  about: `Asks the operator to evaluate the cluster immediately, and migrate what the policy then allows. Mode, windows, cooldowns and \`suspend\` still apply.`,
   options: {
     'retry-nodes': {
-      help: 'also migrate to nodes again to which migrations failed: say so once they are mended',
+      help: 'retry the nodes to which migrations failed, once they are fixed',
     },
   },
   examples: ['run', 'run lab --retry-nodes'],
@@ -24,7 +24,7 @@ export const run = policyCommand({
         `Asked the operator to evaluate the cluster of ${titleOf(policy)}.`,
         obstacle(policy),
         failing.length > 0 &&
-          `Migrations to ${failing.join(', ')} failed. Once that is mended: ${commandFor('run', policy)} --retry-nodes`,
+          `Migrations to ${failing.join(', ')} failed. Once that is fixed: ${commandFor('run', policy)} --retry-nodes`,
         `Watch it with: ${commandFor('status', policy)} --watch`,
       ]),
       reports: [reportOf(policy, { requestedAt })],

@@ -1,9 +1,12 @@
 import type { StoredPolicy } from '../../controllers/resources.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { isOperatorError, usageError } from '../../lib/errors.ts';
-import { headlineOf } from '../../presentation/cluster-headline.ts';
-import { readyOf, whyOf } from '../../presentation/readiness.ts';
-import { nextEvaluation } from '../../presentation/relative-time.ts';
+import { factsOfPolicy, type VisibleObjects } from '../../presentation/cluster-facts.ts';
+import { summarizeCluster } from '../../presentation/cluster-headline.ts';
+import type { Problem } from '../../presentation/cluster-view.ts';
+import { findProblems } from '../../presentation/problems/find-problems.ts';
+import { readyOf } from '../../presentation/readiness.ts';
+import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
 import { dashboard } from '../terminal/dashboard.ts';
 import { canRedraw, createLiveScreen, type ScreenSize } from '../terminal/live-screen.ts';
 import { type Observation, observe } from '../terminal/observation.ts';
@@ -19,16 +22,19 @@ const REFRESH_MS = 2_000;
 
 export const status = policyCommand({
   name: 'status',
-  about: `Shows what a policy does, the load of its cluster's nodes, and the latest migrations. Several policies get a line each.`,
+  about: `Shows a cluster's problems, what its policy is doing, the node loads and the latest migrations. Several policies get a line each.`,
   options: OPTIONS,
   examples: ['status', 'status lab --watch', 'status --all-namespaces'],
   answer: (request) => (request.values.watch ? watch(request) : read(request)),
 });
 
 async function read(request: StatusRequest): Promise<Answer> {
-  const policies = await request.policies.all();
-  const lines = page(policies, undefined, request, request.io.screenSize());
-  return { lines, reports: policies.map(statusReport) };
+  const objects = await request.clusters.forStatus(request.io.clock.now());
+  const lines = render(objects, undefined, request, request.io.screenSize());
+  return {
+    lines,
+    reports: objects.policies.map((policy) => statusReport(policy, objects, request.io.clock.now())),
+  };
 }
 
 async function watch(request: StatusRequest): Promise<Answer> {
@@ -36,23 +42,23 @@ async function watch(request: StatusRequest): Promise<Answer> {
   if (!canRedraw(io)) {
     throw usageError('--watch needs a terminal: elsewhere use `kubectl get bpol --watch`.');
   }
-  let policies = await request.policies.all();
+  let objects = await request.clusters.forStatus(io.clock.now());
   let before: Observation | undefined;
   let trouble: readonly string[] = [];
   const signal = io.stopSignal();
   const screen = createLiveScreen(io);
   const draw = (size: ScreenSize) => [
     ...trouble,
-    ...page(policies, before, request, { ...size, rows: size.rows - trouble.length }),
+    ...render(objects, before, request, { ...size, rows: size.rows - trouble.length }),
   ];
   try {
     while (!signal.aborted) {
-      const [policy] = policies;
+      const [policy] = objects.policies;
       before = policy && observe(before, policy, io.clock.now());
       screen.show(draw);
       try {
         await io.clock.sleep(REFRESH_MS, signal);
-        policies = await orAborted(request.policies.all(), signal);
+        objects = await orAborted(request.clusters.forStatus(io.clock.now()), signal);
         trouble = [];
       } catch (error) {
         if (signal.aborted) break;
@@ -63,35 +69,40 @@ async function watch(request: StatusRequest): Promise<Answer> {
   } finally {
     screen.end();
   }
-  return { lines: [], reports: policies.map(statusReport) };
+  return {
+    lines: [],
+    reports: objects.policies.map((policy) => statusReport(policy, objects, request.io.clock.now())),
+  };
 }
 
-function page(
-  policies: readonly StoredPolicy[],
+function render(
+  objects: VisibleObjects,
   observation: Observation | undefined,
   request: StatusRequest,
   size: ScreenSize,
 ): readonly string[] {
-  const [policy] = policies;
-  return policy && policies.length === 1
-    ? onePolicy(observation ?? observe(undefined, policy, request.io.clock.now()), request, size)
-    : policyTable(policies, request);
+  const [policy] = objects.policies;
+  return policy && objects.policies.length === 1
+    ? onePolicy(observation ?? observe(undefined, policy, request.io.clock.now()), objects, request, size)
+    : policyTable(objects, request);
 }
 
 function onePolicy(
   observation: Observation,
-  { io, style, wrap, commandFor }: StatusRequest,
+  objects: VisibleObjects,
+  request: StatusRequest,
   { columns, rows }: ScreenSize,
 ): readonly string[] {
+  const { io, style, wrap, commandFor } = request;
   const { policy } = observation;
   const now = io.clock.now();
   const next = policy.status?.nextEvaluationTime;
-  const { headline } = headlineOf(policy.spec.clusterRef.name, policy, undefined, []);
-  const why = [whyOf(policy), ...(next ? [nextEvaluation(next, now)] : [])];
+  const { headline, why, problems } = summarizeCluster(factsOfPolicy(policy, objects), now);
+  const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
   const above = [
     `${style('bold', titleOf(policy))}, ${policy.spec.mode}${policy.spec.suspend ? ', suspended' : ''}`,
-    ...wrap(headline),
-    ...wrap(why.join(' ')),
+    ...(problems.length === 0 ? wrap(headline) : problemLines(problems, request)),
+    ...(activity === '' ? [] : wrap(activity)),
     ...(policy.status?.activity === 'AwaitingApproval'
       ? [`Approve it with: ${commandFor('approve', policy)}`]
       : []),
@@ -103,10 +114,23 @@ function onePolicy(
     : [...above, ...dashboard(observation, view)];
 }
 
-function policyTable(policies: readonly StoredPolicy[], { style, wrap }: StatusRequest): readonly string[] {
-  const isReady = (policy: StoredPolicy) => readyOf(policy).status !== 'False';
+function problemLines(problems: readonly Problem[], { io, style, wrap }: StatusRequest): readonly string[] {
+  return problems.flatMap(({ severity, title, message, since }) => {
+    const age = since === undefined ? '' : ` (${relativeTime(since, io.clock.now(), 'starts', 'since')})`;
+    return wrap(`${severity}: ${title}${age}. ${message}`).map((line) =>
+      style(severity === 'Critical' ? 'red' : 'yellow', line),
+    );
+  });
+}
+
+function policyTable(objects: VisibleObjects, request: StatusRequest): readonly string[] {
+  const { io, style } = request;
+  const { policies } = objects;
+  const problems = new Map(
+    policies.map((policy) => [policy, findProblems(factsOfPolicy(policy, objects), io.clock.now())]),
+  );
   const activityOf = (policy: StoredPolicy) =>
-    style(isReady(policy) ? 'cyan' : 'red', policy.status?.activity ?? readyOf(policy).reason);
+    style(problems.get(policy)?.length ? 'red' : 'cyan', policy.status?.activity ?? readyOf(policy).reason);
   const columns: readonly ItemColumn<StoredPolicy>[] = [
     { title: 'NAMESPACE', cell: ({ metadata }) => metadata.namespace },
     { title: 'NAME', cell: ({ metadata }) => metadata.name },
@@ -116,14 +140,19 @@ function policyTable(policies: readonly StoredPolicy[], { style, wrap }: StatusR
     { title: 'TOLERATED', align: 'right', cell: ({ status }) => status?.imbalance?.tolerance ?? '-' },
     { title: 'MIGRATING', align: 'right', cell: ({ status }) => String(status?.migrations?.length ?? 0) },
   ];
-  const troubles = policies.filter((policy) => !isReady(policy));
   return [
     ...tableOf(policies, columns, style),
-    ...troubles.flatMap((policy) => ['', ...wrap(`${titleOf(policy)}: ${readyOf(policy).message}`)]),
+    ...[...problems].flatMap(([policy, found]) =>
+      found.length === 0 ? [] : ['', style('bold', titleOf(policy)), ...problemLines(found, request)],
+    ),
   ];
 }
 
-function statusReport(policy: StoredPolicy): ReturnType<typeof reportOf> {
+function statusReport(
+  policy: StoredPolicy,
+  objects: VisibleObjects,
+  now: number,
+): ReturnType<typeof reportOf> {
   const { spec, status = {} } = policy;
   const { status: ready, message } = readyOf(policy);
   return reportOf(policy, {
@@ -137,5 +166,6 @@ function statusReport(policy: StoredPolicy): ReturnType<typeof reportOf> {
     nextEvaluationTime: status.nextEvaluationTime ?? null,
     nodes: status.nodes ?? [],
     migrations: status.migrations ?? [],
+    problems: findProblems(factsOfPolicy(policy, objects), now),
   });
 }

@@ -1,46 +1,138 @@
-import type { StoredMaintenance, StoredPolicy } from '../../controllers/resources.ts';
+import { findCondition } from '../../controllers/conditions.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance, type StoredPolicy } from '../../controllers/resources.ts';
+import { invalidInput, isOperatorError, usageError } from '../../lib/errors.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import { type ItemColumn, tableOf } from '../terminal/table.ts';
-import { policyCommand, reportOf, titleOf } from './policy-command.ts';
+import { type Answer, type PolicyRequest, policyCommand, reportOf, titleOf } from './policy-command.ts';
+import { setSuspendOnAll } from './suspend-all.ts';
+
+const OPTIONS = {
+  maintenance: { value: 'NAME', help: 'act on this NodeMaintenance instead of a policy' },
+} as const;
+
+type Request = PolicyRequest<typeof OPTIONS>;
 
 export const suspend = policyCommand({
   name: 'suspend',
-  about: `Suspends a policy: no migration begins any more. Those under way go on to their end.`,
-  examples: ['suspend', 'suspend lab --namespace proxmox'],
-  async answer({ policies, commandFor }) {
-    const policy = await policies.setSuspend(await policies.one(), true);
-    return {
-      lines: [
-        `${titleOf(policy)} is suspended.`,
-        ...gitAdvice([policy]),
-        ...underWay([policy]),
-        `Resume it with: ${commandFor('resume', policy)}`,
-      ],
-      reports: [suspensionReport(policy)],
-    };
+  about: `Suspends a policy or a maintenance, so that it starts no more migrations or reboots. Those in flight finish.`,
+  options: OPTIONS,
+  examples: ['suspend', 'suspend lab --namespace proxmox', 'suspend --maintenance kernel'],
+  async answer(request) {
+    const object = await setSuspend(request, true);
+    const remaining =
+      object.kind === 'BalancePolicy'
+        ? await remainingWork(object, request)
+        : [...inFlightLines([object]), ...rebootLines(object).flatMap(request.wrap)];
+    return outputFor(object, [
+      `${titleOf(object)} is suspended.`,
+      ...gitAdvice([object]),
+      ...remaining,
+      `Resume ${object.metadata.name} with: ${request.commandFor('resume', object)}`,
+    ]);
   },
 });
 
 export const resume = policyCommand({
   name: 'resume',
-  about: `Resumes a suspended policy. The operator makes a new plan at once.`,
-  examples: ['resume', 'resume lab --namespace proxmox'],
-  async answer({ policies }) {
-    const policy = await policies.setSuspend(await policies.one(), false);
-    return {
-      lines: [`${titleOf(policy)} is no longer suspended.`, ...gitAdvice([policy])],
-      reports: [suspensionReport(policy)],
-    };
+  about: `Resumes a suspended policy or maintenance. The operator makes a new plan immediately.
+With --all, it resumes everything that is suspended, whoever suspended it, and exits with 1 if anything stays suspended.`,
+  options: {
+    ...OPTIONS,
+    all: { help: 'resume all policies and maintenances, in all namespaces unless --namespace is given' },
+  },
+  examples: ['resume', 'resume --maintenance kernel', 'resume --all'],
+  async answer(request) {
+    if (request.values.all) return resumeAll(request);
+    const object = await setSuspend(request, false);
+    return outputFor(object, [`${titleOf(object)} is no longer suspended.`, ...gitAdvice([object])]);
   },
 });
+
+async function resumeAll(request: Request): Promise<Answer> {
+  if (request.policyName !== undefined || request.values.maintenance !== undefined) {
+    throw usageError('give either --all or a name, not both.');
+  }
+  const { policies, maintenances, changed, lines, exitCode } = await setSuspendOnAll(request, false);
+  return {
+    lines: lines.length === 0 ? ['Nothing is suspended.'] : [...lines, ...gitAdvice(changed)],
+    reports: policies.map(({ object, error }) => suspensionReport(object, { error })),
+    maintenances: maintenances.map(({ object, error }) => suspensionReport(object, { error })),
+    exitCode,
+  };
+}
+
+/** Patches the one policy or maintenance that the command line selects. */
+async function setSuspend(
+  { policies, policyName, objects, values }: Request,
+  value: boolean,
+): Promise<StoredPolicy | StoredMaintenance> {
+  const name = values.maintenance;
+  if (name === undefined) return policies.setSuspend(await policies.one(), value);
+  if (policyName !== undefined) throw usageError('give either a policy or --maintenance, not both.');
+  const maintenances = objects<StoredMaintenance>(NODE_MAINTENANCES, 'Here');
+  const found = (await maintenances.list()).find(({ metadata }) => metadata.name === name);
+  if (found) return maintenances.setSuspend(found, value);
+  throw invalidInput(
+    `there is no NodeMaintenance '${name}' in this namespace: check the name, or give --namespace.`,
+  );
+}
+
+function outputFor(object: StoredPolicy | StoredMaintenance, lines: readonly string[]): Answer {
+  const reports = [suspensionReport(object)];
+  return object.kind === 'BalancePolicy' ? { lines, reports } : { lines, reports: [], maintenances: reports };
+}
+
+/** Describes what continues in a suspended policy's cluster. Maintenances are independent of the policy. */
+async function remainingWork(
+  policy: StoredPolicy,
+  { clusters, commandFor, wrap }: Request,
+): Promise<readonly string[]> {
+  // The policy is already suspended, so a failed read must not fail the command.
+  const [facts] = await clusters.withMaintenances().catch((error: unknown) => {
+    if (!isOperatorError(error)) throw error;
+    return [];
+  });
+  if (!facts || facts.unreadableKinds?.length) {
+    return [
+      ...wrap('The NodeMaintenances could not be read. They may still migrate guests and reboot nodes.'),
+      ...(policy.status?.migrations?.length ? inFlightLines([policy]) : []),
+    ];
+  }
+  const warnings = facts.maintenances
+    .filter(({ spec }) => !spec.suspend)
+    .flatMap((maintenance) => {
+      const isComplete = findCondition(maintenance.status?.conditions, 'Complete')?.status === 'True';
+      const outlook = isComplete ? 'may start again' : 'goes on';
+      return [
+        ...wrap(
+          `NodeMaintenance ${maintenance.metadata.name} (${maintenance.spec.action}) is NOT suspended, and ${outlook}. To suspend it too:`,
+        ),
+        `  ${commandFor('suspend', maintenance)}`,
+      ];
+    });
+  return [
+    ...warnings,
+    ...inFlightLines([policy, ...facts.maintenances]),
+    ...facts.maintenances.flatMap(rebootLines).flatMap(wrap),
+  ];
+}
+
+export function rebootLines({ metadata, status }: StoredMaintenance): readonly string[] {
+  if (status?.reboot === undefined) return [];
+  const { node, guests = [] } = status.reboot;
+  const and = guests.length === 0 ? '' : `, and then starts the guests ${guests.join(', ')} again`;
+  return [
+    `${node} is being rebooted for ${metadata.namespace}/${metadata.name}. The operator waits for it${and}.`,
+  ];
+}
 
 export function suspensionReport(object: StoredPolicy | StoredMaintenance, more: object = {}) {
   const { spec, status } = object;
   return reportOf(object, { suspend: spec.suspend, migrations: status?.migrations ?? [], ...more });
 }
 
-export function underWay(objects: readonly (StoredPolicy | StoredMaintenance)[]): readonly string[] {
+export function inFlightLines(objects: readonly (StoredPolicy | StoredMaintenance)[]): readonly string[] {
   const entries = objects.flatMap(({ metadata: { namespace, name }, status }) =>
     (status?.migrations ?? []).map((entry) => ({ ...entry, owner: `${namespace}/${name}` })),
   );

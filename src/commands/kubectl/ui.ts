@@ -1,3 +1,4 @@
+import { loadKubeConfig } from '../../kubernetes/kubeconfig/load-kubeconfig.ts';
 import type { ActionResult, PageAction } from '../../presentation/page-data.ts';
 import type { Command, CommandEntry, CommandIo } from '../command.ts';
 import { runCommandLine } from '../command-line.ts';
@@ -5,9 +6,15 @@ import { describeOptions, parseOptions } from '../option-table.ts';
 import { followObjects } from '../ui/kubernetes-feed.ts';
 import { PAGE_OPTIONS, portOf, showPage } from '../ui/show-page.ts';
 import { approve } from './approve.ts';
-import { KUBERNETES_OPTIONS, type KubernetesValues, withKubernetes } from './kubernetes-options.ts';
+import {
+  type CommandClient,
+  KUBERNETES_OPTIONS,
+  type KubernetesValues,
+  withKubernetes,
+} from './kubernetes-options.ts';
 import { run } from './run.ts';
 import { stop } from './stop.ts';
+import { INCOMPLETE_WARNING } from './suspend-all.ts';
 import { resume, suspend } from './suspension.ts';
 
 const OPTIONS = { ...PAGE_OPTIONS, ...KUBERNETES_OPTIONS } as const;
@@ -15,8 +22,8 @@ const OPTIONS = { ...PAGE_OPTIONS, ...KUBERNETES_OPTIONS } as const;
 export const ui: Command = {
   help: `Usage: kubectl cslb ui [OPTIONS]
 
-Shows every cluster, policy and maintenance that you may see in a browser, live. The page does what you press as you, with your own
-kubeconfig. Only you can open it.
+Shows every cluster, policy and maintenance that you may see in a browser, live. Buttons act with your own kubeconfig.
+Only you can open the web UI.
 
 Options:
 ${describeOptions(OPTIONS)}
@@ -33,7 +40,11 @@ Examples:
       const over = new AbortController();
       try {
         const feed = await followObjects(client, namespace, values, io.clock, over.signal);
-        await showPage({ ...feed, act: (action) => act(action, values, io) }, { ...values, port }, io);
+        await showPage(
+          { ...feed, act: (action) => act(action, client, values, io) },
+          { ...values, port },
+          io,
+        );
       } finally {
         over.abort();
       }
@@ -42,34 +53,76 @@ Examples:
   },
 };
 
-const PRESSED: readonly CommandEntry[] = Object.entries({ approve, run, suspend, resume, stop }).map(
+const BUTTON_COMMANDS: readonly CommandEntry[] = Object.entries({ approve, run, suspend, resume, stop }).map(
   ([name, command]) => ({ name, summary: '', load: async () => command }),
 );
 
-/** Does what is pressed by the command for it, so that both do and say the same. */
-async function act(action: PageAction, access: KubernetesValues, io: CommandIo): Promise<ActionResult> {
-  const [command, ...words] = wordsOf(action);
-  const options = (['context', 'kubeconfig', 'namespace'] as const).flatMap((name) =>
-    access[name] === undefined ? [] : [`--${name}=${access[name]}`],
+/** The browser wraps the output itself. */
+const UNWRAPPED = { columns: 1_000, rows: 1_000 } as const;
+
+/**
+ * Executes an action by running the equivalent command. The command reads the kubeconfig again, so it is
+ * pinned to the context and server that the web UI shows.
+ */
+async function act(
+  action: PageAction,
+  { context, server }: CommandClient,
+  values: KubernetesValues,
+  io: CommandIo,
+): Promise<ActionResult> {
+  const { kubeconfig } = values;
+  const source = { ...(context && { context }), ...(kubeconfig && { kubeconfig }) };
+  const current = loadKubeConfig({ ...source, env: io.env });
+  await current.close();
+  if (current.server !== server) {
+    return {
+      isDone: false,
+      lines: [
+        `The kubeconfig now points to ${current.server} instead of ${server}: restart \`kubectl cslb ui\`.`,
+      ],
+    };
+  }
+  const [command, ...args] = commandLineOf(action);
+  const shownNamespace = values['all-namespaces'] ? undefined : values.namespace;
+  const namespace = action.kind === 'StopEverything' ? shownNamespace : action.namespace;
+  const options = Object.entries({ ...source, ...(namespace && { namespace }) }).map(
+    ([name, value]) => `--${name}=${value}`,
   );
-  let said = '';
-  const sink = {
-    write: (text: string) => {
-      said += text;
-    },
+  const stdout: string[] = [];
+  const stderr: string[] = [];
+  const into = (chunks: string[]) => ({ write: (text: string) => void chunks.push(text) });
+  const captured = {
+    ...io,
+    stdout: into(stdout),
+    stderr: into(stderr),
+    isTerminal: false,
+    screenSize: () => UNWRAPPED,
   };
-  const quiet = { ...io, stdout: sink, stderr: sink, isTerminal: false };
-  const code = await runCommandLine([command, ...options, ...words], quiet, PRESSED);
-  const lines = said
-    .trimEnd()
-    .replaceAll(/^cslb: /gm, '')
-    .split('\n');
-  return { lines, isDone: code === 0 };
+  const code = await runCommandLine([command, ...options, ...args], captured, BUTTON_COMMANDS);
+  // After a success, warnings about retries are obsolete.
+  const output = [...(code === 0 ? [] : stderr), ...stdout].join('');
+  return {
+    lines: output
+      .trimEnd()
+      .replaceAll(/^cslb: /gm, '')
+      .split('\n'),
+    isDone: code === 0 && !output.includes(INCOMPLETE_WARNING),
+  };
 }
 
-/** The namespace of a policy counts, and not the one that the page was opened for: the last option of a name does. */
-function wordsOf(action: PageAction): readonly [string, ...string[]] {
-  if (action.kind === 'StopEverything') return ['stop', '--all'];
-  const plan = action.kind === 'Approve' ? [`--plan=${action.plan}`] : [];
-  return [action.kind.toLowerCase(), ...plan, `--namespace=${action.namespace}`, '--', action.name];
+function commandLineOf(action: PageAction): readonly [string, ...string[]] {
+  switch (action.kind) {
+    case 'StopEverything':
+      return ['stop', '--all'];
+    case 'Approve':
+      return ['approve', `--plan=${action.plan}`, '--', action.name];
+    case 'Run':
+    case 'Suspend':
+    case 'Resume':
+      return [action.kind.toLowerCase(), '--', action.name];
+    case 'SuspendMaintenance':
+      return ['suspend', `--maintenance=${action.name}`];
+    case 'ResumeMaintenance':
+      return ['resume', `--maintenance=${action.name}`];
+  }
 }

@@ -1,60 +1,99 @@
 import { IGNORE_TAG } from '../../balancing/exclusions.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/listing.ts';
-import { concerns, readVmid, wayBack } from '../../presentation/guest-in-policy.ts';
+import type { StoredClusterFacts } from '../../presentation/cluster-facts.ts';
+import type { PastMigration } from '../../presentation/cluster-view.ts';
+import { concerns, undoCommand } from '../../presentation/guest-in-policy.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
-import { policyCommand, reportOf } from './policy-command.ts';
+import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
+import type { OptionTable } from '../option-table.ts';
+import { unreadableNotes } from './cluster-reader.ts';
+import { findVmid, isReported } from './find-guest.ts';
+import { type PolicyRequest, policyCommand, reportOf } from './policy-command.ts';
 
 export const undo = policyCommand({
   name: 'undo',
   words: ['GUEST', '[POLICY]'],
-  about: `Says how to migrate a guest back to the node that a policy took it from. It prints the command for the Proxmox VE node, and migrates nothing.`,
-  examples: ['undo 104'],
-  async answer({ policies, guest, io, wrap, commandFor }) {
-    const vmid = readVmid(guest);
-    const { policy, entry } = lastMigration(vmid, await policies.all());
-    const { source, target, companions = [] } = entry;
-    const command = wayBack(entry, policy);
-    const running = policy.status?.migrations?.find((migration) => concerns(vmid, migration));
-    const role = policy.status?.nodes?.find(({ name }) => name === source)?.role;
-    const isAway = role === 'Offline' || role === 'Maintenance' || role === 'Unknown';
-    const together = [entry, ...companions].map((each) => each.vmid).filter((other) => other !== vmid);
-    const notes = present([
-      together.length > 0 &&
-        `Proxmox HA moved it together with ${together.join(', ')}, and does so on the way back.`,
-      running && `Wait: it is migrating from ${running.source} to ${running.target} right now.`,
-      isAway && `At the last evaluation ${source} could take no guests (${role}).`,
-    ]);
+  about: `Prints the Proxmox VE command that reverts a guest's last migration by a policy or maintenance, and migrates nothing.
+GUEST is a VMID or a name.`,
+  examples: ['undo 104', 'undo web-1'],
+  async answer(request) {
+    const { io, wrap, commandFor } = request;
+    const { vmid, clusters } = await resolveGuest(request);
+    const { facts, entry } = lastMigration(vmid, clusters);
+    const { policy } = facts;
+    const { source, target, maintenance } = entry;
+    const command = undoCommand(entry, policy);
+    const report = { vmid, source, target, command, maintenance };
     const ended = relativeTime(entry.endTime, io.clock.now(), 'ends', 'ended');
+    const cause = maintenance === undefined ? '' : ` for maintenance ${maintenance}`;
+    const advice = `The policy may migrate it again. To keep it there, first give it the tag ${IGNORE_TAG}, or suspend the policy:`;
+    const owner = facts.maintenances.find(({ metadata }) => metadata.name === maintenance);
     return {
       lines: [
-        ...wrap(`Guest ${vmid} was migrated from ${source} to ${target}, which ${ended}.`),
-        ...notes.flatMap(wrap),
+        ...wrap(`Guest ${vmid} was migrated${cause} from ${source} to ${target}, which ${ended}.`),
+        ...warnings(vmid, entry, facts).flatMap(wrap),
         `To migrate it back, run this as root on ${target}:`,
         '',
         `    ${command}`,
-        '',
-        ...wrap(
-          `The policy may migrate it again. To keep it there, first give it the tag ${IGNORE_TAG}, or suspend the policy:`,
-        ),
-        '',
-        `    ${commandFor('suspend', policy)}`,
+        ...(policy ? ['', ...wrap(advice), '', `    ${commandFor('suspend', policy)}`] : []),
       ],
-      reports: [reportOf(policy, { vmid, source, target, command })],
+      reports: policy ? [reportOf(policy, report)] : [],
+      ...(owner && { maintenances: [reportOf(owner, report)] }),
     };
   },
 });
 
+/** Returns the guest's VMID and the clusters to search. Other clusters may use the same VMID for another name. */
+async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<OptionTable>) {
+  const all = await Promise.all(
+    (await clusters.withMaintenances()).map(async (facts) => {
+      const reported = facts.policy && (await guestsOf(facts.policy));
+      if (reported && isReported(reported)) return { facts, guests: reported.guests, isComplete: true };
+      const guests = clusterHistory(facts).flatMap((entry) => [entry, ...(entry.companions ?? [])]);
+      return { facts, guests, isComplete: false };
+    }),
+  );
+  const vmid = findVmid(
+    guest,
+    all.flatMap(({ guests }) => [...guests]),
+    all.every(({ isComplete }) => isComplete),
+  );
+  const matching = all.filter(
+    ({ guests }) => guest === String(vmid) || guests.some(({ name }) => name === guest),
+  );
+  return { vmid, clusters: matching.map(({ facts }) => facts) };
+}
+
 /** @throws OperatorError `InvalidInput` */
-function lastMigration(vmid: number, policies: readonly StoredPolicy[]) {
-  const [last] = policies
-    .flatMap((policy) =>
-      (policy.status?.history ?? [])
-        .filter((entry) => entry.outcome === 'Succeeded' && concerns(vmid, entry))
-        .map((entry) => ({ policy, entry })),
-    )
+function lastMigration(vmid: number, clusters: readonly StoredClusterFacts[]) {
+  const [last] = clusters
+    .flatMap((facts) => clusterHistory(facts).map((entry) => ({ facts, entry })))
+    .filter(({ entry }) => entry.outcome === 'Succeeded' && concerns(vmid, entry))
     .toSorted((a, b) => Date.parse(b.entry.endTime) - Date.parse(a.entry.endTime));
   if (last) return last;
-  throw invalidInput(`no policy here remembers a migration of guest ${vmid} that succeeded.`);
+  throw invalidInput(
+    [`the history has no successful migration of guest ${vmid}.`, ...unreadableNotes(clusters)].join(' '),
+  );
+}
+
+function warnings(vmid: number, entry: PastMigration, facts: StoredClusterFacts): readonly string[] {
+  const { source, companions = [] } = entry;
+  const together = [entry, ...companions].map((each) => each.vmid).filter((other) => other !== vmid);
+  const running = statusesOf(facts)
+    .flatMap(({ migrations = [] }) => migrations)
+    .find((each) => concerns(vmid, each));
+  const role = facts.policy?.status?.nodes?.find(({ name }) => name === source)?.role;
+  const isUnavailable = role === 'Offline' || role === 'Maintenance' || role === 'Unknown';
+  const holder = facts.maintenances.find(({ status }) =>
+    status?.nodes?.some(({ name, state }) => name === source && state !== 'Done' && state !== 'Waiting'),
+  );
+  return present([
+    together.length > 0 &&
+      `Proxmox HA moved it together with ${together.join(', ')}, and does so on the way back.`,
+    running && `Wait: it is migrating from ${running.source} to ${running.target} right now.`,
+    holder && `Wait: maintenance ${holder.metadata.name} is not done with ${source}.`,
+    isUnavailable && `At the last evaluation ${source} could take no guests (${role}).`,
+    ...unreadableNotes([facts]),
+  ]);
 }

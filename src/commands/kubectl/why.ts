@@ -6,22 +6,22 @@ import type {
   PlanStatus,
 } from '../../api/generated/balance-policy.ts';
 import { findCondition } from '../../controllers/conditions.ts';
-import { invalidInput, usageError } from '../../lib/errors.ts';
+import { invalidInput } from '../../lib/errors.ts';
 import { present, someOf } from '../../lib/listing.ts';
-import { similarName } from '../../lib/similar-name.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import { isOfPlan } from '../../migrations/record/migration-record.ts';
-import { concerns, readVmid } from '../../presentation/guest-in-policy.ts';
+import { concerns } from '../../presentation/guest-in-policy.ts';
 import { answerFor, type ExplainedGuest, type ExplainedGuests } from '../../presentation/guest-reasons.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
+import { findVmid, isReported } from './find-guest.ts';
 import { answerEach, policyCommand } from './policy-command.ts';
 
 export const why = policyCommand({
   name: 'why',
   words: ['GUEST', '[POLICY]'],
-  about: `Says why a guest is migrated, or why it stays, and where else it could go. GUEST is its VMID or its name.`,
+  about: `Explains why a guest is migrated, or why it stays, and where else it could go. GUEST is its VMID or its name.`,
   examples: ['why 104', 'why web-1 lab --namespace proxmox'],
-  async answer({ policies, guestsOf, guest, io, style, wrap }) {
+  async answer({ policies, guestsOf, guest = '', io, style, wrap }) {
     const asked = await policies.all();
     const explained = new Map(
       await Promise.all(asked.map(async (policy) => [policy, await guestsOf(policy)] as const)),
@@ -46,37 +46,6 @@ export const why = policyCommand({
     });
   },
 });
-
-/** Whether there are GuestReports, which name every guest. */
-function isReported({ nodes }: ExplainedGuests): boolean {
-  return nodes.length > 0;
-}
-
-/**
- * @param guests Those whose names are known.
- * @param isComplete Whether there are no others.
- * @throws OperatorError `Usage`
- */
-function findVmid(text = '', guests: readonly ExplainedGuest[], isComplete: boolean): number {
-  const named = guests.filter(({ name }) => name === text);
-  const vmids = [...new Set(named.map(({ vmid }) => vmid))];
-  if (vmids.length > 1) {
-    throw usageError(`several guests are called '${text}': name one by its VMID, ${vmids.join(', ')}.`);
-  }
-  if (vmids[0] === undefined && isComplete && !/^\d+$/.test(text)) {
-    const similar = similarNames(text, guests);
-    const advice = similar.length === 0 ? '' : ` Did you mean ${someOf(similar)}?`;
-    throw usageError(`no guest is called '${text}'.${advice}`);
-  }
-  return vmids[0] ?? readVmid(text);
-}
-
-/** Those that contain the text, or else one in which it is misspelled. */
-function similarNames(text: string, guests: readonly ExplainedGuest[]): readonly string[] {
-  const names = [...new Set(guests.flatMap(({ name }) => name ?? []))];
-  const longer = names.filter((name) => name.toLowerCase().includes(text.toLowerCase()));
-  return longer.length > 0 ? longer : present([similarName(text, names)]);
-}
 
 /** One statement about a guest, taken from a policy's status or reports. */
 interface GuestFact {

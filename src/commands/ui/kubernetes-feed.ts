@@ -1,28 +1,34 @@
+import { isDeepStrictEqual } from 'node:util';
 import {
   BALANCE_POLICIES,
+  GUEST_REPORTS,
   NODE_MAINTENANCES,
   PVE_CLUSTERS,
   type StoredCluster,
   type StoredMaintenance,
   type StoredPolicy,
+  type StoredReport,
 } from '../../controllers/resources.ts';
 import { ApiError } from '../../kubernetes/api-error.ts';
-import type { KubernetesObject } from '../../kubernetes/kubernetes-object.ts';
-import { createReflector, type Reflector } from '../../kubernetes/reflector.ts';
+import { type KubernetesObject, objectKey } from '../../kubernetes/kubernetes-object.ts';
+import { createReflector } from '../../kubernetes/reflector.ts';
 import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OperatorError } from '../../lib/errors.ts';
 import { silentLogger } from '../../lib/logger.ts';
+import { groupByCluster, type VisibleObjects } from '../../presentation/cluster-facts.ts';
+import { permissionKey } from '../../presentation/page-data.ts';
 import { viewClusters } from '../../presentation/view-cluster.ts';
 import type { CommandClient, KubernetesValues } from '../kubectl/kubernetes-options.ts';
-import { listGuestReports } from '../kubectl/objects.ts';
+import { readOperatorLease } from '../kubectl/operator-lease.ts';
 import { describeLack, explainRefusal } from '../kubectl/refusal.ts';
 import { type PageFeed, publishState } from './page-feed.ts';
 
 /** How often to probe the API server. A broken watch looks the same as an idle one for minutes. */
-const CONTACT_MS = 5_000;
+const PROBE_INTERVAL_MS = 5_000;
+const LEASE_INTERVAL_MS = 30_000;
 /** The debounce delay, because several objects often change together. */
-const PAUSE_MS = 50;
+const DEBOUNCE_MS = 50;
 
 /**
  * Watches the objects that the user may read and feeds them to the web UI, until the signal is aborted.
@@ -37,94 +43,140 @@ export async function followObjects(
   signal: AbortSignal,
 ): Promise<PageFeed> {
   const namespace = await visibleNamespace(client, home, values, signal);
-  const follow = <T extends KubernetesObject>(kind: ResourceKind, optional: boolean): Reflector<T> => {
-    const place = namespace === undefined ? {} : { namespace };
-    const reflector = createReflector<T>({ client, kind, ...place, clock, logger: silentLogger, optional });
-    reflector.start(signal);
-    return reflector;
-  };
-  const policies = follow<StoredPolicy>(BALANCE_POLICIES, false);
-  const clusters = follow<StoredCluster>(PVE_CLUSTERS, true);
-  const maintenances = follow<StoredMaintenance>(NODE_MAINTENANCES, true);
-  const all = [policies, clusters, maintenances];
-  await Promise.all(all.map((reflector) => reflector.waitForSync(signal)));
-
-  const published = publishState({
-    source: namespace === undefined ? 'All namespaces' : `Namespace ${namespace}`,
+  const watched = await watchObjects(client, namespace, clock, signal);
+  const origin = client.context === undefined ? client.server : `Context ${client.context}`;
+  const { state, publish, follow } = publishState({
+    source: `${origin}, ${namespace === undefined ? 'all namespaces' : `namespace ${namespace}`}`,
     clusters: [],
     trouble: null,
     rights: {},
   });
-  const { state, publish } = published;
+  const denials = new Map<string, string | null>();
+  let leaseReadAt = clock.now();
+  let lease = await readOperatorLease(client, leaseReadAt, signal);
+  let isRefreshDue = false;
 
   async function refresh(): Promise<void> {
-    const seen = { policies: policies.list(), clusters: clusters.list(), maintenances: maintenances.list() };
-    publish({ clusters: viewClusters(seen, clock.now()) });
-    await refreshRights();
+    publish({ clusters: viewClusters({ ...watched.objects(), lease }, clock.now()) });
+    await refreshPermissions();
   }
 
-  /** By namespace. */
-  const rights = new Map<string, string | null>();
-
-  /** Asks the API server once for each namespace, also for the only one that is shown when nothing is there yet. */
-  async function refreshRights(): Promise<void> {
-    const objects = state().clusters.flatMap(({ policy, maintenances }) => [policy, ...maintenances]);
-    for (const used of new Set([namespace, ...objects.map((object) => object?.namespace)])) {
-      if (used === undefined || rights.has(used)) continue;
-      const isAllowed = await client.may({ verb: 'patch', kind: BALANCE_POLICIES, namespace: used }, signal);
-      rights.set(used, isAllowed ? null : describeLack('patch', BALANCE_POLICIES.plural, used));
+  /** Sends one access review for each kind and namespace that has a button. */
+  async function refreshPermissions(): Promise<void> {
+    const { policies, maintenances } = watched.objects();
+    for (const { kind: kindName, metadata } of [...policies, ...maintenances]) {
+      const key = permissionKey(kindName, metadata.namespace);
+      if (denials.has(key)) continue;
+      const kind = kindName === 'BalancePolicy' ? BALANCE_POLICIES : NODE_MAINTENANCES;
+      const isAllowed = await client.may({ verb: 'patch', kind, namespace: metadata.namespace }, signal);
+      denials.set(key, isAllowed ? null : describeLack('patch', kind.plural, metadata.namespace));
     }
-    publish({ rights: Object.fromEntries(rights) });
+    publish({ rights: Object.fromEntries(denials) });
   }
 
-  await refresh();
-
-  let isDue = false;
   async function refreshSoon(): Promise<void> {
-    if (isDue) return;
-    isDue = true;
-    await clock.sleep(PAUSE_MS, signal);
-    isDue = false;
+    if (isRefreshDue) return;
+    isRefreshDue = true;
+    await clock.sleep(DEBOUNCE_MS, signal);
+    isRefreshDue = false;
     await refresh();
   }
 
-  async function keepContact(): Promise<void> {
-    for (let lastAnswer = clock.now(); ; ) {
-      await clock.sleep(CONTACT_MS, signal);
+  async function probe(): Promise<void> {
+    await client.getDocument('/version', signal).catch(unlessAnswered);
+    if (clock.now() - leaseReadAt >= LEASE_INTERVAL_MS) {
+      leaseReadAt = clock.now();
+      lease = await readOperatorLease(client, leaseReadAt, signal);
+    }
+    // Views also depend on the time: plans expire and statuses go stale.
+    await refresh();
+  }
+
+  async function keepProbing(): Promise<void> {
+    for (let respondedAt = clock.now(); ; ) {
+      await clock.sleep(PROBE_INTERVAL_MS, signal);
       try {
-        await client.getDocument('/version', signal).catch(unlessAnswered);
-        lastAnswer = clock.now();
+        await probe();
+        respondedAt = clock.now();
         publish({ trouble: null });
-        // Views also depend on the time: plans expire and statuses go stale.
-        await refresh();
       } catch (error) {
         if (signal.aborted) return;
-        const isLogin = error instanceof ApiError && error.status === 401;
-        const message = isLogin
-          ? messageOf(explainRefusal(error))
-          : 'Kubernetes does not answer. The page goes on as soon as it does.';
-        publish({ trouble: { since: new Date(lastAnswer).toISOString(), message } });
+        publish({ trouble: { since: new Date(respondedAt).toISOString(), message: describeOutage(error) } });
       }
     }
   }
 
+  await refresh();
   // Errors can be ignored here, because the next probe reports them.
-  const leaveIt = () => undefined;
-  for (const reflector of all) reflector.onChange(() => void refreshSoon().catch(leaveIt));
-  keepContact().catch(leaveIt);
+  const ignore = () => undefined;
+  watched.onChange(() => void refreshSoon().catch(ignore));
+  keepProbing().catch(ignore);
   return {
     state,
     follow(listener) {
       // Permissions are checked again on each page load, so a reload picks up a newly granted role.
-      rights.clear();
-      refreshRights().catch(leaveIt);
-      return published.follow(listener);
+      denials.clear();
+      refreshPermissions().catch(ignore);
+      return follow(listener);
     },
     async guests(cluster) {
-      const policy = state().clusters.find(({ id }) => id === cluster)?.policy;
-      return policy === undefined ? [] : listGuestReports(client, policy, signal);
+      if (!watched.canReadReports())
+        throw new OperatorError('Forbidden', describeLack('list', GUEST_REPORTS.plural, namespace));
+      return groupByCluster(watched.objects()).find(({ id }) => id === cluster)?.reports ?? [];
     },
   };
+}
+
+/** Starts a watch for each kind, and resolves once all caches are filled. The caches outlast an outage. */
+async function watchObjects(
+  client: CommandClient,
+  namespace: string | undefined,
+  clock: Clock,
+  signal: AbortSignal,
+) {
+  const watch = <T extends KubernetesObject>(kind: ResourceKind) => {
+    const scope = namespace === undefined ? {} : { namespace };
+    const optional = kind !== BALANCE_POLICIES;
+    const reflector = createReflector<T>({ client, kind, ...scope, clock, logger: silentLogger, optional });
+    reflector.start(signal);
+    return {
+      ...reflector,
+      kind: kind.kind,
+      isForbidden: () => reflector.isServed() && !reflector.hasSynced(),
+    };
+  };
+  const policies = watch<StoredPolicy>(BALANCE_POLICIES);
+  const clusters = watch<StoredCluster>(PVE_CLUSTERS);
+  const maintenances = watch<StoredMaintenance>(NODE_MAINTENANCES);
+  const reports = watch<StoredReport>(GUEST_REPORTS);
+  const all = [policies, clusters, maintenances, reports];
+  const statusChanges = new Map<string, number>();
+  policies.onChange((change) => {
+    if ('previous' in change && !isDeepStrictEqual(change.previous.status, change.object.status)) {
+      statusChanges.set(objectKey(change.object), clock.now());
+    }
+  });
+  await Promise.all(all.map((reflector) => reflector.waitForSync(signal)));
+  return {
+    objects: (): VisibleObjects => ({
+      policies: policies.list(),
+      clusters: clusters.list(),
+      maintenances: maintenances.list(),
+      reports: reports.list(),
+      unreadableKinds: [clusters, maintenances].filter((each) => each.isForbidden()).map(({ kind }) => kind),
+      statusChanges,
+    }),
+    canReadReports: () => !reports.isForbidden(),
+    onChange(listener: () => void): void {
+      for (const reflector of all) reflector.onChange(listener);
+    },
+  };
+}
+
+function describeOutage(error: unknown): string {
+  return error instanceof ApiError && error.status === 401
+    ? messageOf(explainRefusal(error))
+    : 'The Kubernetes API server does not respond. Updates resume as soon as it does.';
 }
 
 /**

@@ -3,7 +3,12 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { json } from 'node:stream/consumers';
 import { messageOf, OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { type PageAction, SECRET_HEADER } from '../../presentation/page-data.ts';
+import {
+  HEARTBEAT_MS,
+  OBJECT_ACTIONS,
+  type PageAction,
+  SECRET_HEADER,
+} from '../../presentation/page-data.ts';
 import { listen } from '../operator/http-server.ts';
 import type { PageAssets } from './page-assets.ts';
 import { LIVE_DOCUMENT, LIVE_POLICY } from './page-document.ts';
@@ -18,6 +23,13 @@ export interface PageServer {
 }
 
 const HOST = '127.0.0.1';
+/** Any port is accepted, because a forwarded port may have another number. */
+const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/;
+/**
+ * A browser opens at most six connections to a server, shared by all tabs. Further tabs poll instead of
+ * streaming, so that connections stay free for actions.
+ */
+const MAX_STREAMS = 2;
 const HEADERS = {
   'content-security-policy': LIVE_POLICY,
   'cache-control': 'no-store',
@@ -27,7 +39,7 @@ const HEADERS = {
   'cross-origin-opener-policy': 'same-origin',
 };
 /** The maximum request body size. An action is one small object. */
-const LONGEST_ACTION_BYTES = 4_096;
+const MAX_ACTION_BYTES = 4_096;
 
 /**
  * Serves the web UI on loopback. The `Origin` check rejects other websites, and the `Host` check rejects DNS
@@ -39,6 +51,7 @@ const LONGEST_ACTION_BYTES = 4_096;
 export async function servePage(assets: PageAssets, feed: PageFeed, port: number): Promise<PageServer> {
   const secret = randomBytes(32).toString('base64url');
   const opened = Promise.withResolvers<void>();
+  let streams = 0;
   const files = new Map([
     ['/', { type: 'text/html', body: LIVE_DOCUMENT }],
     ['/page.js', { type: 'text/javascript', body: assets.script }],
@@ -47,17 +60,17 @@ export async function servePage(assets: PageAssets, feed: PageFeed, port: number
 
   async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { host, origin } = request.headers;
-    const hosts = [HOST, 'localhost'].map((name) => `${name}:${request.socket.localPort}`);
-    if (host === undefined || !hosts.includes(host))
-      return refuse(response, 'This is not the address of the page.');
+    if (host === undefined || !LOOPBACK_HOST.test(host)) {
+      return refuse(response, 'Open the web UI through 127.0.0.1 or localhost.');
+    }
     if (origin !== undefined && origin !== `http://${host}`) {
-      return refuse(response, 'Another website may not ask for this.');
+      return refuse(response, 'Cross-origin requests are not allowed.');
     }
     const url = new URL(request.url ?? '/', `http://${host}`);
     const file = files.get(url.pathname);
     if (file && request.method === 'GET') return send(response, 200, file.type, file.body);
     if (!isSecret(request.headers[SECRET_HEADER], secret)) {
-      return refuse(response, 'This address has expired: open the one that the program prints.');
+      return refuse(response, 'Open the full address that the command printed in your terminal.');
     }
     opened.resolve();
     if (request.method === 'GET' && url.pathname === '/updates') return follow(response);
@@ -76,7 +89,18 @@ export async function servePage(assets: PageAssets, feed: PageFeed, port: number
     response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson; charset=utf-8' });
     const write = (update: unknown) => void response.write(`${JSON.stringify(update)}\n`);
     write(feed.state());
-    response.on('close', feed.follow(write));
+    if (streams >= MAX_STREAMS) {
+      response.end();
+      return;
+    }
+    streams += 1;
+    const unsubscribe = feed.follow(write);
+    const heartbeat = setInterval(() => response.write('\n'), HEARTBEAT_MS);
+    response.on('close', () => {
+      streams -= 1;
+      clearInterval(heartbeat);
+      unsubscribe();
+    });
   }
 
   const server = createServer((request, response) => {
@@ -102,13 +126,14 @@ function isSecret(given: string | readonly string[] | undefined, secret: string)
 }
 
 async function readAction(request: IncomingMessage): Promise<PageAction | undefined> {
-  if (Number(request.headers['content-length'] ?? Number.POSITIVE_INFINITY) > LONGEST_ACTION_BYTES)
+  if (Number(request.headers['content-length'] ?? Number.POSITIVE_INFINITY) > MAX_ACTION_BYTES)
     return undefined;
   const { kind, namespace, name, plan } = fieldsOf(await json(request).catch(() => undefined));
   if (kind === 'StopEverything') return { kind };
   if (typeof namespace !== 'string' || typeof name !== 'string') return undefined;
   if (kind === 'Approve') return typeof plan === 'string' ? { kind, namespace, name, plan } : undefined;
-  return kind === 'Run' || kind === 'Suspend' || kind === 'Resume' ? { kind, namespace, name } : undefined;
+  const known = OBJECT_ACTIONS.find((each) => each === kind);
+  return known && { kind: known, namespace, name };
 }
 
 function refuse(response: ServerResponse, why: string): void {

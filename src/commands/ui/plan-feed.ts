@@ -1,18 +1,23 @@
 import { nodeVerdicts } from '../../balancing/capacity/node-loss.ts';
 import type { NodeVerdict } from '../../balancing/capacity/verdict.ts';
 import type { GuestExamination } from '../../balancing/guest-examination.ts';
+import { drainedCondition } from '../../controllers/balance-policy/status/drained-condition.ts';
 import { appendLoadSample } from '../../controllers/balance-policy/status/load-series.ts';
 import { nodeFailoverStatus } from '../../controllers/balance-policy/status/node-loss-condition.ts';
-import { evaluatedConditions, summarize } from '../../controllers/balance-policy/status/policy-conditions.ts';
+import {
+  dataProblem,
+  evaluatedConditions,
+  summarize,
+} from '../../controllers/balance-policy/status/policy-conditions.ts';
 import { planFigures } from '../../controllers/balance-policy/status/policy-figures.ts';
-import { withConditions } from '../../controllers/conditions.ts';
+import { type ConditionUpdate, withConditions } from '../../controllers/conditions.ts';
 import { type ReportContents, reportContents } from '../../controllers/guest-report/report-contents.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
 import { present } from '../../lib/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { withoutRepeats } from '../../presentation/cluster-headline.ts';
 import type { ClusterView, FailoverView } from '../../presentation/cluster-view.ts';
 import type { NodeView } from '../../presentation/node-view.ts';
-import { viewPolicy } from '../../presentation/view-cluster.ts';
+import { viewCluster } from '../../presentation/view-cluster.ts';
 import { viewLoadSeries } from '../../presentation/view-load-series.ts';
 import { type SeenCluster, settingsFor } from '../plan/cluster-source.ts';
 import { explainCheck } from '../plan/explained-check.ts';
@@ -24,7 +29,22 @@ import { type PageFeed, publishState } from './page-feed.ts';
 export type ShownPlan = ExplainedPlan & {
   readonly failover?: FailoverView | undefined;
   readonly verdicts?: readonly NodeVerdict[];
+  /** The conditions that the operator would set, except for the failover verdict. */
+  readonly conditions: readonly ConditionUpdate[];
 };
+
+const NO_QUORUM = {
+  type: 'Ready',
+  status: 'False',
+  reason: 'NotQuorate',
+  message: 'Nothing can migrate. Run `pvecm status` on a node.',
+} as const;
+
+const FAILOVER_CONDITIONS = {
+  Yes: { type: 'SurvivesNodeLoss', status: 'True', reason: 'RoomForFailures' },
+  No: { type: 'SurvivesNodeLoss', status: 'False', reason: 'NoRoomForFailures' },
+  Unknown: { type: 'SurvivesNodeLoss', status: 'Unknown', reason: 'DataIncomplete' },
+} as const;
 
 /** How often a live cluster is read. Reading a large one takes seconds and puts load on its nodes. */
 export const REFRESH_MS = 30_000;
@@ -44,7 +64,8 @@ export async function explainForPage(
   signal: AbortSignal,
   examinations?: ReadonlyMap<number, GuestExamination>,
 ): Promise<ShownPlan> {
-  const plan = await explainPlan(seen, wanted, signal, examinations);
+  const explained = await explainPlan(seen, wanted, signal, examinations);
+  const plan = { ...explained, conditions: conditionsOf(explained, seen) };
   const isRequired = plan.policy.spec.placement.failures !== undefined;
   if (!isRequired && examinations === undefined) return plan;
   const settings = settingsFor(seen, plan.policy, wanted.proxlbTags);
@@ -63,6 +84,22 @@ export async function explainForPage(
   }));
   const { answer, message } = check;
   return { ...plan, verdicts, failover: isRequired ? { answer, message } : undefined };
+}
+
+function conditionsOf(
+  { made, policy }: ExplainedPlan,
+  { inventory, unseen }: SeenCluster,
+): readonly ConditionUpdate[] {
+  const { cluster, quorate } = inventory;
+  // Any other activity would add advice about the operator's mode, which does not apply here.
+  const activity = { kind: 'Acting' } as const;
+  const spec = { ...policy.spec, strategy: made.strategy };
+  return [
+    ...evaluatedConditions(made, activity, dataProblem(cluster)).map((each) =>
+      each.type === 'Ready' && !quorate ? NO_QUORUM : each,
+    ),
+    drainedCondition({ spec, cluster, seesAllGuests: unseen().length === 0, plan: made, activity }),
+  ];
 }
 
 /** Shows plans for one cluster without Kubernetes. */
@@ -111,22 +148,35 @@ function contentsOf({ name, guests }: ShownPlan): ReportContents {
 }
 
 /** Builds the view of an offline plan by presenting it as the status of an evaluated policy. */
-function viewOfflinePlan({ name, policy, made, notes, time, failover, verdicts }: ShownPlan): ClusterView {
+function viewOfflinePlan(plan: ShownPlan): ClusterView {
+  const { name, made, time, failover, conditions, verdicts } = plan;
   const evaluated = formatTime(time);
-  const activity = { kind: 'DryRun' } as const;
-  const stored: StoredPolicy = {
-    ...policy,
-    spec: { ...policy.spec, clusterRef: { name }, strategy: made.strategy },
-    metadata: { namespace: '', name, uid: '', resourceVersion: '' },
-    status: {
-      ...planFigures(made, 'offline', evaluated),
-      conditions: withConditions([], evaluatedConditions(made, activity, undefined), 0, time),
-      lastEvaluationTime: evaluated,
-    },
+  const verdict = failover ? [{ ...FAILOVER_CONDITIONS[failover.answer], message: failover.message }] : [];
+  const spec = { ...plan.policy.spec, clusterRef: { name }, strategy: made.strategy };
+  const status = {
+    ...planFigures(made, 'offline', evaluated),
+    conditions: withConditions([], [...conditions, ...verdict], 0, time),
+    lastEvaluationTime: evaluated,
   };
-  const view = viewPolicy(stored, undefined, [], time);
+  const view = viewCluster(
+    { name, policy: { spec, status }, maintenances: [], reports: [contentsOf(plan)] },
+    time,
+  );
+  const why = withoutRepeats(summarize(made), view.problems);
+  const shown = [why, ...view.problems.map(({ message }) => message)].join(' ');
+  // A note repeats a condition's text with another prefix, such as `In placement,`.
+  const notes = plan.notes.filter((note) => !shown.includes(note.replace(/^In \w+, |\.$/g, '')));
   const nodes = verdicts ? view.nodes.map((node) => withVerdict(node, verdicts)) : view.nodes;
-  return { ...view, nodes, loadSeries: undefined, why: summarize(made), notes, failover };
+  return {
+    ...view,
+    id: `plan/${name}`,
+    reportsVersion: evaluated,
+    nodes,
+    loadSeries: undefined,
+    why,
+    notes,
+    failover,
+  };
 }
 
 function withVerdict(node: NodeView, verdicts: readonly NodeVerdict[]): NodeView {

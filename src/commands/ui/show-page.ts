@@ -9,7 +9,7 @@ import { servePage } from './page-server.ts';
 
 /** The options shared by the commands that serve the web UI. */
 export const PAGE_OPTIONS = {
-  'no-browser': { help: 'print the address of the page, and open no browser' },
+  'no-browser': { help: 'print the address instead of opening a browser' },
   port: { value: 'PORT', help: 'the port on 127.0.0.1; default: any free one' },
 } as const;
 
@@ -31,10 +31,10 @@ export async function showPage(feed: PageFeed, values: PageValues, io: CommandIo
   const wantsBrowser = !values['no-browser'] && hasDisplay(io.env);
   const browser = wantsBrowser ? await openBrowser(server.address, io.env) : undefined;
   try {
-    const said = browser?.isOpen
-      ? 'The page opens in your browser. If it does not, open'
+    const intro = browser?.isOpen
+      ? 'The web UI opens in your browser. If it does not, open'
       : 'Open this in a browser:';
-    io.stdout.write(`${said} ${server.address}\nIt is there until Ctrl-C, and for you alone.\n`);
+    io.stdout.write(`${intro} ${server.address}\nKeep the address private. Press Ctrl-C to stop.\n`);
     void server.opened.then(() => browser?.forget());
     if (!signal.aborted) await once(signal, 'abort');
   } finally {

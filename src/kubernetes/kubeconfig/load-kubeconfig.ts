@@ -25,19 +25,22 @@ export interface KubeConfigSource {
 const TOKEN_OF_POD = '/var/run/secrets/kubernetes.io/serviceaccount/token';
 
 /**
- * Finds the API server as kubectl does.
+ * Finds the API server as kubectl does. `context` is undefined if the pod's ServiceAccount is used.
  * @throws OperatorError InvalidInput
  */
-export function loadKubeConfig(source: KubeConfigSource): KubeConnection {
+export function loadKubeConfig(
+  source: KubeConfigSource,
+): KubeConnection & { readonly context: string | undefined } {
   const { env = process.env } = source;
   const files = filesOf(source, env);
   const origin = files.join(':');
   const config = mergeKubeconfigs(files.flatMap((file) => readConfig(file, file === source.kubeconfig)));
+  const context = source.context ?? (config.getCurrentContext() || undefined);
   if (source.context !== undefined) config.setCurrentContext(source.context);
   else if (!config.contexts.length && !config.clusters.length && isInPod(env)) config.loadFromCluster();
   const { cluster, user, namespace } = chosen(config, origin);
   try {
-    return openConnection({
+    const connection = openConnection({
       cluster: { ...cluster, server: urlOf(cluster, user) },
       user,
       namespace,
@@ -45,6 +48,7 @@ export function loadKubeConfig(source: KubeConfigSource): KubeConnection {
       proxyFor: (url) => (source.usesProxyOfEnvironment ? proxyInEnvironment(url, env) : undefined),
       warn: source.warn ?? (() => undefined),
     });
+    return { ...connection, context };
   } catch (error) {
     throw invalidInput(`${origin}: ${messageOf(error)}`, error);
   }

@@ -1,5 +1,6 @@
 import type { CommandEntry } from '../../../src/commands/command.ts';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
+import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { recordedIo } from '../commands/command-io.ts';
 import { waitFor } from '../processes/wait-for.ts';
 
@@ -14,9 +15,10 @@ export async function showPage(
   commands: readonly CommandEntry[],
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
+  clock: Clock = systemClock,
 ): Promise<ShownPage> {
   const stop = new AbortController();
-  const io = recordedIo({ env, signal: stop.signal });
+  const io = recordedIo({ env, clock, signal: stop.signal });
   const ended = runCommandLine([...args, '--no-browser'], io, commands);
   const output = () => io.written.stdout + io.written.stderr;
   const said = await waitFor(

@@ -1,17 +1,23 @@
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { StoredMaintenance, StoredPolicy, StoredReport } from '../../../src/controllers/resources.ts';
+import type {
+  StoredCluster,
+  StoredMaintenance,
+  StoredPolicy,
+  StoredReport,
+} from '../../../src/controllers/resources.ts';
 import { objectKey } from '../../../src/kubernetes/kubernetes-object.ts';
+import type { Lease } from '../../../src/kubernetes/lease.ts';
 import { isRecord } from '../../../src/lib/is-record.ts';
 
-type Stored = StoredPolicy | StoredMaintenance | StoredReport;
+export type Stored = StoredPolicy | StoredCluster | StoredMaintenance | StoredReport | Lease;
 
-/** An API server on loopback that has BalancePolicies, NodeMaintenances and GuestReports: it lists them and takes merge patches. */
+/** A fake API server on loopback for our kinds and Leases: lists, watches, merge patches and access reviews. */
 export interface PolicyServer {
   /** Its context has the namespace `proxmox`. */
   readonly kubeconfig: string;
@@ -24,6 +30,8 @@ export interface PolicyServer {
   forbid(pattern: RegExp): void;
   /** Is too busy for the next requests that match the pattern: asks for them again at once, or does not say when. */
   overload(pattern: RegExp, requests: number, says: 'again at once' | 'nothing'): void;
+  /** Ends every overload. */
+  recover(): void;
   close(): Promise<void>;
 }
 
@@ -31,10 +39,12 @@ const KINDS: Readonly<Record<string, string>> = {
   balancepolicies: 'BalancePolicy',
   nodemaintenances: 'NodeMaintenance',
   guestreports: 'GuestReport',
+  pveclusters: 'PveCluster',
+  leases: 'Lease',
 };
 
 const PATH =
-  /^\/apis\/pve-cslb\.io\/v1alpha1(?:\/namespaces\/([^/]+))?\/(balancepolicies|nodemaintenances|guestreports)(?:\/([^/]+))?$/;
+  /^\/apis\/(?:pve-cslb\.io\/v1alpha1|coordination\.k8s\.io\/v1)(?:\/namespaces\/([^/]+))?\/([a-z]+)(?:\/([^/]+))?$/;
 
 export async function startPolicyServer(): Promise<PolicyServer> {
   const stored = new Map<string, Stored>();
@@ -42,35 +52,59 @@ export async function startPolicyServer(): Promise<PolicyServer> {
   const forbidden: RegExp[] = [];
   const overloads: { readonly pattern: RegExp; requests: number; readonly status: number }[] = [];
 
-  async function answer(request: IncomingMessage): Promise<readonly [number, object]> {
-    const { pathname } = new URL(request.url ?? '/', 'http://127.0.0.1');
+  const watches = new Map<ServerResponse, (object: Stored) => boolean>();
+  const isForbidden = (call: string) => forbidden.some((pattern) => pattern.test(call));
+  let version = 0;
+
+  function store(key: string, given: Stored): void {
+    version += 1;
+    const object = { ...given, metadata: { ...given.metadata, resourceVersion: String(version) } };
+    stored.set(key, object);
+    for (const [response, matches] of watches) if (matches(object)) response.write(watchEvent(object));
+  }
+
+  /** Returns the status and the body, or undefined after starting a watch. */
+  async function answer(
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<readonly [number, object] | undefined> {
+    const { pathname, searchParams } = new URL(request.url ?? '/', 'http://127.0.0.1');
+    if (pathname.endsWith('/selfsubjectaccessreviews')) {
+      const { verb, resource, namespace } = JSON.parse(await text(request)).spec.resourceAttributes;
+      const call = `${verb === 'list' ? 'GET' : 'PATCH'} ${prefixOf(resource)}${namespace || 'all'}`;
+      return [201, { status: { allowed: !isForbidden(call) } }];
+    }
     const [, namespace, plural, name] = PATH.exec(pathname) ?? [];
-    const prefix = plural === 'balancepolicies' ? '' : `${plural}/`;
-    const key = prefix + (name === undefined ? (namespace ?? 'all') : `${namespace}/${name}`);
+    const key = prefixOf(plural) + (name === undefined ? (namespace ?? 'all') : `${namespace}/${name}`);
     const call = `${request.method} ${key}`;
-    if (forbidden.some((pattern) => pattern.test(call))) return failure(403, `${call} is forbidden`);
+    if (isForbidden(call)) return failure(403, `${call} is forbidden`);
     const overload = overloads.find(({ pattern, requests }) => requests > 0 && pattern.test(call));
     if (overload) {
       overload.requests -= 1;
       return failure(overload.status, 'too many requests');
     }
     if (request.method === 'GET' && name === undefined) {
-      const items = [...stored.values()].filter(
-        ({ kind, metadata }) =>
-          kind === KINDS[plural ?? ''] && (namespace === undefined || metadata.namespace === namespace),
-      );
-      return [200, { metadata: { resourceVersion: '1' }, items }];
+      const matches = ({ kind, metadata }: Stored) =>
+        kind === KINDS[plural ?? ''] && (namespace === undefined || metadata.namespace === namespace);
+      const items = [...stored.values()].filter(matches);
+      if (!searchParams.has('watch')) return [200, { metadata: { resourceVersion: String(version) }, items }];
+      response.writeHead(200, { 'Content-Type': 'application/json' }).write(items.map(watchEvent).join(''));
+      watches.set(response, matches);
+      response.on('close', () => watches.delete(response));
+      return undefined;
     }
     const object = stored.get(key);
     if (request.method !== 'PATCH' || !object) return failure(404, `${call}: not found`);
     changes.push(call);
     const changed = merged(object, JSON.parse(await text(request))) as StoredPolicy;
-    stored.set(key, changed);
+    store(key, changed);
     return [200, changed];
   }
 
   const server = createServer((request, response) => {
-    void answer(request).then(([status, body]) => {
+    void answer(request, response).then((result) => {
+      if (!result) return;
+      const [status, body] = result;
       const later = status === 429 ? { 'Retry-After': '0' } : {};
       response.writeHead(status, { 'Content-Type': 'application/json', ...later }).end(JSON.stringify(body));
     });
@@ -87,7 +121,7 @@ export async function startPolicyServer(): Promise<PolicyServer> {
     put(...added) {
       for (const object of added) {
         const plural = Object.keys(KINDS).find((each) => KINDS[each] === object.kind);
-        stored.set((plural === 'balancepolicies' ? '' : `${plural}/`) + objectKey(object), object);
+        store(prefixOf(plural) + objectKey(object), object);
       }
     },
     read: (key) => stored.get(key) as StoredPolicy | undefined,
@@ -96,6 +130,7 @@ export async function startPolicyServer(): Promise<PolicyServer> {
     overload(pattern, requests, says) {
       overloads.push({ pattern, requests, status: says === 'nothing' ? 503 : 429 });
     },
+    recover: () => void overloads.splice(0),
     async close() {
       server.closeAllConnections();
       server.close();
@@ -103,6 +138,14 @@ export async function startPolicyServer(): Promise<PolicyServer> {
       rmSync(folder, { recursive: true });
     },
   };
+}
+
+function prefixOf(plural: string | undefined): string {
+  return plural === 'balancepolicies' ? '' : `${plural}/`;
+}
+
+function watchEvent(object: Stored): string {
+  return `${JSON.stringify({ type: 'MODIFIED', object })}\n`;
 }
 
 function configFor(port: number): object {

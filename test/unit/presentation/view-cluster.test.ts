@@ -67,8 +67,16 @@ describe('what the page says of a cluster', () => {
       'lab has a plan for you: 2 migrations.',
       { conditions: UNEVEN, plan, activity: 'AwaitingApproval' },
     ],
-    ['Wrong', 'lab needs you.', { conditions: [condition('Ready', 'False'), condition('Stalled', 'True')] }],
-    ['Wrong', 'lab cannot be balanced now.', { conditions: [condition('Ready', 'False')] }],
+    [
+      'Unknown',
+      'lab is not known to be balanced.',
+      { conditions: [condition('Ready', 'True'), condition('Balanced', 'Unknown')] },
+    ],
+    [
+      'Unknown',
+      'lab has not been evaluated since its policy changed.',
+      { conditions: BALANCED, observedGeneration: 0 },
+    ],
   ];
   for (const [sign, headline, status, spec] of situations) {
     it(`${headline} (${sign})`, () => {
@@ -77,8 +85,8 @@ describe('what the page says of a cluster', () => {
   }
 
   it('that it cannot be reached, whatever the policy says', () => {
-    const clusters = [pveCluster('lab', [condition('Reachable', 'False', 'No endpoint answers.')])];
-    const away = { sign: 'Wrong', headline: 'lab cannot be reached.', why: 'No endpoint answers.' };
+    const clusters = [pveCluster('lab', [{ ...condition('Ready', 'False'), reason: 'Unreachable' }])];
+    const away = { sign: 'Wrong', headline: 'lab: Proxmox VE is unreachable.', why: '' };
     expect(view({ conditions: BALANCED }, {}, { clusters })).to.include(away);
   });
 
@@ -87,7 +95,8 @@ describe('what the page says of a cluster', () => {
       node: 'pve2',
       conditions: [condition('Ready', 'True', 'pve2 reboots.')],
       nodes: [
-        { name: 'pve1', state: 'Done', since: TIME },
+        { name: 'pve0', state: 'Done', since: TIME },
+        { name: 'pve1', state: 'Done', since: TIME, doneTime: TIME },
         { name: 'pve2', state: 'Rebooting', since: TIME },
         { name: 'pve3', state: 'Waiting', since: TIME },
       ],
@@ -99,7 +108,12 @@ describe('what the page says of a cluster', () => {
       why: 'pve2 reboots.',
     });
     const steps = found.maintenances[0]?.nodes.map(({ name, state, done }) => `${name} ${state}: ${done}`);
-    expect(steps).to.deep.equal(['pve1 is done: 4', 'pve2 reboots: 1', 'pve3 waits: 0']);
+    expect(steps).to.deep.equal([
+      'pve0 needs no reboot: 0',
+      'pve1 was rebooted: 3',
+      'pve2 is rebooting: 1',
+      'pve3 is waiting: 0',
+    ]);
   });
 
   it('that no operator has looked at a maintenance yet', () => {
@@ -111,17 +125,18 @@ describe('what the page says of a cluster', () => {
     const maintenance = demoMaintenance({
       conditions: [condition('Ready', 'False', 'pve2 did not return.'), condition('Stalled', 'True')],
     });
-    const needed = { sign: 'Wrong', headline: 'lab needs you.', why: 'pve2 did not return.' };
+    const needed = { sign: 'Wrong', headline: 'lab: Maintenance kernel is stalled.' };
     expect(view({ conditions: BALANCED }, {}, { maintenances: [maintenance] })).to.include(needed);
     const clusters = [pveCluster('lab', [condition('Ready', 'True')])];
     const [alone] = viewClusters({ policies: [], clusters, maintenances: [maintenance] }, NOW);
     expect(alone).to.include(needed);
+    expect(alone?.problems[0]?.message).to.equal('pve2 did not return.');
   });
 
   it('that nothing balances it, and tells clusters of the same name apart', () => {
     const clusters = [pveCluster('other', [condition('Ready', 'True')])];
     const [lab, other] = viewClusters({ policies: [demoPolicy({})], clusters, maintenances: [] }, NOW);
-    expect(lab).to.include({ name: 'lab', headline: 'Nobody has looked at lab yet.' });
+    expect(lab).to.include({ name: 'lab', headline: 'lab: No operator responds.' });
     expect(other).to.include({ name: 'other', headline: 'Nothing balances other.' });
     const twin = { ...demoPolicy({}), metadata: { ...demoPolicy({}).metadata, namespace: 'b' } };
     const twins = viewClusters({ policies: [demoPolicy({}), twin], clusters: [], maintenances: [] }, NOW);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Condition } from '../../../../src/api/generated/condition.ts';
 import type { StoredPolicy } from '../../../../src/controllers/resources.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { viewPolicy } from '../../../../src/presentation/view-cluster.ts';
+import { viewCluster } from '../../../../src/presentation/view-cluster.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
 import { demoPolicy } from '../../../support/policies/demo-policy.ts';
@@ -63,7 +63,7 @@ describe('kubectl cslb check', () => {
     const { stdout } = await runKubectlCslb(server, ['check', '-o', 'json'], { clock });
 
     expect(JSON.parse(stdout).policies[0]).to.include({ answer: 'no', message: 'The verdict.' });
-    expect(viewPolicy(policy, undefined, [], clock.now()).failover).to.deep.equal({
+    expect(viewCluster({ name: 'lab', policy, maintenances: [] }, clock.now()).failover).to.deep.equal({
       answer: 'No',
       message: 'The verdict.',
     });

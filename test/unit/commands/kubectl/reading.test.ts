@@ -98,7 +98,9 @@ describe('kubectl cslb', () => {
 
       expect(stdout).to.match(/proxmox +lab +Automatic +AwaitingApproval +61\.5% +20\.0% +1\n/);
       expect(stdout).to.match(/other +old +Automatic +Unreachable/);
-      expect(stdout).to.include('BalancePolicy old in namespace other: No answer.');
+      expect(stdout).to.include(
+        'BalancePolicy old in namespace other\nCritical: Proxmox VE is unreachable. No answer.',
+      );
     });
 
     it('asks for the operator when no operator has looked at the policy', async () => {
@@ -235,7 +237,7 @@ describe('kubectl cslb', () => {
     const { stdout } = await run('plan');
 
     expect(stdout).to.include('Plan 1-31fe5a8bf287 was made 3m ago. Migrations: 1.');
-    expect(stdout).to.match(/qemu\/104 +db +pve1 → pve2 +8Gi\n/);
+    expect(stdout).to.match(/qemu\/104 +db +pve1 → pve2 +8Gi +Waiting\n/);
     expect(stdout).to.include('kubectl cslb approve lab --namespace proxmox').and.to.include('--plan 1-31fe');
     expect(stdout).to.include('  Locked (110 and 2 more): It is locked');
   });

@@ -176,7 +176,7 @@ describe('kubectl cslb, where it changes policies,', () => {
         'pve3 is being rebooted for proxmox/kernel. The operator waits for it, and then starts the guests 105, 107 again.',
       );
       expect(stdout).to.match(
-        /Resume each of them later:\n {2}kubectl cslb resume lab --namespace proxmox .*\n {2}kubectl patch nmaint kernel --namespace proxmox --kubeconfig .*\n$/,
+        /Resume each of them later:\n {2}kubectl cslb resume lab --namespace proxmox .*\n {2}kubectl cslb resume --maintenance kernel --namespace proxmox --kubeconfig .*\n$/,
       );
       const report = JSON.parse((await run('stop', '--all', '-o', 'json')).stdout);
       expect(report.policies).to.have.lengthOf(1);
@@ -193,21 +193,21 @@ describe('kubectl cslb, where it changes policies,', () => {
       const { stdout } = await run('stop', '--all');
 
       const [, commands = ''] = stdout.split('Resume each of them later:\n');
-      expect(commands.match(/(?<=^ {2}kubectl )(?:cslb resume|patch nmaint) \S+/gm)).to.deep.equal([
+      expect(commands.match(/(?<=^ {2}kubectl )cslb resume(?: --maintenance)? \S+/gm)).to.deep.equal([
         'cslb resume lab',
         'cslb resume test',
-        'patch nmaint kernel',
-        'patch nmaint firmware',
+        'cslb resume --maintenance kernel',
+        'cslb resume --maintenance firmware',
       ]);
     });
 
     it('gives one command for all policies where there are many', async () => {
       for (let index = 0; index < 11; index += 1) put({}, {}, { name: `lab-${index}` });
       expect((await run('stop', '--all')).stdout).to.match(
-        /later:\n {2}kubectl get bpol --namespace proxmox .* \| xargs -n 3 kubectl cslb resume .*\n$/,
+        /later:\n {2}kubectl cslb resume --all --namespace proxmox .*\n$/,
       );
       put({}, {}, { namespace: 'other' });
-      expect((await run('stop', '--all')).stdout).to.include('kubectl get bpol --all-namespaces ');
+      expect((await run('stop', '--all')).stdout).to.include('kubectl cslb resume --all --kubeconfig ');
     });
 
     it('succeeds where the user may see no NodeMaintenances', async () => {

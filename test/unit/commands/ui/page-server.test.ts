@@ -89,7 +89,8 @@ describe('the server of the page', () => {
       { origin: 'null' },
       { origin: `http://127.0.0.1:${Number(port) + 1}` },
       { host: `elsewhere.example:${port}` },
-      { host: '127.0.0.1' },
+      { host: `localhost.elsewhere.example:${port}` },
+      { host: 'localhost:9090', origin: 'http://localhost:9091' },
     ];
     for (const headers of foreign) {
       for (const path of ['/', '/guests?cluster=lab']) {
@@ -100,6 +101,14 @@ describe('the server of the page', () => {
     }
     const own = { origin: `http://localhost:${port}`, host: `localhost:${port}` };
     expect(await ask('/guests?cluster=lab', { headers: known(own) })).to.include({ status: 200 });
+  });
+
+  it('accepts a forwarded port with another number, and still requires the secret', async () => {
+    for (const host of ['localhost:9090', '127.0.0.1:9090', '[::1]:9090', 'localhost']) {
+      const headers = { host, origin: `http://${host}` };
+      expect(await ask('/guests', { headers: known(headers) }), host).to.include({ status: 200 });
+      expect(await ask('/guests', { headers }), host).to.include({ status: 403 });
+    }
   });
 
   it('does what the page asks for, and refuses what is no action', async () => {

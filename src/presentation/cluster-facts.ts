@@ -1,0 +1,90 @@
+import type { ReportContents } from '../controllers/guest-report/report-contents.ts';
+import type {
+  StoredCluster,
+  StoredMaintenance,
+  StoredPolicy,
+  StoredReport,
+} from '../controllers/resources.ts';
+import { objectKey, parseKey } from '../kubernetes/kubernetes-object.ts';
+
+/** A policy's spec and status. The metadata is missing if the plan was made without Kubernetes. */
+export type PolicyFacts = Pick<StoredPolicy, 'spec' | 'status'> & Partial<Pick<StoredPolicy, 'metadata'>>;
+
+/** What the leader election Lease shows about the operator. */
+export type OperatorLease =
+  | { readonly kind: 'Live' }
+  | { readonly kind: 'Expired'; readonly renewTime: string };
+
+/** Everything that is known about one cluster. Views and problems are derived from these facts alone. */
+export interface ClusterFacts {
+  readonly name: string;
+  readonly policy?: PolicyFacts | undefined;
+  readonly cluster?: StoredCluster | undefined;
+  readonly maintenances: readonly StoredMaintenance[];
+  readonly reports?: readonly ReportContents[];
+  /** The kinds that the user may not list, such as `NodeMaintenance`. */
+  readonly unreadableKinds?: readonly string[] | undefined;
+  /** Undefined if the Lease is unreadable or ambiguous. */
+  readonly lease?: OperatorLease | undefined;
+  /** When a watch last saw the policy's status change, in milliseconds since the epoch. */
+  readonly statusChangedAt?: number | undefined;
+}
+
+export interface StoredClusterFacts extends ClusterFacts {
+  readonly id: string;
+  readonly policy?: StoredPolicy | undefined;
+  readonly reports: readonly StoredReport[];
+}
+
+/** The objects that the user may read. */
+export interface VisibleObjects extends Pick<ClusterFacts, 'unreadableKinds' | 'lease'> {
+  readonly policies: readonly StoredPolicy[];
+  readonly clusters: readonly StoredCluster[];
+  readonly maintenances: readonly StoredMaintenance[];
+  readonly reports?: readonly StoredReport[];
+  /** The `statusChangedAt` of each policy, by object key. */
+  readonly statusChanges?: ReadonlyMap<string, number>;
+}
+
+/** Returns the object key of the PveCluster that a policy or maintenance refers to. */
+export function clusterKeyOf({ metadata, spec }: StoredPolicy | StoredMaintenance): string {
+  return `${metadata.namespace}/${spec.clusterRef.name}`;
+}
+
+/** Returns the facts for each policy, and then for each cluster without a policy. */
+export function groupByCluster(objects: VisibleObjects): readonly StoredClusterFacts[] {
+  const { policies, clusters, maintenances } = objects;
+  const others = new Set([...clusters.map(objectKey), ...maintenances.map(clusterKeyOf)]);
+  for (const policy of policies) others.delete(clusterKeyOf(policy));
+  return [
+    ...policies.map((policy) => factsOfPolicy(policy, objects)),
+    ...[...others].map((key) => factsOfCluster(key, objects)),
+  ];
+}
+
+export function factsOfPolicy(policy: StoredPolicy, objects: VisibleObjects): StoredClusterFacts {
+  const { namespace, name } = policy.metadata;
+  const { reports = [], statusChanges } = objects;
+  return {
+    ...factsOfCluster(clusterKeyOf(policy), objects),
+    id: `policy/${objectKey(policy)}`,
+    policy,
+    reports: reports.filter((report) => report.metadata.namespace === namespace && report.policy === name),
+    statusChangedAt: statusChanges?.get(objectKey(policy)),
+  };
+}
+
+function factsOfCluster(
+  key: string,
+  { clusters, maintenances, unreadableKinds, lease }: VisibleObjects,
+): StoredClusterFacts {
+  return {
+    id: `cluster/${key}`,
+    name: parseKey(key).name,
+    cluster: clusters.find((cluster) => objectKey(cluster) === key),
+    maintenances: maintenances.filter((maintenance) => clusterKeyOf(maintenance) === key),
+    reports: [],
+    unreadableKinds,
+    lease,
+  };
+}

@@ -1,0 +1,136 @@
+import type { Condition } from '../../api/generated/condition.ts';
+import type { Reason } from '../../api/reasons.ts';
+import { findCondition } from '../../controllers/conditions.ts';
+import type { StoredMaintenance } from '../../controllers/resources.ts';
+import { matchesAnyGlob } from '../../lib/glob.ts';
+import { countOf, someOf } from '../../lib/listing.ts';
+import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
+import type { Problem } from '../cluster-view.ts';
+import { severityOf } from './severity.ts';
+
+/** Titles for the Ready reasons that deserve a more specific one than the default. */
+const TITLES: Readonly<Record<string, string>> = {
+  Unreachable: 'Proxmox VE is unreachable',
+  NotQuorate: 'The cluster has no quorum',
+  Unauthorized: 'Proxmox VE rejects the credentials',
+  MigrationsFailing: 'Migrations keep failing',
+  MigrationsOverdue: 'A migration is overdue',
+} satisfies Partial<Record<Reason, string>>;
+
+/** Matches the broken rules that the Cslb strategy reports. No status field holds them. */
+const CSLB_VIOLATIONS = /Not as required: .*?(?:Only Optimize repairs that\.|$)/;
+
+/** Returns the problems that the conditions of a cluster's objects report. */
+export function conditionProblems({ cluster, policy, maintenances }: ClusterFacts): readonly Problem[] {
+  const clusterProblems = notReady(
+    cluster?.status?.conditions,
+    'ClusterNotReady',
+    'The cluster is not usable',
+  );
+  const cause = findCondition(cluster?.status?.conditions, 'Ready')?.reason;
+  // An unusable cluster makes its policies and maintenances fail too, which is not worth repeating.
+  const isConsequence = ({ status }: PolicyFacts | StoredMaintenance) =>
+    clusterProblems.length > 0 &&
+    ['ClusterNotReady', cause].includes(findCondition(status?.conditions, 'Ready')?.reason);
+  return [
+    ...clusterProblems,
+    ...maintenances.filter((each) => !isConsequence(each)).flatMap(maintenanceProblems),
+    ...(policy && !isConsequence(policy) ? policyProblems(policy) : []),
+  ];
+}
+
+export function maintenanceProblems({ metadata, status }: StoredMaintenance): readonly Problem[] {
+  const state = isStalled(status?.conditions) ? 'stalled' : 'blocked';
+  const title = `Maintenance ${metadata.name} is ${state}`;
+  return notReady(status?.conditions, 'MaintenanceStalled', title).map((problem) => ({ ...problem, title }));
+}
+
+function policyProblems(policy: PolicyFacts): readonly Problem[] {
+  const conditions = policy.status?.conditions;
+  const ready = findCondition(conditions, 'Ready');
+  // A failed evaluation copies its reason to every other condition.
+  const findings = conditions?.filter(
+    ({ status, reason }) => status !== 'Unknown' || reason !== ready?.reason,
+  );
+  const failover = findCondition(findings, 'SurvivesNodeLoss');
+  const failoverTitle =
+    failover?.status === 'False'
+      ? 'The cluster would not survive a node loss'
+      : 'Failover capacity is unknown';
+  return [
+    ...(ready?.reason === 'RuleConflict'
+      ? []
+      : notReady(conditions, 'PolicyNotReady', 'Balancing has stopped')),
+    ...stuckDrain(findCondition(findings, 'Drained'), policy),
+    ...brokenRules(policy),
+    ...fromCondition(failover, 'NoFailover', failoverTitle),
+    ...fromCondition(
+      findCondition(findings, 'DataComplete'),
+      'DataIncomplete',
+      'Part of the cluster is unreadable',
+    ),
+  ];
+}
+
+function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFacts): readonly Problem[] {
+  const { drainNodes } = spec.placement;
+  const isPlanned = status?.plan?.migrations.some(({ source }) => matchesAnyGlob(drainNodes, source));
+  const title = (state: string) => `The drain of ${someOf(drainNodes, 3)} is ${state}`;
+  if (drained?.status !== 'False') return fromCondition(drained, 'DrainStuck', title('unconfirmed'));
+  if (isPlanned && isRunning(status)) return [];
+  // During a run the condition has the run's reason, even if the run moves no guest off these nodes.
+  const severity = severityOf(drained) ?? 'Warning';
+  const message = status?.evaluation?.notDrained ?? drained.message;
+  return [{ kind: 'DrainStuck', severity, title: title(isPlanned ? 'waiting' : 'stuck'), message }];
+}
+
+function brokenRules({ status = {} }: PolicyFacts): readonly Problem[] {
+  const stalled = findCondition(status.conditions, 'Stalled');
+  if (stalled?.reason === 'RuleConflict')
+    return fromCondition(stalled, 'RuleBroken', 'The required placement cannot be met');
+  const broken = { kind: 'RuleBroken', severity: 'Warning', title: 'Placement rules are broken' } as const;
+  const [violations] =
+    CSLB_VIOLATIONS.exec(findCondition(status.conditions, 'Balanced')?.message ?? '') ?? [];
+  if (violations !== undefined) return [{ ...broken, message: violations }];
+  // `unmet` also counts the guests on drained nodes, which the Drained condition reports.
+  const isDraining = findCondition(status.conditions, 'Drained')?.status === 'False';
+  const unmet = status.imbalance?.unmet ?? 0;
+  if (unmet === 0 || isDraining || isRunning(status)) return [];
+  const outlook = status.plan?.migrationCount ? 'The plan has not run yet.' : 'No migration is planned.';
+  return [
+    {
+      ...broken,
+      message: `The last evaluation found ${countOf(unmet, 'violation')} of required rules. ${outlook}`,
+    },
+  ];
+}
+
+function notReady(
+  conditions: readonly Condition[] | undefined,
+  kind: Problem['kind'],
+  defaultTitle: string,
+): readonly Problem[] {
+  const ready = findCondition(conditions, 'Ready');
+  if (!ready) return [];
+  const title = TITLES[ready.reason] ?? defaultTitle;
+  // A stalled object needs the user, whatever the reason.
+  if (isStalled(conditions)) return [{ kind, severity: 'Critical', title, message: ready.message }];
+  return fromCondition(ready, kind, title);
+}
+
+function fromCondition(
+  condition: Condition | undefined,
+  kind: Problem['kind'],
+  title: string,
+): readonly Problem[] {
+  const severity = condition && severityOf(condition);
+  return severity ? [{ kind, severity, title, message: condition.message }] : [];
+}
+
+function isStalled(conditions: readonly Condition[] | undefined): boolean {
+  return findCondition(conditions, 'Stalled')?.status === 'True';
+}
+
+function isRunning(status: PolicyFacts['status']): boolean {
+  return status?.activity === 'Migrating' || status?.activity === 'Settling';
+}

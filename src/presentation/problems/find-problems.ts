@@ -1,0 +1,33 @@
+import type { ClusterFacts } from '../cluster-facts.ts';
+import { PROBLEM_KINDS, type Problem } from '../cluster-view.ts';
+import { conditionProblems } from './condition-problems.ts';
+import { migrationProblems } from './migration-problems.ts';
+import { offlineNodeProblems } from './offline-nodes.ts';
+import { stalenessProblems } from './staleness.ts';
+
+/**
+ * Returns everything that is wrong with a cluster, ranked by severity and then by kind. The overview, the
+ * headline and `kubectl cslb status` all show this list.
+ */
+export function findProblems(facts: ClusterFacts, now: number): readonly Problem[] {
+  return [
+    ...stalenessProblems(facts, now),
+    ...conditionProblems(facts),
+    ...offlineNodeProblems(facts),
+    ...migrationProblems(facts, now),
+    ...unreadableKindProblems(facts),
+  ].toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+function rankOf({ severity, kind }: Problem): number {
+  return (severity === 'Critical' ? 0 : PROBLEM_KINDS.length) + PROBLEM_KINDS.indexOf(kind);
+}
+
+function unreadableKindProblems({ unreadableKinds = [] }: ClusterFacts): readonly Problem[] {
+  return unreadableKinds.map((kind) => ({
+    kind: 'DataIncomplete',
+    severity: 'Warning',
+    title: `${kind}s are unreadable`,
+    message: 'Their problems are not shown. Check that you have the role view in this namespace.',
+  }));
+}

@@ -1,0 +1,67 @@
+import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { countOf, someOf } from '../../lib/listing.ts';
+import { isOfPlan } from '../../migrations/record/migration-record.ts';
+import type { ClusterFacts } from '../cluster-facts.ts';
+import type { Problem } from '../cluster-view.ts';
+import { concerns, guestLabel } from '../guest-in-policy.ts';
+import { clusterHistory, statusesOf } from '../view-migrations.ts';
+
+/** The minimum time for which a failed migration is reported, unless a retry succeeds. */
+const RECENT_FAILURE_MS = 3_600_000;
+
+/** Reports the failed and the stuck migrations of the policy and of all maintenances. */
+export function migrationProblems(facts: ClusterFacts, now: number): readonly Problem[] {
+  return [...downGuests(facts), ...recentFailures(facts, now), ...slowMigrations(facts)];
+}
+
+function downGuests(facts: ClusterFacts): readonly Problem[] {
+  return statusesOf(facts)
+    .flatMap(({ failingTargets = [] }) => failingTargets)
+    .filter(({ downGuest }) => downGuest !== undefined)
+    .map(({ node, downGuest, since }) => ({
+      kind: 'MigrationFailed',
+      severity: 'Critical',
+      title: `Guest ${downGuest} is down after its migration`,
+      message: `Read its task log on ${node}, and start the guest.`,
+      since,
+    }));
+}
+
+function recentFailures(facts: ClusterFacts, now: number): readonly Problem[] {
+  const history = clusterHistory(facts);
+  const plan = facts.policy?.status?.plan;
+  const cooldowns = statusesOf(facts)
+    .flatMap((status) => status.cooldowns ?? [])
+    .filter(({ failures, until }) => failures > 0 && Date.parse(until) > now);
+  const isCurrent = (entry: HistoryEntry) =>
+    now - Date.parse(entry.endTime) < RECENT_FAILURE_MS ||
+    (plan !== undefined && isOfPlan(entry, plan.id)) ||
+    cooldowns.some(({ vmid }) => vmid === entry.vmid);
+  const failed = history
+    .filter((entry) => entry.outcome !== 'Succeeded' && entry.outcome !== 'Superseded' && isCurrent(entry))
+    .filter((entry) => history.find((other) => concerns(entry.vmid, other)) === entry);
+  if (failed.length === 0) return [];
+  const errors = [...Map.groupBy(failed, ({ message, outcome }) => message ?? outcome)].map(
+    ([error, entries]) => `${someOf(entries.map(describeMove), 3)}: ${error.replace(/\.$/, '')}`,
+  );
+  const verb = failed.some(({ outcome }) => outcome === 'Unknown') ? 'may have failed' : 'failed';
+  const title = `${countOf(failed.length, 'migration')} ${verb}`;
+  return [{ kind: 'MigrationFailed', severity: 'Warning', title, message: `${someOf(errors, 2, '; ')}.` }];
+}
+
+function slowMigrations(facts: ClusterFacts): readonly Problem[] {
+  // The Ready condition already reports the policy's own overdue migrations.
+  const own = (facts.policy?.status?.migrations ?? []).filter(({ state }) => state !== 'Overdue');
+  return [...own, ...facts.maintenances.flatMap(({ status }) => status?.migrations ?? [])]
+    .filter(({ state, notConverging }) => state === 'Overdue' || notConverging)
+    .map((entry) => ({
+      kind: 'MigrationSlow',
+      severity: entry.state === 'Overdue' ? 'Critical' : 'Warning',
+      title: `A migration is ${entry.state === 'Overdue' ? 'overdue' : 'not converging'}`,
+      message: `${describeMove(entry)}: check its task on ${entry.source}.`,
+    }));
+}
+
+function describeMove(entry: Pick<HistoryEntry, 'vmid' | 'name' | 'target'>): string {
+  return `${guestLabel(entry)} to ${entry.target}`;
+}

@@ -1,0 +1,75 @@
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { findCondition } from '../../controllers/conditions.ts';
+import { matchesAnyGlob } from '../../lib/glob.ts';
+import { countOf, someOf } from '../../lib/listing.ts';
+import type { ClusterFacts } from '../cluster-facts.ts';
+import type { Problem } from '../cluster-view.ts';
+import { guestLabel } from '../guest-in-policy.ts';
+import { readReports } from '../guest-reasons.ts';
+
+const ADVICE = 'Run `pvecm status` on another node.';
+
+/**
+ * Reports nodes that are offline, unless they were drained or rebooted on purpose. The policy names them, but
+ * the PveCluster, which only counts them, usually notices first.
+ */
+export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
+  const offline = offlineAtEvaluation(facts);
+  const maintained = maintainedNodes(facts);
+  const down = offline.filter((name) => !maintained.includes(name) && !isDrained(name, facts));
+  const named = down.length === 0 ? [] : [describeNodes(down, facts)];
+  const { total = 0, online = 0 } = facts.cluster?.status?.nodes ?? {};
+  const count = total - online;
+  if (count <= new Set([...offline, ...maintained]).size) return named;
+  const title = `${count} of ${total} nodes ${count === 1 ? 'is' : 'are'} offline`;
+  const message = `The last probe of the cluster found ${countOf(online, 'node')} online. ${ADVICE}`;
+  return [{ kind: 'NodeDown', severity: 'Critical', title, message }, ...named];
+}
+
+/** Returns the nodes that the last evaluation found offline, without those known to be back. */
+function offlineAtEvaluation({ policy, cluster, maintenances }: ClusterFacts): readonly string[] {
+  const { nodes = [], lastEvaluationTime = '' } = policy?.status ?? {};
+  const isNewer = (time = '') => Date.parse(time) > Date.parse(lastEvaluationTime);
+  const { nodes: counts, lastProbeTime, conditions } = cluster?.status ?? {};
+  // A failed probe keeps the old counts.
+  const isProbed = isNewer(lastProbeTime) && findCondition(conditions, 'Ready')?.status === 'True';
+  if (isProbed && counts && counts.online === counts.total) return [];
+  const rebooted = maintenances
+    .flatMap(({ status }) => status?.nodes ?? [])
+    .filter(({ doneTime }) => isNewer(doneTime));
+  return nodes
+    .filter(({ name, role }) => role === 'Offline' && !rebooted.some((node) => node.name === name))
+    .map(({ name }) => name);
+}
+
+/** Returns the nodes that a maintenance is rebooting, or has drained so that they can be switched off. */
+function maintainedNodes({ maintenances }: ClusterFacts): readonly string[] {
+  return maintenances.flatMap(({ spec, status }) => {
+    const states: readonly MaintainedNode['state'][] = rebootsNodes(spec.action)
+      ? ['Rebooting', 'Settling', 'Returning']
+      : ['Drained'];
+    return (status?.nodes ?? []).filter(({ state }) => states.includes(state)).map(({ name }) => name);
+  });
+}
+
+function isDrained(node: string, { policy }: ClusterFacts): boolean {
+  return (
+    matchesAnyGlob(policy?.spec.placement.drainNodes ?? [], node) &&
+    findCondition(policy?.status?.conditions, 'Drained')?.status === 'True'
+  );
+}
+
+function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts): Problem {
+  const title = `${someOf(names, 3)} ${names.length === 1 ? 'is' : 'are'} offline`;
+  const problem = { kind: 'NodeDown', severity: 'Critical', title } as const;
+  if (reports.length === 0)
+    return { ...problem, message: `It is unknown which guests are affected. ${ADVICE}` };
+  const guests = readReports(reports).guests.filter(
+    ({ node, reason }) => names.includes(node) && reason !== 'Template',
+  );
+  if (guests.length === 0)
+    return { ...problem, severity: 'Warning', message: `No guests are left there. ${ADVICE}` };
+  const message = `This affects ${countOf(guests.length, 'guest')}: ${someOf(guests.map(guestLabel))}. ${ADVICE}`;
+  return { ...problem, message };
+}

@@ -1,0 +1,90 @@
+import { findCondition } from '../../controllers/conditions.ts';
+import { parseDuration } from '../../lib/duration.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { ClusterFacts } from '../cluster-facts.ts';
+import type { Problem } from '../cluster-view.ts';
+import { notReconciledMessage } from '../readiness.ts';
+
+/** How late an evaluation may be. This leaves time for an operator restart and a slow plan. */
+const MAX_DELAY_MS = 180_000;
+/** How long a new object may go without a status. */
+const FIRST_STATUS_TIMEOUT_MS = 30_000;
+/** How long an operator may still write after its last Lease renewal. */
+const LEASE_GRACE_MS = 30_000;
+
+const ADVICE = "Check the operator's pod and its log.";
+
+/** Returns the signs that no operator keeps the cluster's status up to date. */
+export function stalenessProblems(facts: ClusterFacts, now: number): readonly Problem[] {
+  const problem = expiredLease(facts) ?? overdueEvaluation(facts, now);
+  return problem ? [problem] : unreconciledObjects(facts, now);
+}
+
+function expiredLease({ lease, policy, cluster }: ClusterFacts): Problem | undefined {
+  if (lease?.kind !== 'Expired') return undefined;
+  const writtenAt = latest([policy?.status?.lastEvaluationTime, cluster?.status?.lastProbeTime]);
+  // A later write shows that the Lease was left behind by another installation.
+  if (writtenAt > Date.parse(lease.renewTime) + LEASE_GRACE_MS) return undefined;
+  return {
+    kind: 'Stale',
+    severity: 'Critical',
+    title: 'The operator is not running',
+    message: `Its Lease has expired, so this status is stale. ${ADVICE}`,
+    since: lease.renewTime,
+  };
+}
+
+function overdueEvaluation(
+  { policy, lease, statusChangedAt = 0 }: ClusterFacts,
+  now: number,
+): Problem | undefined {
+  if (policy?.status?.nextEvaluationTime === undefined) return undefined;
+  const { nextEvaluationTime, lastEvaluationTime, activity, migrations = [], history = [] } = policy.status;
+  const times = [lastEvaluationTime, history[0]?.endTime, ...migrations.map(({ intentTime }) => intentTime)];
+  const activeAt = Math.max(statusChangedAt, latest(times));
+  const delayMs = now - Math.max(activeAt, Date.parse(nextEvaluationTime));
+  if (delayMs <= MAX_DELAY_MS) return undefined;
+  const stale = { kind: 'Stale', since: activeAt > 0 ? formatTime(activeAt) : nextEvaluationTime } as const;
+  if (activity !== 'Migrating' && migrations.length === 0) {
+    return {
+      ...stale,
+      severity: 'Critical',
+      title: 'The status is stale',
+      message: `An evaluation is overdue. ${ADVICE}`,
+    };
+  }
+  // Evaluations pause during a run, so only the Lease distinguishes a slow migration from a dead operator.
+  const timeoutMs = parseDuration(policy.spec.migration.timeout) ?? 0;
+  const isTracked = delayMs <= timeoutMs || migrations.some(({ state }) => state === 'Overdue');
+  if (lease?.kind === 'Live' && isTracked) return undefined;
+  return {
+    ...stale,
+    severity: 'Warning',
+    title: 'The status may be stale',
+    message: `Either a migration is slow, or the operator has stopped. ${ADVICE}`,
+  };
+}
+
+function unreconciledObjects(
+  { policy, cluster, maintenances }: ClusterFacts,
+  now: number,
+): readonly Problem[] {
+  const objects = [
+    policy ? { object: policy, subject: 'this policy' } : { object: cluster, subject: 'this cluster' },
+    ...maintenances.map((object) => ({ object, subject: `maintenance ${object.metadata.name}` })),
+  ];
+  const found = objects.find(
+    ({ object }) =>
+      object !== undefined &&
+      findCondition(object.status?.conditions, 'Ready') === undefined &&
+      now - latest([object.metadata?.creationTimestamp]) > FIRST_STATUS_TIMEOUT_MS,
+  );
+  if (!found) return [];
+  const message = notReconciledMessage(found.subject);
+  return [{ kind: 'NoOperator', severity: 'Critical', title: 'No operator responds', message }];
+}
+
+/** Returns the latest of some RFC 3339 times in milliseconds since the epoch, or 0 if there is none. */
+function latest(times: readonly (string | undefined)[]): number {
+  return Math.max(0, ...times.map((time = '') => Date.parse(time) || 0));
+}

@@ -1,0 +1,244 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { expect } from 'chai';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts';
+import { type Clock, systemClock } from '../../src/lib/clock.ts';
+import { accessibilityFaults, startBrowser } from '../support/browser/browser.ts';
+import { type ShownPage, showPage } from '../support/browser/shown-page.ts';
+import { type PolicyServer, type Stored, startPolicyServer } from '../support/kubernetes/policy-server.ts';
+import {
+  drainingMaintenance,
+  failedPlanPolicy,
+  MIGRATING,
+  NOW,
+  OVERDUE,
+  PROBLEM_STATES,
+  planFor,
+  policyWith,
+  reportWith,
+} from '../support/policies/cluster-states.ts';
+
+/** The time stands still, and probes and retries come quickly. */
+const clock: Clock = {
+  ...systemClock,
+  now: () => NOW,
+  sleep: (milliseconds, signal) => systemClock.sleep(Math.min(milliseconds, 100), signal),
+};
+
+const DB = { vmid: 300, name: 'db', node: 'pve3', reason: 'NotNeeded' };
+const awaitingApproval = (vmid: number) =>
+  policyWith({ activity: 'AwaitingApproval', plan: planFor(vmid) }, { mode: 'Approve' });
+
+describe('the web UI in a real browser, when things go wrong,', () => {
+  let browser: Browser;
+  let context: BrowserContext;
+  let page: Page;
+  let server: PolicyServer;
+  let ui: ShownPage;
+  const errors: Error[] = [];
+
+  before(async function () {
+    browser = await startBrowser(this);
+    context = await browser.newContext({ reducedMotion: 'reduce' });
+    context.setDefaultTimeout(60_000);
+    await context.clock.install({ time: NOW });
+    page = await context.newPage();
+    page.on('pageerror', (error) => errors.push(error));
+  });
+  after(() => browser?.close());
+  beforeEach(async () => {
+    server = await startPolicyServer();
+  });
+  afterEach(async () => {
+    for (const tab of context.pages()) if (tab !== page) await tab.close();
+    await ui.close();
+    await server.close();
+    expect(errors.splice(0)).to.deep.equal([]);
+  });
+
+  async function start(...args: readonly string[]): Promise<void> {
+    ui = await showPage(KUBECTL_COMMANDS, ['ui', ...args], { KUBECONFIG: server.kubeconfig }, clock);
+  }
+
+  async function open(...objects: readonly Stored[]): Promise<void> {
+    server.put(...objects);
+    await start();
+    await page.goto(ui.address);
+    await sees('Context lab, all namespaces');
+  }
+
+  const sees = (text: string | RegExp, tab = page) => tab.getByText(text).first().waitFor();
+  const headline = () => page.locator('h1').textContent();
+  const greenIcons = () => page.getByRole('img', { name: 'balanced', exact: true }).count();
+  const section = (id: string) => page.locator(`section[aria-labelledby=${id}]`).innerText();
+  const isSuspended = () => server.read('proxmox/lab')?.spec.suspend;
+
+  /** Presses a button, and confirms its dialog if it has one. */
+  async function press(name: string): Promise<void> {
+    await page.getByRole('button', { name }).press('Enter');
+    if (/^(Approve|Stop)/.test(name)) await page.locator('dialog .main').press('Enter');
+  }
+
+  for (const { title, detail, objects } of PROBLEM_STATES) {
+    it(`leads with "${title}"`, async () => {
+      await open(...objects);
+      expect(await headline()).to.equal(`lab: ${title}.`);
+      expect((await page.locator('.why').allInnerTexts()).join().split(detail)).to.have.lengthOf(2);
+      expect(await greenIcons()).to.equal(0);
+    });
+  }
+
+  it('shows stale data in the overview, and opens a cluster in a second tab', async () => {
+    const other = policyWith({}, { clusterRef: { name: 'home' } });
+    await open(policyWith({ ...OVERDUE, ...MIGRATING }), {
+      ...other,
+      metadata: { ...other.metadata, name: 'home' },
+    });
+    expect(await headline()).to.equal('1 of 2 clusters needs you.');
+    const link = page.locator('.overview a').first();
+    expect(await link.innerText()).to.include('lab: The status may be stale.');
+    const tab = await context.newPage();
+    await tab.goto(`${page.url()}${await link.getAttribute('href')}`);
+    await sees('state unknown', tab);
+    expect(await tab.getByRole('progressbar').count()).to.equal(0);
+  });
+
+  it('reports a failed plan without its forecast', async () => {
+    await open(failedPlanPolicy());
+    expect(await section('plan'))
+      .to.include('2 of 2 failed')
+      .and.include('No bridge vmbr7')
+      .and.not.include('8.0%');
+  });
+
+  it('approves only the plan that the dialog was opened for', async () => {
+    await open(awaitingApproval(101));
+    await page.getByRole('button', { name: 'Approve the plan' }).click();
+    server.put(awaitingApproval(102));
+    await sees('This plan is gone.');
+    await page.keyboard.press('Enter');
+    expect(await page.getByRole('dialog').innerText())
+      .to.include(planFor(101).id)
+      .and.include('vm-101');
+    await press('Cancel');
+    await page.locator('dialog').waitFor({ state: 'detached' });
+    await press('Approve the plan');
+    await sees(`Approved plan ${planFor(102).id}`);
+    expect(server.changes).to.have.lengthOf(1);
+  });
+
+  it("shows a maintenance's own migrations and steps, and suspends it separately", async () => {
+    await open(policyWith({ plan: planFor(101) }), drainingMaintenance());
+    expect(await section('plan'))
+      .to.match(/kernel.*1 of 3 done.*vm-202.*vm-201/s)
+      .and.not.include('vm-101');
+    expect(await section('history')).to.include('vm-200');
+    const skipped = page.locator('.maintenance li').filter({ hasText: 'pve2' });
+    expect(await skipped.innerText()).to.include('needs no reboot');
+    expect(await skipped.locator('.done').count()).to.equal(0);
+    await press('Suspend balancing');
+    await sees('is NOT suspended, and goes on');
+    for (const verb of ['Suspend', 'Resume']) {
+      await press(`${verb} maintenance kernel`);
+      await sees(`${verb} maintenance kernel: done`);
+      expect(server.readMaintenance('proxmox/kernel')?.spec.suspend).to.equal(verb === 'Suspend');
+    }
+    expect(await accessibilityFaults(page)).to.deep.equal([]);
+  });
+
+  it('reports the failure of each button', async () => {
+    const maintenance = { ...drainingMaintenance(), status: {} };
+    await open(awaitingApproval(101), maintenance);
+    server.overload(/^PATCH/, 6, 'nothing');
+    const fails = async (button: string, notice = button) => {
+      await press(button);
+      await sees(`${notice}: failed`);
+      expect(await page.locator('.notice pre').innerText()).to.match(/503|forbidden/);
+    };
+    await fails('Approve the plan', 'Approve the plan of lab');
+    await fails('Run now', 'Run policy lab');
+    await fails('Suspend balancing', 'Suspend policy lab');
+    await fails('Suspend maintenance kernel');
+    server.put(policyWith({}, { suspend: true }), {
+      ...maintenance,
+      spec: { ...maintenance.spec, suspend: true },
+    });
+    await fails('Resume balancing', 'Resume policy lab');
+    await fails('Resume maintenance kernel');
+    expect(server.changes).to.deep.equal([]);
+    server.forbid(/^GET nodemaintenances/);
+    await fails('Stop everything');
+  });
+
+  it('keeps the last data and retries a stop while the API server is down', async () => {
+    await open(policyWith(), reportWith([DB]));
+    expect(await greenIcons()).to.equal(1);
+    server.overload(/./, Number.POSITIVE_INFINITY, 'nothing');
+    await sees('Stale data since');
+    expect(await greenIcons()).to.equal(0);
+    await page.reload();
+    await page.getByRole('searchbox').fill('db');
+    await sees('db (300) stays on pve3');
+    await press('Stop everything');
+    await sees('Stop everything: pending');
+    await sees('Not stopped yet, trying again');
+    server.recover();
+    await sees('Stop everything: done');
+    expect(isSuspended()).to.equal(true);
+  });
+
+  it("follows a guest's report, and offers no target on a dead node", async () => {
+    await open(policyWith(), reportWith([DB]));
+    await page.getByRole('searchbox').fill('db');
+    await sees('it could go to pve1, pve2');
+    server.put(reportWith([{ ...DB, reason: 'NodeUnavailable' }], 'pve3'));
+    await sees('It cannot migrate until pve3 is back online.');
+    expect(await section('why')).not.to.include('could go');
+  });
+
+  it('acts only on the context and server that it shows', async () => {
+    await open(policyWith());
+    const config = readFileSync(server.kubeconfig, 'utf8');
+    writeFileSync(server.kubeconfig, config.replace('"current-context":"lab"', '"current-context":"other"'));
+    await press('Suspend balancing');
+    await sees('Suspend policy lab: done');
+    writeFileSync(server.kubeconfig, config.replace('127.0.0.1', 'localhost'));
+    await press('Resume balancing');
+    await sees('The kubeconfig now points to');
+    expect(isSuspended()).to.equal(true);
+  });
+
+  it('stops everything with six tabs open, and updates them all', async () => {
+    await open(policyWith());
+    while (context.pages().length < 6) {
+      const tab = await context.newPage();
+      await tab.goto(ui.address);
+      await sees('lab is balanced.', tab);
+    }
+    await press('Stop everything');
+    await sees('Stop everything: done');
+    for (const tab of context.pages()) await sees(/^lab is balanced, and suspended/, tab);
+  });
+
+  it('reports that the command has ended, and accepts its new address in the old tab', async () => {
+    await open(policyWith());
+    await ui.close();
+    await sees('Last known: lab is balanced.');
+    await press('Stop everything');
+    await sees('Stop everything: outcome unknown');
+    await start('--port', new URL(ui.address).port);
+    await page.reload();
+    await sees('Open the full address that the command printed');
+    expect(await headline()).to.equal('Not connected.');
+    await page.goto(ui.address);
+    await sees(/^lab is balanced/);
+    expect(page.url()).not.to.include('secret');
+  });
+
+  it('notices a connection that hangs', async () => {
+    await open(policyWith());
+    await page.route('**/updates', () => undefined, { times: 1 });
+    await page.clock.fastForward(30_000);
+    await sees('Last known: lab is balanced.');
+  });
+});

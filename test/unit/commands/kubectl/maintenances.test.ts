@@ -1,0 +1,108 @@
+import { expect } from 'chai';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
+import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
+import {
+  drainingMaintenance,
+  failedPlanPolicy,
+  minutesAgo,
+  NOW,
+  policyWith,
+  reportWith,
+} from '../../../support/policies/cluster-states.ts';
+import { endedEntry } from '../../../support/policies/demo-policy.ts';
+
+describe('kubectl cslb during a maintenance', () => {
+  let server: PolicyServer;
+  beforeEach(async () => {
+    server = await startPolicyServer();
+    server.put(drainingMaintenance());
+  });
+  afterEach(() => server.close());
+
+  const run = (...args: readonly string[]) =>
+    runKubectlCslb(server, args, { clock: { ...systemClock, now: () => NOW } });
+  const output = async (...args: readonly string[]) => (await run(...args)).stdout.replaceAll('\n', ' ');
+  const suspended = () => [
+    server.read('proxmox/lab')?.spec.suspend,
+    server.readMaintenance('proxmox/kernel')?.spec.suspend,
+  ];
+
+  it('warns that the maintenance continues when the policy is suspended', async () => {
+    server.put(policyWith());
+    expect(await output('suspend')).to.match(
+      /kernel \(Reboot\) is NOT suspended, and goes on.*suspend --maintenance kernel .*qemu\/202/,
+    );
+    server.forbid(/nodemaintenances/);
+    expect(await output('suspend'))
+      .to.include('could not be read')
+      .and.not.include('No migration');
+  });
+
+  it('suspends and resumes only the maintenance', async () => {
+    server.put(policyWith());
+    expect(await output('suspend', '--maintenance', 'kernel')).to.include('resume --maintenance kernel');
+    expect(suspended()).to.deep.equal([false, true]);
+    await run('resume', '--maintenance', 'kernel');
+    expect(suspended()).to.deep.equal([false, false]);
+  });
+
+  it('resumes everything that is suspended, and reports what it could not', async () => {
+    server.put(policyWith());
+    await run('stop', '--all');
+    expect(await run('resume', '--all')).to.include({ code: 0 });
+    expect(suspended()).to.deep.equal([false, false]);
+    expect(await run('resume', '--all')).to.include({ code: 0, stdout: 'Nothing is suspended.\n' });
+    await run('stop', '--all');
+    server.forbid(/^PATCH proxmox/);
+    const { code, stdout } = await run('resume', '--all');
+    expect(stdout).to.include('lab in namespace proxmox is NOT resumed');
+    expect([code, ...suspended()]).to.deep.equal([1, true, false]);
+  });
+
+  it('rejects ambiguous and unknown arguments without changing anything', async () => {
+    server.put(policyWith({}, { suspend: true }));
+    for (const [line, message] of [
+      ['resume lab --all', 'not both'],
+      ['suspend lab --maintenance kernel', 'not both'],
+      ['suspend --maintenance kernal', "no NodeMaintenance 'kernal'"],
+      ['suspend --all', "unknown option '--all': --help lists the options."],
+    ] as const) {
+      const { code, stderr } = await run(...line.split(' '));
+      expect(stderr).to.include(message);
+      expect(code).to.equal(2);
+    }
+    expect(server.changes).to.deep.equal([]);
+  });
+
+  it("shows the maintenance's plan, and no forecast for a plan that failed", async () => {
+    server.put(failedPlanPolicy());
+    expect(await output('plan'))
+      .to.match(/Maintenance kernel: 1 of 3 done.*qemu\/202.*2 of 2 failed.*No bridge vmbr7/)
+      .and.not.include('8.0%');
+  });
+
+  it('merges the histories by time, and keeps them apart in JSON', async () => {
+    server.put(policyWith({ history: [endedEntry(101, { endTime: minutesAgo(10) })] }));
+    expect((await run('history')).stdout).to.match(
+      /qemu\/200 .*kernel\n.*qemu\/101 .*-\n.*qemu\/201 .*kernel\n/,
+    );
+    const { policies, maintenances } = JSON.parse(await output('history', '-o', 'json'));
+    expect([policies[0].history.length, maintenances[0].history.length]).to.deep.equal([1, 2]);
+  });
+
+  it("undoes the maintenance's migration, with or without a policy", async () => {
+    const expected = /Wait: maintenance kernel is not done with pve1.*qm migrate 201 pve1 --online/;
+    expect(await output('undo', 'vm-201')).to.match(expected);
+    server.put(policyWith({ history: [endedEntry(201, { source: 'pve3', target: 'pve1' })] }));
+    expect(await output('undo', '201')).to.match(expected);
+  });
+
+  it('undoes by name only in the cluster that has a guest of that name', async () => {
+    server.put(policyWith(), reportWith([{ vmid: 201, name: 'mail', node: 'pve2', reason: 'NotNeeded' }]));
+    expect((await run('undo', 'mai')).stderr).to.include('Did you mean mail?');
+    const other = policyWith({ history: [endedEntry(201, { source: 'pve9', endTime: minutesAgo(0) })] });
+    server.put({ ...other, metadata: { ...other.metadata, namespace: 'other' } });
+    expect(await output('undo', 'mail', '-A')).to.include('qm migrate 201 pve1 ');
+  });
+});

@@ -1,0 +1,187 @@
+import { expect } from 'chai';
+import { describeUnmet } from '../../../../src/controllers/balance-policy/status/placement-sentences.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { Problem } from '../../../../src/presentation/cluster-view.ts';
+import { findProblems } from '../../../../src/presentation/problems/find-problems.ts';
+import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
+import {
+  type PolicyServer,
+  type Stored,
+  startPolicyServer,
+} from '../../../support/kubernetes/policy-server.ts';
+import {
+  clusterWith,
+  condition,
+  leaseRenewed,
+  MIGRATING,
+  minutesAgo,
+  NOW,
+  OVERDUE,
+  PROBLEM_STATES,
+  placement,
+  planFor,
+  policyWith,
+  stalledConditions,
+  threeNodes,
+} from '../../../support/policies/cluster-states.ts';
+import { demoMaintenance, endedEntry, runningEntry } from '../../../support/policies/demo-policy.ts';
+
+const READY = [condition('Ready', 'True', 'Maintaining')];
+const OFFLINE = { nodes: threeNodes('pve3') };
+const DRAIN = placement({ drainNodes: ['pve1'] });
+const GUESTS_LEFT = [condition('Drained', 'False', 'GuestsLeft')];
+const VIOLATION = describeUnmet({
+  unmet: { before: 0, after: 0 },
+  violations: [{ subject: "rule 'db'", reason: 'is broken' }],
+});
+const failed = (minutes: number) => endedEntry(101, { outcome: 'Failed', endTime: minutesAgo(minutes) });
+
+const CASES: readonly (readonly [situation: string, objects: readonly Stored[], ...titles: string[]])[] = [
+  ['a healthy cluster', [policyWith(), clusterWith({}), leaseRenewed(0)]],
+  ['a slow migration under a live operator', [policyWith({ ...OVERDUE, ...MIGRATING }), leaseRenewed(0)]],
+  ['a Lease left by an earlier installation', [policyWith(), leaseRenewed(600)]],
+  ["another program's expired Lease", [policyWith(), leaseRenewed(4, 'cert-manager')]],
+  [
+    'two operators of which one is dead',
+    [policyWith({ ...OVERDUE, ...MIGRATING }), leaseRenewed(0), leaseRenewed(4, 'pve-cslb-b')],
+    'The status may be stale',
+  ],
+  ['a live operator that skips the policy', [policyWith(OVERDUE), leaseRenewed(0)], 'The status is stale'],
+  [
+    'a long run that has just ended',
+    [policyWith({ ...OVERDUE, history: [endedEntry(101, { endTime: minutesAgo(1) })] })],
+  ],
+  [
+    'a node lost since the evaluation',
+    [policyWith(), clusterWith({ nodes: { total: 3, online: 2 } })],
+    '1 of 3 nodes is offline',
+  ],
+  [
+    'a node back since the evaluation',
+    [policyWith(OFFLINE), clusterWith({ nodes: { total: 3, online: 3 }, lastProbeTime: minutesAgo(1) })],
+  ],
+  [
+    'a planned reboot',
+    [
+      policyWith(OFFLINE),
+      demoMaintenance({
+        conditions: READY,
+        nodes: [{ name: 'pve3', state: 'Rebooting', since: minutesAgo(5) }],
+      }),
+    ],
+  ],
+  [
+    'a drained node that is switched off',
+    [policyWith({ nodes: threeNodes('pve1'), conditions: [condition('Drained', 'True', 'Drained')] }, DRAIN)],
+  ],
+  ['an old failure', [policyWith({ history: [failed(90)] })]],
+  [
+    'an old failure whose guest is in cooldown',
+    [policyWith({ history: [failed(90)], cooldowns: [{ vmid: 101, failures: 2, until: minutesAgo(-5) }] })],
+    '1 migration failed',
+  ],
+  ['a successful retry', [policyWith({ history: [endedEntry(101, { endTime: minutesAgo(1) }), failed(5)] })]],
+  [
+    "a maintenance's migrations",
+    [
+      policyWith(),
+      demoMaintenance({
+        conditions: READY,
+        history: [failed(5)],
+        migrations: [runningEntry(102, { state: 'Overdue' })],
+      }),
+    ],
+    'A migration is overdue',
+    '1 migration failed',
+  ],
+  [
+    'a guest that did not start',
+    [policyWith({ failingTargets: [{ node: 'pve2', since: minutesAgo(90), failures: 1, downGuest: 101 }] })],
+    'Guest 101 is down after its migration',
+  ],
+  ['a drain in progress', [policyWith({ ...MIGRATING, plan: planFor(101), conditions: GUESTS_LEFT }, DRAIN)]],
+  [
+    'a drain outside its window',
+    [policyWith({ activity: 'OutsideWindow', plan: planFor(101), conditions: GUESTS_LEFT }, DRAIN)],
+    'The drain of pve1 is waiting',
+  ],
+  [
+    'a broken rule under Optimize',
+    [policyWith({ imbalance: { tolerance: '20.0%', unmet: 1 } })],
+    'Placement rules are broken',
+  ],
+  [
+    'a broken rule under Cslb',
+    [policyWith({ conditions: [condition('Balanced', 'True', 'Balanced', VIOLATION)] })],
+    'Placement rules are broken',
+  ],
+  [
+    'an undecided failover check',
+    [policyWith({ conditions: [condition('SurvivesNodeLoss', 'Unknown', 'SearchCutShort')] })],
+    'Failover capacity is unknown',
+  ],
+  [
+    'a maintenance that waits for a backup',
+    [policyWith(), demoMaintenance({ conditions: [condition('Ready', 'False', 'NodeBusy')] })],
+  ],
+  [
+    'a stalled policy',
+    [policyWith({ conditions: stalledConditions('InvalidSpec', 'Invalid.') })],
+    'Balancing has stopped',
+  ],
+  [
+    "a newer operator's reason",
+    [policyWith({ conditions: [{ ...condition('Ready', 'False', 'Balanced'), reason: 'New' }] })],
+    'Balancing has stopped',
+  ],
+  [
+    'many problems, worst first',
+    [policyWith({ ...OVERDUE, ...OFFLINE, history: [failed(10)], conditions: GUESTS_LEFT }, DRAIN)],
+    'The status is stale',
+    'pve3 is offline',
+    '1 migration failed',
+    'The drain of pve1 is stuck',
+  ],
+];
+
+describe('the problem list of kubectl cslb status', () => {
+  let server: PolicyServer;
+  beforeEach(async () => {
+    server = await startPolicyServer();
+  });
+  afterEach(() => server.close());
+
+  const run = (...args: readonly string[]) =>
+    runKubectlCslb(server, args, { clock: { ...systemClock, now: () => NOW } });
+  const output = async (...args: readonly string[]) => (await run(...args)).stdout.replaceAll('\n', ' ');
+  const titles = async () =>
+    JSON.parse(await output('status', '-o', 'json')).policies[0].problems.map(({ title }: Problem) => title);
+
+  for (const { title, detail, objects } of PROBLEM_STATES) {
+    it(`reports "${title}" once`, async () => {
+      server.put(...objects);
+      const text = await output('status');
+      expect(text).to.include(title).and.not.include('lab is balanced');
+      expect(text.split(detail)).to.have.lengthOf(2);
+      expect(await titles()).to.deep.equal([title]);
+    });
+  }
+
+  for (const [situation, objects, ...expected] of CASES) {
+    it(`${expected.length === 0 ? 'is empty for' : 'reports'} ${situation}`, async () => {
+      server.put(...objects);
+      expect(await titles()).to.deep.equal(expected);
+    });
+  }
+
+  it('reports unreadable maintenances, but does not need the Lease', async () => {
+    server.put(policyWith());
+    server.forbid(/nodemaintenances|leases/);
+    expect(await titles()).to.deep.equal(['NodeMaintenances are unreadable']);
+  });
+
+  it('accepts observed progress as a sign of life', () => {
+    const facts = { name: 'lab', policy: policyWith({ ...OVERDUE, ...MIGRATING }), maintenances: [] };
+    expect(findProblems({ ...facts, statusChangedAt: NOW - 60_000 }, NOW)).to.deep.equal([]);
+  });
+});
