@@ -6,11 +6,12 @@ import { carryOnRun } from './run/carry-on-run.ts';
 import { endRunIfStopped, isBusy } from './run/run.ts';
 
 /**
- * Takes the next steps of what is under way: finds out what became of each migration, and begins what may begin of the run. Nothing new
- * may be planned before `isBusy` says that all of it has ended.
+ * Records the progress or outcome of each in-flight migration, then starts the run's next migrations. The
+ * caller must not plan again while `isBusy` returns true.
  *
- * @param notReady Why nothing but following migrations is possible. Thrown after that.
- * @returns When to look again at containers that were shut down for a failed migration, in milliseconds; undefined when there are none.
+ * @param notReady An error that prevents new migrations. It is thrown after the outcomes are recorded.
+ * @returns Milliseconds until the containers of failed migrations are polled again, or undefined if there are
+ *   none.
  */
 export async function followMigrations(
   context: MigrationContext,

@@ -9,8 +9,8 @@ import type { MigrationEnd, MigrationRecord, Past } from './record/migration-rec
 import type { ConcurrencyLimits } from './record/under-way.ts';
 
 /**
- * All that the carrying out of plans has to know of their owner: a BalancePolicy, a NodeMaintenance or a run of `cslb balance`.
- * It serves one round of steps.
+ * The dependencies for executing plans during one reconcile. They are provided by the plan's owner: a
+ * BalancePolicy, a NodeMaintenance or a run of `cslb balance`.
  */
 export interface MigrationContext extends ClusterIdentity {
   readonly proxmox: ProxmoxCluster;
@@ -23,61 +23,73 @@ export interface MigrationContext extends ClusterIdentity {
   readonly record: RecordKeeper;
   readonly memory: MigrationMemory;
   readonly announce: MigrationAnnouncer;
-  /** As the owner wants them now. */
+  /** Returns the owner's current limits. */
   limits(): MigrationLimits;
-  /** What all others have to do with the same physical cluster. */
+  /** Returns the migrations of all other owners on the same physical cluster. */
   others(): OtherMigrations;
-  /** Why nothing more of the run may begin; undefined when it may. */
+  /** Returns why the run may start no more migrations, or undefined if it may continue. */
   whyStopped(run: Run): string | undefined;
   readonly leadership: Leadership;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Aborted when this process is to stop, or when the time for this round is up. */
+  /** Aborted when the process shuts down or the reconcile times out. */
   readonly signal: AbortSignal;
-  /** Outlasts `signal` by the grace period of a stop: for a request and the record of its answer. */
+  /**
+   * Aborted one shutdown grace period after `signal`, so that a request can finish and its response be
+   * stored.
+   */
   readonly graceSignal: AbortSignal;
-  /** Aborted when this round has ended, and needs nothing any more of what it read. */
+  /** Aborted when the reconcile has ended and no longer needs the data that it read. */
   readonly ended: AbortSignal;
 }
 
-/** Whether this operator may act when several run. */
+/** The leader election state of this replica. */
 export interface Leadership {
-  /** Whether certainly no other operator has taken over yet. Ask right before each act that must not happen twice. */
+  /**
+   * Whether this replica is certainly still the leader. Call it right before any action that must not happen
+   * twice.
+   */
   isCertain(): boolean;
 }
 
 /** For an operator that runs alone. */
 export const SOLE_LEADERSHIP: Leadership = { isCertain: () => true };
 
-/** Changes only the fields of the record, so that it fits every status that has them. */
+/** An update that touches only the migration record's fields, so it applies to any status that has them. */
 export type RecordChange = <S extends MigrationRecord>(status: S) => S;
 
-/** Where the record of migrations is kept: in the status of an object, or in a file. */
+/** Persists the migration record in an object's status or in a file. */
 export interface RecordKeeper {
-  /** As last read or stored. */
+  /** The record as it was last read or written. */
   readonly status: MigrationRecord;
-  /** One write on the condition that the record has not changed since; none when the change changes nothing. Throws Conflict. */
+  /**
+   * Writes the change once, unless it is a no-op. Throws Conflict if the record has changed since it was
+   * read.
+   */
   store(change: RecordChange): Promise<void>;
-  /** For what must not be lost (a UPID, an outcome): reads and writes again until it is stored. Throws ObjectGone. */
+  /**
+   * Retries until the change is written. Use it for data that must not be lost, such as a UPID or an outcome.
+   * Throws ObjectGone.
+   */
   storeSurely(change: RecordChange): Promise<void>;
 }
 
 export interface MigrationLimits {
   readonly concurrency: ConcurrencyLimits;
-  /** For each migration. Without it, Proxmox's own limit applies. */
+  /** The bandwidth limit of each migration. If unset, Proxmox's own limit applies. */
   readonly bandwidthLimitBytes?: number;
-  /** From when on a migration is overdue. */
+  /** How long a migration may take before it is marked Overdue. */
   readonly timeoutMs: number;
-  /** How long a guest rests after it has migrated. */
+  /** How long a guest stays in cooldown after a migration. */
   readonly cooldownMs: number;
   /** How many ended migrations the record keeps. */
   readonly historyLimit: number;
 }
 
 export interface OtherMigrations extends Past, Pick<MigrationRecord, 'hardToMigrate'> {
-  /** Under way. */
+  /** The migrations in flight. */
   readonly entries: readonly MigrationEntry[];
-  /** When migrations have ended, Proxmox time. */
+  /** The end times of finished migrations, in Proxmox time. */
   readonly ends: readonly number[];
 }
 
@@ -89,7 +101,7 @@ export const NO_OTHERS: OtherMigrations = {
   ends: [],
 };
 
-/** Is told each thing that people should know. */
+/** Reports migration events to the user. */
 export interface MigrationAnnouncer {
   started(entry: { readonly vmid: number }, upid: string): void;
   ended(entry: MigrationEntry, end: MigrationEnd): void;
@@ -98,8 +110,8 @@ export interface MigrationAnnouncer {
   adopted(entry: MigrationEntry): void;
   /** A drain or a Pin migrates a guest despite a tie to its node. The warning names both. */
   tieOverridden(warning: string): void;
-  /** One that was shut down to be migrated and is still down. */
+  /** Reports a container that was shut down for a migration and is still stopped. */
   containerStopped(entry: HistoryEntry): void;
-  /** Migrations of a plan that will not be begun. */
+  /** Reports planned migrations that will not be started. */
   dropped(count: number, why: string): void;
 }

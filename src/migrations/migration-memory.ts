@@ -4,63 +4,71 @@ import type { BalanceSettings, PlannedMigration } from '../balancing/plan.ts';
 import type { GuestMove } from './record/companions.ts';
 
 /**
- * What this process remembers of the migrations of one owner, beside their record. All of it may be lost at any moment (a
- * restart): then migrations that were not requested are dropped, and settling takes its time again. Nothing here may be needed for
- * safety.
+ * The in-memory state of one owner's migrations. A restart loses it: migrations that were not requested yet
+ * are dropped, and all timers start over. Safety must therefore never depend on this state.
  */
 export interface MigrationMemory {
   run: Run | undefined;
-  /** Migrations under way as this process last saw them stored: a person may remove the status. */
+  /** The in-flight entries last seen in the status, kept in case a user removes the status. */
   underWay: readonly MigrationEntry[];
-  /** Of each migration under way, by the id of its entry; `entryMemory` reads it. */
+  /** The state of each in-flight migration, by entry ID. Read it with `entryMemory`. */
   readonly entries: Map<string, EntryMemory>;
-  /** Containers whose migration failed, by entry and VMID: the history may keep none. Undefined once they need no watching any more. */
+  /**
+   * Containers whose migration failed, by entry ID and VMID. They are kept here because `historyLimit` may be
+   * 0. The value is undefined once a container is no longer watched.
+   */
   readonly watched: Map<string, HistoryEntry | undefined>;
   /** UPIDs of tasks that ended since the last plan; the cluster's list shows them as running for a while. */
   readonly ended: Set<string>;
-  /** What is still believed of guests that may not move (`plan/examined-plan.ts`). */
+  /** Examinations of blocked guests, carried over to the next plan (`plan/examined-plan.ts`). */
   readonly examinations: Map<number, GuestExamination>;
-  /** When the last migration ended, Proxmox time; the history may keep none. */
+  /** When the last migration ended, in Proxmox time. It is kept here because `historyLimit` may be 0. */
   lastEnd: number | undefined;
 }
 
-/** What is remembered of a migration until it has ended. All times are Proxmox time, except for the monotonic ones. */
+/** The in-memory state of one in-flight migration. Times are Proxmox time unless marked as monotonic. */
 export interface EntryMemory {
-  /** Monotonic: since when this process follows it. */
+  /** When this process started to track the migration (monotonic). */
   followedSince?: number;
-  /** Its intent is stored, or may be, but its request was certainly not sent. */
+  /** True if the request was certainly not sent, although the intent may have been stored. */
   neverSent?: boolean;
-  /** As which Proxmox user it was requested; the credentials may be replaced meanwhile. */
+  /** The Proxmox user that sent the request. The credentials may be replaced during the migration. */
   requestedAs?: string;
-  /** When a read first showed nothing under way; undefined once one shows something. */
+  /** When the guest was first seen unlocked or absent on the source. Reset when it is seen locked. */
   quietSince?: number | undefined;
-  /** By VMID, for guests that HA moves: since when each was seen on the target. */
+  /** When each guest that HA moves was first seen on the target, by VMID. */
   readonly arrivals: Map<number, number>;
-  /** Since when guests that HA moves together are on different nodes. */
+  /** When guests that HA moves together were first seen on different nodes. */
   apartSince?: number | undefined;
-  /** By VMID, monotonic: since when a guest is on the target, and unclear whether it comes up there. */
+  /** When each guest was first seen on the target but not running yet, by VMID (monotonic). */
   readonly unclearSince: Map<number, number>;
-  /** What keeps it from being followed: the code of the last fault, as the log has it already, and from when on it may be given up, monotonic. */
+  /**
+   * Set while the migration cannot be polled. Holds the last logged error code, and the monotonic time of the
+   * next check for whether to give up.
+   */
   fault?: { readonly code: string; readonly lookTime: number } | undefined;
 }
 
-/** A plan being carried out. */
+/** A plan that is being executed. */
 export interface Run {
   readonly planId: string;
-  /** Of the physical cluster that it was made for. */
+  /** The identity of the physical cluster that the plan was made for. */
   readonly identity: string;
   readonly settings: BalanceSettings;
-  /** Of everything that the owner wants. The run ends when that changes. */
+  /** A digest of the owner's spec. The run ends when the spec changes. */
   readonly specDigest: string;
   /** Whether each request counts towards `spec.maxMigrationsPerDay`. */
   readonly countsTowardsDailyLimit?: boolean;
-  /** Not yet requested, in the plan's order. */
+  /** The migrations that have not been requested yet, in plan order. */
   readonly remaining: readonly PlannedMigration[];
-  /** In the order they ended. */
+  /** The finished moves, oldest first. */
   readonly ended: readonly EndedMove[];
-  /** Which of them waits, and for what beside the limits; a sentence part. */
+  /**
+   * A message fragment that names a waiting migration and the reason. Concurrency limits are not reported
+   * here.
+   */
   readonly holdUp?: string | undefined;
-  /** Monotonic. Until then the migrations of others, which keep it from going on, are not looked at again. */
+  /** When to poll again while other migrations block the run (monotonic). */
   readonly waitsUntil?: number;
 }
 
@@ -82,7 +90,7 @@ export function createMigrationMemory(): MigrationMemory {
   };
 }
 
-/** What is remembered of the migration with this entry id; new when nothing was. */
+/** Returns the state of the migration with this entry ID, and creates it on first use. */
 export function entryMemory({ entries }: MigrationMemory, id: string): EntryMemory {
   const known = entries.get(id);
   if (known) return known;

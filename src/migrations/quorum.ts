@@ -2,7 +2,7 @@ import { OperatorError } from '../lib/errors.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from './migration-context.ts';
 
-/** Reads a cluster in which something is to begin. Throws NotQuorate when it has no quorum. */
+/** Reads the inventory before acting on the cluster. Throws NotQuorate if the cluster has no quorum. */
 export async function readQuorate({ readInventory, signal, ended }: MigrationContext): Promise<Inventory> {
   const inventory = await readInventory(signal, ended);
   if (!inventory.quorate) throw notQuorate();

@@ -4,22 +4,22 @@ import type { RequestAnswer, SentAnswer } from '../proxmox/client/client.ts';
 import type { MigrationContext } from './migration-context.ts';
 
 export interface OneRequest<T extends object> {
-  /** For how long to wait for the answer. After that it is unknown, and the cluster itself has to show what became of the request. */
+  /** How long to wait for the response. After a timeout, the result must be read from the cluster's state. */
   readonly longestMs: number;
-  /** Stores what is asked for, so that the next operator knows of it. */
+  /** Stores the intent, so that the next leader knows about the request. */
   storeIntent(): Promise<void>;
-  /** Whether to send the request after all. */
+  /** A final check after the intent is stored. Returning false cancels the request. */
   lastLook?(): Promise<boolean>;
-  /** Sends the request, if `maySend` still agrees right before. Never throws. */
+  /** Sends the request if `maySend` returns true immediately beforehand. Never throws. */
   send(signal: AbortSignal, maySend: () => boolean): Promise<RequestAnswer<T>>;
-  /** The intent is stored, and its request was certainly not sent. */
+  /** Called if the intent was stored but the request was certainly not sent. */
   notSent?(): Promise<void> | void;
 }
 
 /**
- * Sends a request that must never be sent twice, such as for a migration or a reboot. Certain to lead, it stores the intent and sends
- * the request once. From then on, a stop of this process waits until the answer is there. Throws LeadershipUncertain when nothing was
- * sent for that reason.
+ * Sends a request that must never be repeated, such as a migration or a reboot. Confirms leadership, stores
+ * the intent and then sends the request. A shutdown waits for the response. Throws LeadershipUncertain, with
+ * nothing sent, if leadership cannot be confirmed.
  */
 export async function sendOnce<T extends object>(
   { leadership, clock, graceSignal }: Pick<MigrationContext, 'leadership' | 'clock' | 'graceSignal'>,

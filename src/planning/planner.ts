@@ -10,7 +10,7 @@ export interface Planner {
 }
 
 export interface PlanRequest {
-  /** Whom the plan is for, such as a namespace. The one that was served longest ago comes first. */
+  /** The key for fair queuing, such as a namespace. The least recently served tenant goes first. */
   readonly tenant: string;
   /** Aborted when the plan is not wanted any more. */
   readonly signal: AbortSignal;

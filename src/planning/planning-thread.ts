@@ -5,22 +5,22 @@ import { OperatorError } from '../lib/errors.ts';
 import type { Task, ThreadMessage } from './thread-main.ts';
 
 /**
- * In addition to the heap of the main thread, which is half of what the container may use. 10,000 guests on 100 nodes
- * need 40 MiB.
+ * The worker's heap limit. It adds to the main thread's heap, which is half of the container's memory limit.
+ * 10,000 guests on 100 nodes need 40 MiB.
  */
 const THREAD_HEAP_MIB = Math.floor(getHeapStatistics().heap_size_limit / 2 / 2 ** 20);
 
-/** A thread that plans. After a failed plan it may have ended, so end it and start another. */
+/** A worker thread that makes plans. Replace it after a failed plan, because it may have exited. */
 export type PlanningThread = Awaited<ReturnType<typeof startPlanningThread>>;
 
-/** Throws where no thread can be started. */
+/** Starts the worker thread. Throws if no thread can be started. */
 export async function startPlanningThread(heapMib: number = THREAD_HEAP_MIB) {
   const { THREAD_MAIN } = await import('./thread-main.ts');
   const worker = new Worker(new URL(THREAD_MAIN), {
     name: 'planning',
     resourceLimits: { maxOldGenerationSizeMb: heapMib },
   });
-  // It must not keep a process that is about to end.
+  // The worker must not keep the process alive.
   worker.unref();
   let answer = Promise.withResolvers<ThreadMessage>();
   worker.on('message', (message: ThreadMessage) => answer.resolve(message));
@@ -32,7 +32,7 @@ export async function startPlanningThread(heapMib: number = THREAD_HEAP_MIB) {
   });
   await answer.promise;
   return {
-    /** One at a time. Throws `PlanningFailed` when the plan takes too much memory, or the thread ends. */
+    /** Makes one plan at a time. Throws `PlanningFailed` if the thread runs out of memory or exits. */
     async makePlan(task: Task): Promise<Plan> {
       if (hasEnded) throw ended();
       answer = Promise.withResolvers();

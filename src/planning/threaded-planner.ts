@@ -17,12 +17,15 @@ export interface ThreadedPlannerOptions {
   readonly planInline?: InlinePlanner;
 }
 
-/** An evaluation examines guests between two plans, so the thread waits a while. An idle thread takes 15 MiB. */
+/**
+ * How long an idle thread (15 MiB) is kept, so that it survives while an evaluation examines guests between
+ * two plans.
+ */
 const IDLE_MS = 10_000;
 
 /**
- * Makes small plans at once, and all others in a separate thread, one after the other. It starts the thread when it
- * needs it. When a plan fails, or is not wanted any more, the thread ends. This affects no other plan.
+ * Makes small plans in the main thread and queues the others for a worker thread, which starts on demand. A
+ * failed or cancelled plan terminates the worker without affecting other plans.
  */
 export function createThreadedPlanner(options: ThreadedPlannerOptions): Planner {
   const {

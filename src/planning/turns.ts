@@ -1,6 +1,6 @@
 import { orAborted } from '../lib/abort.ts';
 
-/** Lets one piece of work run at a time. */
+/** A queue that runs one job at a time, round-robin between owners. */
 export type Turns = ReturnType<typeof createTurns>;
 
 export function createTurns() {
@@ -14,13 +14,15 @@ export function createTurns() {
     if (!first) return;
     const [owner, [begin, ...others]] = first;
     waiting.delete(owner);
-    // At the end of the line.
+    // Move the owner to the back of the queue.
     if (others.length > 0) waiting.set(owner, others);
     begin?.();
   }
 
   return {
-    /** Each owner gets one turn before the first gets the next one. Rejects with the signal's reason when that is aborted first. */
+    /**
+     * Queues `work` and returns its result. Rejects with the signal's reason if the signal is aborted first.
+     */
     async take<T>(owner: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
       const turn = Promise.withResolvers<void>();
       waiting.set(owner, [...(waiting.get(owner) ?? []), turn.resolve]);

@@ -16,18 +16,18 @@ import { companionsField } from '../record/companions.ts';
 import { LONGEST_NAME, withAdopted } from '../record/migration-record.ts';
 import { unaccounted } from '../record/under-way.ts';
 
-/** Within this time a task's log says where it goes, or it never will. */
+/** A task logs its target within this time, or not at all. */
 const LOG_DELAY_MS = 10_000;
 
 /** The user of the tasks by which Proxmox HA migrates guests, whichever user asked for it. */
 const HA_USER = 'root@pam';
-/** HA takes a request up within two rounds of its managers. */
+/** HA picks up a request within two cycles of its managers. */
 const TAKEN_UP_WITHIN_MS = 60_000;
 
 /**
- * Takes running migrations of our Proxmox user into the record that was lost, and says whether there were any. Only an owner that has
- * never planned does so: its record was wiped, or its object created again. Throws DataIncomplete while the only ones have just begun and
- * do not say yet where they go.
+ * Adopts running migrations of our Proxmox user that are in no record, and returns whether there were any.
+ * Only an owner that has never planned adopts, because its status may have been wiped or its object
+ * recreated. Throws DataIncomplete if such a task has just started and none has logged its target yet.
  */
 export async function adoptLost(context: MigrationContext, inventory: Inventory): Promise<boolean> {
   const { proxmox, memory, record, announce } = context;
@@ -37,7 +37,7 @@ export async function adoptLost(context: MigrationContext, inventory: Inventory)
   const requests = await requestsToHa(context, unrecorded(HA_USER));
   const lost = [...unrecorded(proxmox.user), ...requests];
   const entries = lost.flatMap((task) => adoptedEntry(context, task, inventory) ?? []);
-  // Once it has planned, the owner adopts nothing any more.
+  // Wait for the target now, because nothing is adopted after the first plan.
   const unclear = lost.find(
     ({ target, startTime }) => target === undefined && inventory.proxmoxTime - startTime < LOG_DELAY_MS,
   );
@@ -54,7 +54,10 @@ export async function adoptLost(context: MigrationContext, inventory: Inventory)
   return entries.length > 0;
 }
 
-/** The tasks with which our user asked HA for these migrations, in the place of HA's own; without those that HA began by itself. */
+/**
+ * Maps HA's migration tasks to the tasks with which our user requested them. Omits migrations that HA started
+ * by itself.
+ */
 async function requestsToHa(
   { proxmox, signal }: MigrationContext,
   migrations: readonly RunningMigration[],
@@ -73,7 +76,7 @@ async function requestsToHa(
   return requests;
 }
 
-/** The entry of a running task of ours whose record was lost; undefined while it is not known where it goes. */
+/** Builds the entry for an adopted task. Returns undefined if the task's target is unknown. */
 function adoptedEntry(
   { identity, identityProven }: MigrationContext,
   { upid, vmid, type, node, target, startTime }: RunningMigration,
@@ -105,7 +108,7 @@ function adoptedEntry(
   };
 }
 
-/** The guests that HA moves along, as far as they are still on the same node. */
+/** Returns the guests that HA moves together with `guest` and that are still on its node. */
 function companionsOf(guest: Guest, { cluster }: Inventory): readonly Guest[] {
   const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
   return index

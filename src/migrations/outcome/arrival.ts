@@ -3,25 +3,27 @@ import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import type { MigrationContext } from '../migration-context.ts';
 
 /**
- * How a guest is on the target of its migration. Proxmox never looks at that: the task of a VM that stays paused, or of a
- * container that stops right after its start, may well end with `OK` (docs/proxmox-api.md §6.6).
+ * The state of a guest on its migration target. Proxmox does not check this: the task can end with `OK`
+ * although the VM stays paused or the container stops right after starting (docs/proxmox-api.md §6.6).
  */
 export type Arrival =
-  /** It runs, or a user wants it to be as it is. */
+  /** The guest is running, or a user put it into its current state. */
   | { readonly kind: 'Up' }
-  /** It is being started or resumed. */
+  /** The guest is being started or resumed. */
   | { readonly kind: 'Unclear' }
-  /** `message` says what to do, and why it is down. */
+  /** The guest is down. `message` gives the fix and the cause. */
   | { readonly kind: 'Down'; readonly message: string };
 
 type Present = GuestReading & { readonly kind: 'Present' };
 
-/** For how long a guest may be on its way up. Otherwise one that never gets there would keep its policy busy for ever. */
+/** How long a guest may take to start. Without a timeout, a stuck guest would block its policy forever. */
 const COMES_UP_WITHIN_MS = 600_000;
 
 /**
- * @param since When the migration began, Proxmox time: older tasks on the target have nothing to do with it.
- * @param unclearSince By VMID, monotonic: since when it is unclear how a guest is. Kept from one look to the next.
+ * Reads whether a migrated guest has come up on the target.
+ *
+ * @param since When the migration started, in Proxmox time. Older tasks on the target are ignored.
+ * @param unclearSince When each guest first became Unclear, by VMID (monotonic). Kept between polls.
  */
 export async function readArrival(
   context: Pick<MigrationContext, 'proxmox' | 'signal' | 'clock'>,
@@ -49,7 +51,7 @@ async function judgeArrival(
   const { status, lock, haManaged, haState } = reading;
   if (RUNNING_STATES.includes(status)) return { kind: 'Up' };
   if (PASSING_STATES.includes(status)) return { kind: 'Unclear' };
-  // Any lock but that of a migration is a user's work: a hibernation, a backup that stops the guest, a rollback.
+  // Any lock other than `migrate` comes from a user action, such as a hibernation, a backup or a rollback.
   if (lock !== undefined && lock !== 'migrate') return { kind: 'Up' };
   // HA keeps a guest stopped when a user told it to.
   if (haManaged && haState !== 'started') return { kind: 'Up' };
@@ -62,7 +64,7 @@ async function judgeArrival(
     case 'StartFailed':
       return isDown(guest, reading, `It did not start${cause.errorText ? ` (${cause.errorText})` : ''}.`);
     case 'Unexplained':
-      // HA starts a stopped guest once more, or on another node. To HA a paused VM runs.
+      // HA restarts or relocates a stopped guest, but treats a paused VM as running.
       return haManaged && status === 'stopped' ? { kind: 'Unclear' } : neverCameUp(guest, reading);
   }
 }
@@ -79,7 +81,9 @@ function isDown({ vmid, type, node }: GuestOnNode, { status }: Present, why: str
   };
 }
 
-/** QEMU still runs in every state but `stopped`. */
+/**
+ * Returns the subcommand that brings the guest up. The QEMU process exists in every state except `stopped`.
+ */
 function remedyFor(status: string): 'start' | 'resume' | 'reset' {
   if (status === 'stopped') return 'start';
   return ['paused', 'prelaunch', 'postmigrate', 'io-error'].includes(status) ? 'resume' : 'reset';

@@ -6,22 +6,24 @@ import type { MigrationEnd, Outcome } from '../record/migration-record.ts';
 import type { Arrival } from './arrival.ts';
 
 /**
- * What became of a migration, judged from what was read. Tasks tell whether it was ours, has begun or was refused; place and state
- * of the guest decide the rest. Pure. Every time here is Proxmox time.
+ * The result of evaluating a migration. Its tasks show whether it was ours, has started or was rejected. The
+ * guest's location and state then decide the outcome. This file is pure, and uses Proxmox time.
  */
 
 export type Verdict =
-  /** Nothing certain yet. `isApart`: some guests of a group are on the target and some on the source, and HA does nothing about it. */
+  /**
+   * There is no outcome yet. `isApart` is set if a group is split between source and target while HA is idle.
+   */
   { readonly kind: 'Undecided'; readonly isApart?: boolean } | Ended;
 
 export type Ended = { readonly kind: 'Ended' } & Omit<MigrationEnd, 'endTime'>;
 
-/** One guest of a migration of which nothing runs any more that we have asked for. */
+/** The observed state of one guest once no task of our request is running. */
 export interface GuestFindings {
   readonly vmid: number;
   readonly source: GuestReading;
   readonly target: GuestReading;
-  /** How it is on the target; undefined when it is not there, or did not run before. */
+  /** The guest's state on the target. Undefined if it is elsewhere, or was stopped before the migration. */
   readonly arrival?: Arrival | undefined;
   readonly request: RequestEnd;
 }
@@ -29,28 +31,34 @@ export interface GuestFindings {
 export type RequestEnd =
   /** No task shows that the request ever arrived. */
   | { readonly by: 'None' }
-  /** Its task has ended. */
+  /** The request's task has ended. */
   | ({ readonly by: 'Task' } & TaskEnd)
   | HaRequest;
 
-/** Without an exit status, the task's log is gone. */
+/** The result of a task. `exitStatus` is undefined if the task log was pruned. */
 export interface TaskEnd {
   readonly exitStatus: string | undefined;
   readonly errorText: string | undefined;
 }
 
-/** Proxmox HA has the request (docs/proxmox-api.md §6.4). An `OK` of our task says nothing more than that. */
+/**
+ * A request that was handed to Proxmox HA (docs/proxmox-api.md §6.4). `OK` from our task only confirms the
+ * handover.
+ */
 export interface HaRequest extends TaskEnd {
   readonly by: 'HA';
   readonly sinceRequestMs: number;
   readonly targetNode: string;
-  /** Whether HA kept the guest stopped when it was asked. */
+  /** Whether the guest's HA state was `stopped` at the time of the request. */
   readonly wasStopped: boolean;
-  /** Migrate tasks of the guest on the source begun after the request, of any user, oldest first. The end is that of the newest. */
+  /**
+   * The guest's migrate tasks on the source since the request, from any user, oldest first. `exitStatus` and
+   * `errorText` come from the newest one.
+   */
   readonly newerTasks: readonly MigrateTask[];
-  /** For how long the guest was seen on the target, at rest; undefined when it was not. */
+  /** Time since the guest was first seen settled on the target. Undefined if it has not been seen there. */
   readonly sinceArrivalMs: number | undefined;
-  /** What the log of the newest task says. */
+  /** The impact on the guest, from the newest task's log. */
   readonly impact?: GuestImpact;
 }
 
@@ -93,7 +101,7 @@ const NEVER_ARRIVED: Readonly<Record<Place, Verdict>> = {
   ),
 };
 
-/** These two say nothing about where the guest is or in what state (docs/proxmox-api.md §6.6). */
+/** Exit statuses that reveal neither the guest's location nor its state (docs/proxmox-api.md §6.6). */
 const VAGUE = ['migration problems', 'unexpected status'];
 
 function afterTask(
@@ -103,7 +111,7 @@ function afterTask(
 ): Verdict {
   if (exitStatus !== undefined && succeeded(exitStatus)) {
     const warnings = exitStatus === 'OK' ? '' : `, with warnings in the task log (${exitStatus})`;
-    // Wherever it is: a user may have moved it on meanwhile.
+    // The location is ignored, because a user may have migrated the guest again.
     return ended('Succeeded', `Migrated${warnings}.`);
   }
   const how = exitStatus ?? 'log pruned';
@@ -132,11 +140,11 @@ function stateOf(reading: GuestReading): string {
   return reading.lock ? `${reading.status}, locked (${reading.lock})` : reading.status;
 }
 
-/** For how long the guest must stay where it was to go; HA's next rounds may still pull it back. */
+/** How long the guest must stay on the target. HA may still move it back in its next cycles. */
 const STAYS_MS = 25_000;
-/** From when on HA has dropped the request: it is taken up within two rounds of its managers. */
+/** After this time the request counts as dropped. HA picks up a request within two cycles of its managers. */
 const DROPPED_AFTER_MS = 60_000;
-/** From when on a guest that is on neither node is given up: HA's managers take a minute to recover one. */
+/** How long to wait for a guest that is on neither node. HA takes a minute to recover a guest. */
 const LOST_AFTER_MS = 180_000;
 
 const IN_ERROR = ended(
@@ -158,13 +166,13 @@ function afterHa(request: HaRequest, place: Place, { source, target }: GuestFind
   return ended('Succeeded', `Migrated by HA${how}.${lockOf(target)}`);
 }
 
-/** HA has nothing under way with a guest that is on its source. */
+/** Evaluates a guest that is on the source and has no HA operation in progress. */
 function leftBehind(
   { sinceRequestMs, sinceArrivalMs, targetNode, wasStopped, newerTasks, exitStatus, errorText }: HaRequest,
   source: GuestReading,
 ): Verdict {
   const haState = haStateOf(source);
-  // Between two looks it may have been there and back.
+  // The guest may have moved to the target and back between two polls.
   if (sinceArrivalMs !== undefined || exitStatus === 'OK')
     return ended(
       'Failed',
@@ -198,20 +206,20 @@ function describeRest(haState: string | undefined): string {
   return haState === undefined || haState === 'ignored' ? 'taken from HA' : `${haState} in HA`;
 }
 
-/** Whether HA has given it up. */
+/** Whether HA has put the guest into the `error` state. */
 export function isGuestInError({ source, target }: GuestFindings): boolean {
   return [source, target].some((reading) => haStateOf(reading) === 'error');
 }
 
-/** Whether the guest is seen where it was to go and left alone. */
+/** Whether the guest is on the target and has no HA operation in progress. */
 export function hasArrived({ target, request }: GuestFindings): boolean {
   return request.by === 'HA' && target.kind === 'Present' && isAtRest(target, request.newerTasks);
 }
 
 /**
- * Whether HA has nothing under way with it. A user may stop a guest that waits, or take it from HA: then nothing more comes of the
- * request. A migration that was killed, or could not clean up, leaves its lock for ever: it
- * is known by HA's state, which is another one as long as HA moves the guest.
+ * Whether the guest has no HA operation in progress. This includes a queued guest that a user has stopped or
+ * removed from HA, which cancels the request. A migration that is killed or fails to clean up leaves its lock
+ * behind. The HA state distinguishes such a stale lock from a migration in progress.
  */
 function isAtRest(
   { haState, lock }: GuestReading & { readonly kind: 'Present' },
@@ -222,10 +230,13 @@ function isAtRest(
   return (lock === undefined || isLeftBehind) && HA_AT_REST.includes(haState);
 }
 
-/** HA's own no: `command 'ha-manager migrate vm:100 pve2' failed: exit code 255`. */
+/** Matches a rejection by HA: `command 'ha-manager migrate vm:100 pve2' failed: exit code 255`. */
 const REFUSED_BY_HA = /^command '.*' failed: exit code \d+$/;
 
-/** Whether HA refused a request. Whatever else ended its task, HA may have had the request by then, and takes it up all the same. */
+/**
+ * Returns the verdict Refused if HA rejected the request. After any other task failure, HA may already have
+ * received the request and will still execute it.
+ */
 export function refusalOfHa({ exitStatus, errorText }: TaskEnd): Ended | undefined {
   if (exitStatus === undefined || !REFUSED_BY_HA.test(exitStatus)) return undefined;
   return ended('Refused', withCause(exitStatus, errorText));

@@ -11,18 +11,20 @@ import {
 } from './judge-guest.ts';
 
 /**
- * What became of a migration in the hands of Proxmox HA, which may move several guests together. Each is judged as if it were alone; the
- * migration ends when none of them has anything under way any more. Pure.
+ * Decides the outcome of a migration run by Proxmox HA, which may move several guests together. Each guest is
+ * evaluated separately, and the migration ends once all have an outcome. This file is pure.
  */
 
-/** How long HA has to bring guests together again that are apart: some of its rounds, and a restart of a container. */
+/** How long HA gets to reunite a split group: enough for several HA cycles and a container restart. */
 const BROUGHT_TOGETHER_MS = 180_000;
 
 type EndedGuest = GuestFindings & Ended;
 
 /**
- * @param guests The first is the one that the request names.
- * @param sinceApartMs For how long they are seen on different nodes with nothing under way.
+ * Combines the verdicts of all guests of a migration.
+ *
+ * @param guests The requested guest, followed by its companions.
+ * @param sinceApartMs How long the guests have been on different nodes while HA was idle.
  */
 export function judgeMigration(
   { source, target }: Pick<MigrationEntry, 'source' | 'target'>,

@@ -7,7 +7,7 @@ import { beginTimeOf, WITHOUT_MEMORY } from '../record/migration-record.ts';
 import { readArrival } from './arrival.ts';
 import type { GuestFindings, HaRequest, RequestEnd } from './judge-guest.ts';
 
-/** Reads where a guest of a migration is, and how. */
+/** Reads the location and state of one guest of a migration. */
 export async function readGuestFindings(
   context: MigrationContext,
   entry: MigrationEntry,
@@ -17,7 +17,7 @@ export async function readGuestFindings(
   const { proxmox, signal, memory } = context;
   const place = onSource(entry, { vmid, type });
   const source = await proxmox.readGuest(place, signal);
-  // It is on one node only. The target need not be asked then, and may be dead, which is why migrations to it fail.
+  // A guest is on only one node, so skip the target. It may be down, which would explain a failed migration.
   if (source.kind === 'Present')
     return { vmid, source, target: { kind: 'Absent', proxmoxTime: source.proxmoxTime }, request };
   const there = { ...place, node: entry.target };
@@ -29,7 +29,11 @@ export async function readGuestFindings(
   return { vmid, source, target, arrival, request };
 }
 
-/** The same of every guest of a migration that is in the hands of Proxmox HA. @param time That of `waitingTime`. */
+/**
+ * Reads the findings for every guest of a migration run by Proxmox HA.
+ *
+ * @param time The current time, from `steadyProxmoxTime`.
+ */
 export async function readHaFindings(
   context: MigrationContext,
   entry: MigrationEntry,
@@ -50,7 +54,7 @@ async function readHaRequest(
   time: number,
 ): Promise<HaRequest> {
   const { tasks } = await proxmox.listMigrateTasks(onSource(entry, guest), signal);
-  // On one node UPIDs tell which of two tasks is newer, whichever guests they are of.
+  // The UPIDs of one node can be ordered by age, even across guests.
   const since = entry.upid === undefined ? Date.parse(entry.intentTime) : 0;
   const newerTasks = tasksNewerThan(entry.upid, tasks).filter(({ startTime }) => startTime >= since);
   const newest = newerTasks.at(-1);

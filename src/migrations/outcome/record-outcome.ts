@@ -18,8 +18,8 @@ import {
 import { watch } from './watch-containers.ts';
 
 /**
- * Proxmox time, as waits for a migration are measured in it. It goes on where the clock of the cluster is set back: otherwise
- * the owner would be busy until that clock has caught up.
+ * Returns the Proxmox time for measuring a migration's timeouts. It keeps advancing if the cluster's clock is
+ * set back, so that the owner is not blocked until that clock catches up.
  */
 export function waitingTime(
   { memory, clock }: MigrationContext,
@@ -37,7 +37,7 @@ export type Progress = Pick<
   'state' | 'startTime' | 'progress' | 'notConverging' | 'allowedDowntime'
 >;
 
-/** Stores how far a migration is. Announces once that it is overdue, and once that it does not converge. */
+/** Stores a migration's progress. Reports once when it becomes overdue, and once when it stops converging. */
 export async function recordProgress(
   context: MigrationContext,
   entry: MigrationEntry,
@@ -62,8 +62,8 @@ function withProgress(entry: MigrationEntry, change: Progress): MigrationEntry {
 }
 
 /**
- * Ends a migration, whatever became of it. One write stores the outcome, the rest of each guest, and what it tells of the
- * target. Only then is the migration forgotten and announced.
+ * Records the end of a migration. One write stores the outcome, each guest's cooldown and the target's
+ * failure count. Only then is the in-memory state cleared and the outcome reported.
  */
 export async function recordEnd(
   { record, memory, announce, clock, limits }: MigrationContext,
@@ -73,9 +73,9 @@ export async function recordEnd(
   const { historyLimit, cooldownMs } = limits();
   await record.storeSurely((status) => {
     const ended = withEnd(status, entry.id, end, historyLimit);
-    // Without the entry, an earlier write stored the end and the rest.
+    // If the entry is gone, an earlier write has already stored the outcome and the cooldowns.
     if (ended === status) return status;
-    // A guest that stays stopped does not tell whether others start there.
+    // Migrating a stopped guest does not prove that guests can start on the target.
     const tellsNothing = end.outcome === 'Succeeded' && entry.memory === WITHOUT_MEMORY;
     const now = clock.now();
     const rested = movedGuests(entry).reduce(
@@ -94,7 +94,10 @@ export async function recordEnd(
   announce.ended(entry, end);
 }
 
-/** What waited for this migration in its run is looked at again. */
+/**
+ * Adds the finished migration to its run and clears the poll delay, so that dependent steps are checked
+ * again.
+ */
 function noteInRun(memory: MigrationMemory, entry: MigrationEntry, { outcome, endTime }: MigrationEnd): void {
   const { run } = memory;
   if (!run || !isOfPlan(entry, run.planId)) return;

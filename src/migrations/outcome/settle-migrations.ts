@@ -16,14 +16,14 @@ import { type Progress, recordEnd, recordProgress, waitingTime } from './record-
 import { judgeUnanswered } from './unanswered.ts';
 
 /**
- * Finds out what became of every entry under way and stores it. An entry whose nodes do not answer stays as it is. Throws
- * what concerns the whole cluster (no endpoint, credentials refused). A missing privilege may be one on a single guest, so
- * it is thrown after the others were looked at.
+ * Polls every in-flight migration and stores its progress or outcome. An entry stays in flight while its
+ * nodes are unreachable. Cluster-wide errors (no endpoint, rejected credentials) are thrown immediately.
+ * Forbidden may affect only one guest, so it is thrown after all entries have been polled.
  */
 export async function settleMigrations(context: MigrationContext): Promise<void> {
   const { record, memory } = context;
   const entries = record.status.migrations ?? [];
-  // An entry may also go with a status that a person edits.
+  // A user may have removed an entry by editing the status.
   for (const id of memory.entries.keys())
     if (!entries.some((entry) => entry.id === id)) memory.entries.delete(id);
   let forbidden: OperatorError | undefined;
@@ -41,14 +41,14 @@ export async function settleMigrations(context: MigrationContext): Promise<void>
   if (forbidden) throw forbidden;
 }
 
-/** From when on a dead node is not waited for any more. Restarts are usually shorter. */
+/** How long to wait for an unreachable node. A reboot usually takes less time. */
 const GIVEN_UP_AFTER_MS = 300_000;
-/** How often it is looked after that whether a migration can be given up. */
+/** The interval between checks for whether to give up a migration whose node stays unreachable. */
 const LOOKS_APART_MS = 60_000;
 
 /**
- * Logs the fault once. When it lasts, the entry turns overdue: otherwise a node that hangs would hide it. It ends
- * when a node is dead, because then the rest of the cluster needs balancing more than ever.
+ * Handles a failed poll, and logs the error once. The entry can still become Overdue, so that a hanging node
+ * does not hide it. If a node is dead the migration is given up, because the remaining nodes need balancing.
  */
 async function tolerateFault(
   context: MigrationContext,
@@ -68,20 +68,20 @@ async function tolerateFault(
   else if (entry.state !== 'Overdue') await recordProgress(context, entry, proxmoxTime);
 }
 
-/** Why nothing can be under way any more, although it is not known how the guest is; undefined when something may be. */
+/** Returns why a migration with an unknown outcome cannot be running any more, or undefined if it may be. */
 async function whyGivenUp(context: MigrationContext, entry: MigrationEntry): Promise<string | undefined> {
   const { source, target } = entry;
   if (await hasLeftSource(context, entry))
     return `The guest has left ${source}, but ${target} does not answer: look for the guest there.`;
   const { cluster, quorate } = await context.readInventory(context.signal);
   const node = cluster.nodes.find(({ name }) => name === source);
-  // Without quorum a node can hand no guest over.
+  // A node outside the quorum cannot hand over a guest.
   return quorate && node?.availability === 'Offline'
     ? `${source} went off during the migration: find out where the guest is.`
     : undefined;
 }
 
-/** Whether the source answers, and has none of the guests any more. */
+/** Whether the source is reachable and no longer has any of the guests. */
 async function hasLeftSource({ proxmox, signal }: MigrationContext, entry: MigrationEntry): Promise<boolean> {
   try {
     for (const guest of movedGuests(entry)) {
@@ -94,12 +94,12 @@ async function hasLeftSource({ proxmox, signal }: MigrationContext, entry: Migra
   }
 }
 
-/** What is known of a migration after a look at it. */
+/** The result of polling one migration. */
 interface Look {
   readonly verdict: Verdict;
-  /** How far it is while nothing is certain. */
+  /** The progress to store while the verdict is Undecided. */
   readonly progress?: Progress;
-  /** One for each task whose log was read. */
+  /** The guest impact from each task log that was read. */
   readonly impacts?: readonly GuestImpact[];
   readonly proxmoxTime: number;
 }
@@ -128,7 +128,10 @@ async function settleEntry(context: MigrationContext, entry: MigrationEntry): Pr
   });
 }
 
-/** For an entry whose request got no answer: the guest's tasks and places tell whether it arrived. Gives nothing once its task is found. */
+/**
+ * Searches for the task of a request that got no response. If the task is found, stores it and returns
+ * undefined. Otherwise the guest's other tasks and its location decide the verdict.
+ */
 async function findTask(context: MigrationContext, entry: MigrationEntry): Promise<Look | undefined> {
   const { proxmox, signal } = context;
   const memory = entryMemory(context.memory, entry.id);
@@ -176,7 +179,7 @@ async function followTask(context: MigrationContext, entry: MigrationEntry, upid
   return refusal ? { verdict: refusal, proxmoxTime } : await followHa(context, entry, proxmoxTime);
 }
 
-/** In steps of ten, so that a long migration costs ten writes and not one per poll. */
+/** Rounds progress down to 10 % steps, so that a long migration costs ten writes instead of one per poll. */
 function progressStep(percent: number | undefined): Pick<MigrationEntry, 'progress'> {
   return percent === undefined ? {} : { progress: `${Math.floor(Math.min(100, percent) / 10) * 10}%` };
 }
@@ -191,11 +194,11 @@ async function judge(
   if (isGroup && request.by === 'Task') return await followHa(context, entry, proxmoxTime);
   const verdict = judgeGuest(await readGuestFindings(context, entry, entry, request));
   const isThere = verdict.kind === 'Ended' && verdict.outcome === 'Succeeded';
-  // Where one of a group is says nothing of the others.
+  // One guest's arrival does not prove that its companions have arrived.
   return isGroup && isThere ? await followHa(context, entry, proxmoxTime) : { verdict, proxmoxTime };
 }
 
-/** Follows a migration that is in the hands of Proxmox HA. */
+/** Polls a migration run by Proxmox HA. */
 async function followHa(
   context: MigrationContext,
   entry: MigrationEntry,
@@ -207,7 +210,7 @@ async function followHa(
   const verdict = judgeMigration(entry, guests, time - (memory.apartSince ?? time));
   if (verdict.kind === 'Undecided') {
     for (const guest of guests) {
-      // HA may bring back one of a group that is still on its source. A guest alone would have been judged by now.
+      // HA may still move a group member that is on the source. A single guest would have a verdict by now.
       if (guest.source.kind === 'Present' && guests.length > 1) memory.arrivals.delete(guest.vmid);
       else if (hasArrived(guest) && !memory.arrivals.has(guest.vmid)) memory.arrivals.set(guest.vmid, time);
     }

@@ -3,15 +3,16 @@ import type { MigrationContext } from '../migration-context.ts';
 import { latestPast } from '../record/migration-record.ts';
 
 /**
- * How long it takes until the cluster's statistics show the last migration of any owner, in milliseconds; 0 when they do.
+ * Returns the milliseconds until the cluster's statistics reflect the last migration of any owner, or 0 if
+ * they already do.
  *
- * @param readTime When the statistics were read, Proxmox time; default: now.
+ * @param readTime When the statistics were read, in Proxmox time. Defaults to now.
  */
 export async function untilStatistics(context: MigrationContext, readTime?: number): Promise<number> {
   const { record, memory, proxmox, signal } = context;
   const { history = [] } = record.status;
   const ends = [...history.map(({ endTime }) => Date.parse(endTime) || 0), ...context.others().ends];
-  // The history may keep none.
+  // The history is empty if `historyLimit` is 0.
   if (memory.lastEnd !== undefined) ends.push(memory.lastEnd);
   if (ends.length === 0) return 0;
   const now = readTime ?? (await proxmox.readTime(signal));

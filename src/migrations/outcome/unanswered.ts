@@ -3,25 +3,27 @@ import type { MigrateTask } from '../../proxmox/tasks/tasks.ts';
 import type { Ended, Verdict } from './judge-guest.ts';
 
 /**
- * What became of a request whose answer is unknown (docs/proxmox-api.md §1.13, §7.4): the tasks of the guest tell whether it arrived.
- * Pure. Every time here is Proxmox time.
+ * Decides from a guest's tasks whether a request without a response reached Proxmox (docs/proxmox-api.md
+ * §1.13, §7.4). This file is pure, and uses Proxmox time.
  */
 
-/** From when on the absence of a task means that the request never arrived. PVE starts the task within the request. */
+/**
+ * If there is no task after this time, the request never arrived. Proxmox starts the task before it responds.
+ */
 const NOT_STARTED_AFTER_MS = 120_000;
-/** Two reads this far apart must agree on it. */
+/** The guest must also be unlocked or absent in two reads this far apart. */
 const QUIET_READS_APART_MS = 15_000;
 
 export interface UnansweredFindings {
   /** Migrate tasks of the guest on the source node newer than the intent, oldest first. */
   readonly newerTasks: readonly MigrateTask[];
-  /** The first of them by the user that sent the request. */
+  /** The first of `newerTasks` that belongs to the requesting user. */
   readonly ours: MigrateTask | undefined;
-  /** Whether its log names our target. */
+  /** Whether the log of `ownTask` names the requested target. Undefined if it names no target. */
   readonly targetsOurs: boolean | undefined;
-  /** Since the intent. */
+  /** Time since the intent was stored. */
   readonly waitedMs: number;
-  /** For how long each look at the source has found the guest unlocked, or gone. */
+  /** How long every poll of the source has found the guest unlocked or absent. */
   readonly quietMs: number;
 }
 
@@ -29,7 +31,7 @@ export type UnansweredVerdict =
   | Verdict
   /** Our task was found. */
   | { readonly kind: 'Found'; readonly upid: string; readonly startTime: number }
-  /** Nothing has come of it for long enough: where the guest is tells the rest. */
+  /** No task appeared in time, so the guest's location decides the outcome. */
   | { readonly kind: 'Silent' };
 
 export function judgeUnanswered({
@@ -40,18 +42,18 @@ export function judgeUnanswered({
   quietMs,
 }: UnansweredFindings): UnansweredVerdict {
   const foreign = newerTasks.find((task) => task.user !== ours?.user && !isWorkOfHa(task, ours, newerTasks));
-  // One that has ended and named no target at all failed before it came to that, or its log is gone: its end tells which.
+  // A finished task without a logged target failed early or lost its log. Its exit status will show which.
   if (ours && (targetsOurs ?? !ours.running))
     return { kind: 'Found', upid: ours.upid, startTime: ours.startTime };
   if (foreign) return superseded(`${foreign.user} migrated the guest meanwhile (${foreign.upid})`);
   if (ours && targetsOurs === false)
     return superseded(`another migration of the guest was started meanwhile (${ours.upid})`);
-  // A task of ours whose log does not say yet where it goes is waited for: it will say so, or end.
+  // If our task has not logged its target yet, wait until it does or ends.
   const isSilent = !ours && waitedMs >= NOT_STARTED_AFTER_MS && quietMs >= QUIET_READS_APART_MS;
   return { kind: isSilent ? 'Silent' : 'Undecided' };
 }
 
-/** What HA starts once our request is with it are tasks of root (docs/proxmox-api.md §6.4). */
+/** Whether HA started this task for our request. HA runs its tasks as root (docs/proxmox-api.md §6.4). */
 function isWorkOfHa(
   task: MigrateTask,
   ours: MigrateTask | undefined,

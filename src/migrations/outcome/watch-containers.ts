@@ -6,15 +6,16 @@ import { movedGuests } from '../record/companions.ts';
 import { WITHOUT_MEMORY } from '../record/migration-record.ts';
 
 /**
- * A container is shut down to be migrated. When that takes too long Proxmox VE gives up, the container may stop later all
- * the same, and nothing starts it again (docs/proxmox-api.md §6.3). We do not either, but say so.
+ * Reports containers that a failed migration leaves stopped. Proxmox VE aborts the migration if the shutdown
+ * takes too long, but the container may still stop later. Neither Proxmox nor the operator restarts it
+ * (docs/proxmox-api.md §6.3).
  */
 
-/** Proxmox time. */
+/** How long a container is watched after the failure, in Proxmox time. */
 const WATCHED_MS = 600_000;
 const POLL_MS = 30_000;
 
-/** Has the containers of a migration that has ended watched if it failed, also those that were to move along with another guest. */
+/** Starts watching the containers of a migration if it failed, including companions. */
 export function watch({ watched }: MigrationMemory, ended: HistoryEntry): void {
   if (ended.outcome !== 'Failed' || ended.memory === WITHOUT_MEMORY) return;
   for (const guest of movedGuests(ended)) {
@@ -23,7 +24,10 @@ export function watch({ watched }: MigrationMemory, ended: HistoryEntry): void {
   }
 }
 
-/** Looks at the containers whose migration failed lately. Gives when to look again, undefined when there are none left. */
+/**
+ * Polls the containers whose migration failed recently. Returns the milliseconds until the next poll, or
+ * undefined if no container is watched any more.
+ */
 export async function watchContainers(context: MigrationContext): Promise<number | undefined> {
   const { record, memory, proxmox, signal } = context;
   for (const entry of record.status.history ?? []) watch(memory, entry);
@@ -32,7 +36,7 @@ export async function watchContainers(context: MigrationContext): Promise<number
   const proxmoxTime = await proxmox.readTime(signal);
   let watching = false;
   for (const { key, entry } of left) {
-    // The last look is taken once the time is over.
+    // Allow one final poll after the watch period.
     const isRecent = Math.abs(proxmoxTime - Date.parse(entry.endTime)) < WATCHED_MS + POLL_MS;
     if (isRecent && (await isStillWatched(context, entry))) watching = true;
     else memory.watched.set(key, undefined);
@@ -45,7 +49,7 @@ async function isStillWatched(context: MigrationContext, entry: HistoryEntry): P
     const { vmid, type, source: node } = entry;
     const reading = await context.proxmox.readGuest({ vmid, type, node }, context.signal);
     if (reading.kind === 'Absent') return false;
-    // One that is to run HA starts again by itself.
+    // HA restarts the container by itself if its HA state is `started`.
     if (reading.status === 'stopped' && reading.haState !== 'started') {
       context.announce.containerStopped(entry);
       return false;

@@ -10,11 +10,13 @@ import { orAborted, withTimeLimit } from '../../lib/abort.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';
 
-/** How old the examination of a guest that decides a plan may be: less than the default interval. */
+/** The maximum age of an examination that affects the plan. It is shorter than the default interval. */
 const MAX_DECISIVE_AGE_MS = 240_000;
 /** How long a plan waits for background reads. A small cluster is fully read by then. */
 const BACKGROUND_TIMEOUT_MS = 2_000;
-/** A plan waits longer if the cache is empty, so that a restart does not mark guests as unread. */
+/**
+ * A plan waits longer if the cache is empty, so that guests are not reported as unreadable after a restart.
+ */
 const FIRST_READ_TIMEOUT_MS = 15_000;
 /** How many cached guests one plan reads again, and how often it may be remade because they have changed. */
 const MAX_REREADS = 100;
@@ -24,7 +26,10 @@ type Context = Pick<MigrationContext, 'proxmox' | 'clock' | 'signal'>;
 
 interface CachedPlanOptions extends Omit<ExaminedPlanOptions, 'examine'> {
   readonly proxmoxTime: number;
-  /** Whether a user has asked for this plan, perhaps after changing a guest. No decisive guest is trusted then. */
+  /**
+   * Whether a user requested this plan, perhaps after changing a guest. If so, decisive guests bypass the
+   * cache.
+   */
   readonly isRequested: boolean;
 }
 
@@ -55,7 +60,7 @@ export async function makeCachedPlan(
     return examination;
   }
 
-  /** Reads the guests again that were cached long enough ago, the oldest first. Returns whether any has changed. */
+  /** Reads again the guests cached at least `minAgeMs` ago, oldest first. Returns whether any has changed. */
   async function reread(guests: readonly Guest[], minAgeMs: number): Promise<boolean> {
     const due = guests
       .filter((guest) => earlier.has(guest.vmid) && ageOf(guest) >= minAgeMs)
@@ -66,7 +71,7 @@ export async function makeCachedPlan(
     return !isDeepStrictEqual(before, await Promise.all(due.map(examine)));
   }
 
-  // A reboot may shut down the guests that cannot leave a drained node, so the cache never speaks for them.
+  // A reboot may shut down guests that cannot leave a drained node, so never use cached data for them.
   const leaving = cluster.guests.filter(({ node }) => isDrained(node, settings.placement));
   await reread(leaving, 0);
   for (const { vmid } of leaving) if (earlier.delete(vmid)) examinations.delete(vmid);
@@ -92,7 +97,10 @@ async function awaitBackground({ proxmox, clock, signal }: Context): Promise<voi
   );
 }
 
-/** The guests that the plan moves and, if it is stuck, those that only their examination may hold back. */
+/**
+ * Returns the guests that the plan moves. If the plan is stuck, adds those that only an examination may be
+ * blocking.
+ */
 function decisiveGuests(plan: Plan, cluster: Cluster, settings: BalanceSettings): readonly Guest[] {
   const targets = targetsOf(plan.migrations);
   const moved = cluster.guests.filter(({ vmid }) => targets.has(vmid));

@@ -5,13 +5,13 @@ import type { BalanceSettings, Plan } from '../../balancing/plan.ts';
 import { isConfirmed } from '../../balancing/recheck.ts';
 import { movedGuests } from '../record/companions.ts';
 
-/** How closely one evaluation may look at guests. */
+/** Limits how many guests one evaluation examines. */
 export interface Looks {
-  /** The most guests to examine. Each takes two calls. */
+  /** The maximum number of guests to examine. Each takes two API calls. */
   readonly most: number;
   /**
-   * What evaluations that had too many guests to look at have found of those that may not move. It is believed until one
-   * gets through, so that each gets further than the one before. Changed to what the next one is to believe.
+   * Examinations of blocked guests from earlier evaluations that ran out of budget. They are reused until an
+   * evaluation completes, so that each one makes progress. `makeExaminedPlan` updates this map in place.
    */
   readonly held: Map<number, GuestExamination>;
 }
@@ -20,15 +20,15 @@ export interface ExaminedPlanOptions {
   readonly cluster: Cluster;
   readonly examine: (guest: Guest) => Promise<GuestExamination>;
   readonly makePlan: (cluster: Cluster) => Promise<Plan>;
-  /** Those that `makePlan` plans with. */
+  /** The settings that `makePlan` uses. */
   readonly settings: BalanceSettings;
-  /** Without it, looks cost nothing. */
+  /** If unset, any number of guests may be examined. */
   readonly looks?: Looks;
 }
 
 /**
- * Makes a plan, and takes a closer look at each guest that it wants to move. If that shows anything that matters to the plan, plans
- * again, until every guest of the plan was looked at, or too many were. Throws what `examine` and `makePlan` throw.
+ * Makes a plan and examines each guest that it moves. If the findings affect the plan, plans again until all
+ * its guests are examined or the budget is used up. Errors from `examine` and `makePlan` propagate.
  */
 export async function makeExaminedPlan({
   cluster,
@@ -49,7 +49,7 @@ export async function makeExaminedPlan({
     for (const [vmid, examination] of examined) examinations.set(vmid, examination);
     known = withExaminations(known, new Map(examined));
   }
-  // A plan must know their memory, also if it leaves them where they are.
+  // The plan needs the memory of guests with hugepages, even if it does not move them.
   await look(known.guests.filter(mayHideHugepages).slice(0, left));
   for (;;) {
     const plan = await makePlan(known);
@@ -75,7 +75,7 @@ export async function makeExaminedPlan({
   }
 }
 
-/** In the plan's order. */
+/** Returns the guests that the plan moves but that have not been examined, in plan order. */
 function unexaminedOf({ migrations }: Plan, { guests }: Cluster): readonly Guest[] {
   const byVmid = new Map(guests.map((guest) => [guest.vmid, guest]));
   const planned = migrations.flatMap((each) => movedGuests(each).map(({ vmid }) => vmid));
@@ -99,7 +99,7 @@ function lastCandidatesOf({ strategy, exhausted, skipped }: Plan, { guests }: Cl
   });
 }
 
-/** Removes migrations of guests that were not examined. */
+/** Marks all unexamined guests as unreadable, so that the plan does not move them. */
 function withoutOthers(cluster: Cluster, most: number): Cluster {
   const detail = `an evaluation reads at most ${most} guests, and will read this one later`;
   const later: GuestExamination = { kind: 'Unread', detail };

@@ -13,11 +13,11 @@ import type { Past } from '../record/migration-record.ts';
 import { withEntriesIncoming } from '../record/under-way.ts';
 import { makeCachedPlan } from './cached-plan.ts';
 
-/** What is to be planned. */
+/** The inputs of `planMigrations`. */
 export interface PlanRequest {
   readonly inventory: Inventory;
   readonly settings: BalanceSettings;
-  /** For how long loads are averaged, in milliseconds; 0 compares the present ones. */
+  /** The window over which loads are averaged. With 0, the current loads are used. */
   readonly loadWindowMs: number;
   readonly past: Past;
   readonly planner: Planner;
@@ -31,17 +31,23 @@ export interface PlanRequest {
 export interface LivePlan {
   readonly plan: Plan;
   readonly settings: BalanceSettings;
-  /** As the plan was made for it, but without the rests of guests. */
+  /** The cluster that the plan was made for, without the guests' cooldowns. */
   readonly cluster: Cluster;
   readonly rested: Cluster;
-  /** When the first of those guests may migrate again that only their cooldown keeps. Undefined when cooldowns keep none. */
+  /**
+   * The earliest time at which a migration blocked only by cooldowns becomes possible. Undefined if there is
+   * none.
+   */
   readonly coolingUntil: number | undefined;
 }
 
 /** How many guests one plan examines. */
 const MOST_LOOKS = 100;
 
-/** Plans with everything that is known beside the cluster: past loads, migrations under way, and what earlier ones have shown. */
+/**
+ * Makes a plan from the inventory, the load history, in-flight migrations and the results of earlier
+ * migrations.
+ */
 export async function planMigrations(
   context: MigrationContext,
   { inventory, settings, loadWindowMs, past, planner, tenant, isRequested = false }: PlanRequest,
@@ -77,7 +83,7 @@ export async function planMigrations(
   return { plan, settings, cluster: withExaminations(cluster, examinations), rested, coolingUntil };
 }
 
-/** The cluster with the nodes that guests have left lately. */
+/** Returns the cluster with recent departures marked on its guests and nodes. */
 function withLeftNodes(cluster: Cluster, past: Past, now: number, proxmoxTime: number): Cluster {
   const live = liveDepartures(past, now);
   if (live.length === 0) return cluster;
@@ -96,7 +102,7 @@ function withLeftNodes(cluster: Cluster, past: Past, now: number, proxmoxTime: n
   return { ...cluster, guests, nodes };
 }
 
-/** The cluster, with each resting guest marked. */
+/** Returns the cluster with each guest in cooldown marked. */
 function withResting(cluster: Cluster, rests: ReadonlyMap<number, number>): Cluster {
   if (rests.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
@@ -106,7 +112,10 @@ function withResting(cluster: Cluster, rests: ReadonlyMap<number, number>): Clus
   return { ...cluster, guests };
 }
 
-/** @param plan Made as if no guest rested. */
+/**
+ * Returns when the first migration of a plan comes out of cooldown. The plan must have been made without
+ * cooldowns.
+ */
 function whenCooled({ migrations }: Plan, rests: ReadonlyMap<number, number>): number | undefined {
   const ends = migrations
     .map((migration) => Math.max(...movedGuests(migration).map(({ vmid }) => rests.get(vmid) ?? 0)))

@@ -4,7 +4,7 @@ import type { PlannedMigration } from '../../balancing/plan.ts';
 import { shorten } from '../../lib/shortened-text.ts';
 import type { GuestOnNode } from '../../proxmox/answers/guest-answers.ts';
 
-/** Guests that Proxmox HA moves along with the one that a migration asks for, as the record of migrations has them. */
+/** Companions are the guests that Proxmox HA moves together with the requested guest. */
 
 // The CRD's bounds.
 const LONGEST_NAME = 20;
@@ -20,7 +20,7 @@ export interface MovedGuest {
 
 type Entry = Pick<MigrationEntry | HistoryEntry | PlanEntry, 'companions'>;
 
-/** The field of an entry. Empty when no guest moves along. */
+/** Returns the `companions` field of an entry, or an empty object if there are no companions. */
 export function companionsField(companions: readonly MovedGuest[] | undefined): Pick<Entry, 'companions'> {
   if (companions === undefined || companions.length === 0) return {};
   return {
@@ -28,7 +28,7 @@ export function companionsField(companions: readonly MovedGuest[] | undefined): 
   };
 }
 
-/** All guests of one migration. The first is the one that the request names. */
+/** Returns the requested guest of a migration, followed by its companions. */
 export function movedGuests(
   migration: MovedGuest & { readonly companions?: readonly MovedGuest[] },
 ): readonly MovedGuest[] {
@@ -36,7 +36,7 @@ export function movedGuests(
   return [{ vmid, type, name }, ...companions];
 }
 
-/** The guest that a migration is of, or one that moves along, where it comes from. */
+/** Returns a reference to the guest on the migration's source node. */
 export function onSource(
   { source }: Pick<GuestMove, 'source'>,
   { vmid, type }: Pick<MovedGuest, 'vmid' | 'type'>,
@@ -44,7 +44,7 @@ export function onSource(
   return { vmid, type, node: source };
 }
 
-/** The first entries that have no more than so many companions together. */
+/** Returns the longest prefix of `entries` that has at most `max` companions in total. */
 export function withinCompanions<T extends { readonly companions?: readonly unknown[] }>(
   entries: readonly T[],
   most: number,
@@ -57,19 +57,19 @@ export function withinCompanions<T extends { readonly companions?: readonly unkn
   return end === -1 ? entries : entries.slice(0, end);
 }
 
-/** The memory of all of them. */
+/** Returns the total memory of a guest and its companions. */
 export function movedBytes({ memoryBytes, companions }: PlannedMigration): number {
   return companions.reduce((sum, each) => sum + each.memoryBytes, memoryBytes);
 }
 
-/** From where to where one guest goes. */
+/** The source and target of one guest. */
 export interface GuestMove {
   readonly vmid: number;
   readonly source: string;
   readonly target: string;
 }
 
-/** One for each guest that moves by the migration. */
+/** Returns one move for each guest of the migration. */
 export function guestMovesOf(
   migration: MovedGuest &
     Pick<GuestMove, 'source' | 'target'> & { readonly companions?: readonly MovedGuest[] },

@@ -5,22 +5,22 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationRecord, Outcome } from './migration-record.ts';
 
 /**
- * Guests that are left alone for a while, in `status.cooldowns` so that a restart does not forget them. Times are the
- * operator's.
+ * Maintains `status.cooldowns`, the guests that may not migrate for a while. Storing them lets cooldowns
+ * survive a restart. Times use the operator's clock.
  */
 
-/** The CRD's bound. A guest whose cooldown found no room would move again too early, so nothing moves when it is full. */
+/** The CRD's limit. No migration starts while the list is full, because its cooldown could not be stored. */
 export const MOST_COOLDOWNS = 1_000;
 
-/** The CRD's bound. The rest stops growing long before. */
+/** The CRD's limit. The backoff reaches its maximum much earlier. */
 const MOST_FAILURES = 1_000;
 
 const FIRST_REST_MS = 600_000;
 const LONGEST_REST_MS = 86_400_000;
-/** How long a failure is remembered once its rest is over: the next one within this time rests for twice as long. */
+/** How long a failure still counts after its cooldown. Another failure in this time doubles the backoff. */
 const FAILURE_MEMORY_MS = 86_400_000;
 
-/** The entries that still matter: the guest still rests, or a failure still counts. */
+/** Returns the entries whose cooldown is active or whose failures still count. */
 export function liveCooldowns(status: MigrationRecord, now: number): readonly CooldownEntry[] {
   return (status.cooldowns ?? []).filter(({ until, failures }) => {
     const end = Date.parse(until) + (failures > 0 ? FAILURE_MEMORY_MS : 0);
@@ -28,7 +28,7 @@ export function liveCooldowns(status: MigrationRecord, now: number): readonly Co
   });
 }
 
-/** When each guest that rests may migrate again, by VMID, milliseconds since the epoch. */
+/** Returns the end of each active cooldown by VMID, in milliseconds since the epoch. */
 export function restEnds(cooldowns: readonly CooldownEntry[], now: number): ReadonlyMap<number, number> {
   const ends = new Map<number, number>();
   for (const { vmid, until } of cooldowns) {
@@ -39,9 +39,9 @@ export function restEnds(cooldowns: readonly CooldownEntry[], now: number): Read
 }
 
 /**
- * The cooldowns as an evaluation stores them. None is longer than one that began now: the clock was set back since, the status was edited,
- * or the policy lets guests rest for less time than before. Each has the type of its guest: those of other users' migrations begin
- * without, and so do older ones.
+ * Returns the cooldowns that an evaluation stores. Each is capped at the length of a new cooldown, in case
+ * the clock was set back, the status was edited or the policy's cooldown was shortened. The guest type is
+ * filled in, because older entries and those for other users' migrations lack it.
  */
 export function reviewedCooldowns(
   { cooldowns = [] }: MigrationRecord,
@@ -59,7 +59,7 @@ export function reviewedCooldowns(
   return liveCooldowns({ cooldowns: reviewed }, now);
 }
 
-/** The status with the rest that the end of a migration brings its guest; unchanged where it brings none. */
+/** Returns the status with the guest's cooldown set according to the migration's outcome. */
 export function withCooldown<S extends MigrationRecord>(
   status: S,
   { vmid, type }: Pick<MigrationEntry, 'vmid' | 'type'>,
@@ -72,7 +72,7 @@ export function withCooldown<S extends MigrationRecord>(
   const failedBefore = live.find((entry) => entry.vmid === vmid)?.failures ?? 0;
   const isFailure = ['Failed', 'Refused', 'Unknown'].includes(outcome);
   const failures = isFailure ? Math.min(failedBefore + 1, MOST_FAILURES) : 0;
-  // Where it never started, nothing happened to the guest.
+  // A migration that never started did not affect the guest.
   const restMs = outcome === 'NotStarted' ? 0 : longestRest(failures, cooldownMs);
   const entry: CooldownEntry = { vmid, type, until: formatTime(now + restMs), failures };
   const cooldowns = restMs > 0 ? [entry, ...others].slice(0, MOST_COOLDOWNS) : others;
@@ -82,12 +82,12 @@ export function withCooldown<S extends MigrationRecord>(
 /** A guest that has migrated. */
 export interface PastMove {
   readonly vmid: number;
-  /** The node that it left; undefined where that is not known. */
+  /** The node that the guest left, if known. */
   readonly source: string | undefined;
   readonly millisecondsAgo: number;
 }
 
-/** The status with a rest for guests that other users migrated: the next run would undo what a person has just done. */
+/** Adds cooldowns for guests that other users migrated, so that the next run does not undo their work. */
 export function withForeignMoves<S extends MigrationRecord>(
   status: S,
   moves: readonly PastMove[],

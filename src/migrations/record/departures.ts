@@ -4,8 +4,9 @@ import type { PastMove } from './cooldowns.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
 /**
- * The nodes that guests have left within a day, in `status.departures`. Optimize brings no guest back there just to even out the
- * load. Unlike cooldowns, a full list stops nothing: the oldest entry makes room. Times are the operator's.
+ * Maintains `status.departures`, the nodes that guests have left in the last day. Optimize does not move a
+ * guest back just to balance load. If the list is full, the oldest entry is dropped. Times use the operator's
+ * clock.
  */
 
 const REMEMBERED_MS = 86_400_000;
@@ -21,7 +22,7 @@ export function liveDepartures(
   return departures.filter(({ time }) => now - Date.parse(time) < REMEMBERED_MS);
 }
 
-/** The status with the departures of these guests, unless it has them already. */
+/** Returns the status with a departure added for each move that is not recorded yet. */
 export function withDepartures<S extends MigrationRecord>(
   status: S,
   moves: readonly PastMove[],

@@ -1,20 +1,24 @@
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { latestPast, type MigrationRecord } from './migration-record.ts';
 
-/** Nothing more begins after this many failures in a row, if they are of several targets: then neither guest nor target is to blame. */
+/**
+ * The number of consecutive failures that pauses all migrations. They must involve several targets, which
+ * suggests a cluster-wide cause.
+ */
 const PAUSES_AFTER = 3;
 const FIRST_PAUSE_MS = 600_000;
 const LONGEST_PAUSE_MS = 21_600_000;
 
 export interface FailingPause {
   readonly failures: number;
-  /** Proxmox time, milliseconds: the history is in it. */
+  /** When the backoff ends, in milliseconds of Proxmox time like the history. */
   readonly until: number;
 }
 
 /**
- * The pause after the newest migrations have all failed; undefined when there is none, or it is over. After it one more
- * plan is tried, and another failure pauses for twice as long. A single bad target is avoided instead (`failing-targets.ts`).
+ * Returns the active backoff after consecutive failed migrations, if any. When it ends, one more plan is
+ * tried, and another failure doubles the delay. A single bad target is avoided instead
+ * (`failing-targets.ts`).
  */
 export function failingPause(
   { history = [] }: Pick<MigrationRecord, 'history'>,

@@ -10,19 +10,27 @@ import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
  * guest after the other, and must not stop the balancing of the others. Times are Proxmox time.
  */
 
-/** The CRD's bound. A cluster with more of them has another trouble, and `MigrationsFailing` stops the policy. */
+/**
+ * The CRD's limit. More failing targets indicate a cluster-wide problem, and `MigrationsFailing` stops the
+ * policy.
+ */
 const MOST_TARGETS = 16;
 const MOST_FAILURES = 1_000;
-/** One failure is more often the fault of the guest, and the guest rests after it anyway. */
+/**
+ * The number of failures after which a target is avoided. A single failure is more often caused by the guest,
+ * which gets its own cooldown.
+ */
 const RESTS_AFTER = 2;
 const FIRST_REST_MS = 600_000;
 const LONGEST_REST_MS = 21_600_000;
-/** For how long a failure still counts when another one follows. */
+/** How long a failure counts towards the threshold. */
 const MEMORY_MS = 86_400_000;
-/** The cluster's figures of a guest are this old at most. Those of its last node follow it when it migrates. */
+/**
+ * The maximum age of a guest's statistics. Right after a migration they still come from the previous node.
+ */
 const FIGURES_AGE_MS = 30_000;
 
-/** The status with the result of a migration for its target. */
+/** Returns the status with the target's failure entry updated for a migration's outcome. */
 export function withTargetOutcome<S extends MigrationRecord>(
   status: S,
   node: string,
@@ -43,7 +51,7 @@ export function withTargetOutcome<S extends MigrationRecord>(
   return { ...status, failingTargets: [entry, ...others].slice(0, MOST_TARGETS) };
 }
 
-/** Those that still count, judged by a cluster that was read at `proxmoxTime`. */
+/** Returns the targets that still count as failing, given a cluster read at `proxmoxTime`. */
 export function stillFailing(
   targets: readonly FailingTarget[],
   { guests }: Pick<Cluster, 'guests'>,
@@ -65,7 +73,7 @@ export function stillFailing(
   });
 }
 
-/** The cluster, with each node marked that receives no guests for now. */
+/** Returns the cluster with the nodes marked that may not receive guests for now. */
 export function withFailingTargets(
   cluster: Cluster,
   targets: readonly FailingTarget[],
@@ -84,14 +92,17 @@ export function withFailingTargets(
   return { ...cluster, nodes };
 }
 
-/** Sentences that name them. */
+/** Returns one message for each node that may not receive guests. */
 export function describeFailingTargets({ nodes }: Pick<Cluster, 'nodes'>): readonly string[] {
   return nodes.flatMap(({ name, receivesNothing }) =>
     receivesNothing === undefined ? [] : [`${name} ${receivesNothing}.`],
   );
 }
 
-/** Part of a sentence that follows the node's name; undefined when the node may receive guests all the same. */
+/**
+ * Returns why the node is avoided, as a message fragment that follows its name. Undefined if it may receive
+ * guests.
+ */
 function whyAvoided(
   { since, failures, downGuest }: FailingTarget,
   proxmoxTime: number,

@@ -22,8 +22,9 @@ import {
 import { formatDowntime } from './downtime.ts';
 
 /**
- * The record of migrations: those under way in `migrations`, ended ones in `history`, and what follows from them. Every change finds
- * its entry by id and leaves a record without it alone, so that it can be applied again to a newer record (and twice) without harm.
+ * The stored migration state: in-flight entries in `migrations`, finished ones in `history`, and data derived
+ * from them. Updates find their entry by ID and do nothing if it is missing, so they are safe to retry on a
+ * newer record.
  */
 export interface MigrationRecord {
   readonly migrations?: readonly MigrationEntry[];
@@ -39,7 +40,7 @@ export interface MigrationRecord {
   readonly lastEvaluationTime?: string;
 }
 
-/** What earlier migrations keep guests from, in one record or in several. */
+/** The restrictions that earlier migrations put on new ones, from one or more records. */
 export type Past = Required<Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets'>>;
 
 // The CRD's bounds.
@@ -50,7 +51,7 @@ const LONGEST_HISTORY_MESSAGE = 160;
 export const OUTCOMES = ['Succeeded', 'Failed', 'Refused', 'NotStarted', 'Superseded', 'Unknown'] as const;
 export type Outcome = (typeof OUTCOMES)[number];
 
-/** The id of an entry tells which plan it belongs to. */
+/** Builds an entry ID, which starts with the ID of its plan. */
 export function entryId(planId: string, vmid: number, unique: string): string {
   return `${planId}-${vmid}-${unique}`;
 }
@@ -59,10 +60,13 @@ export function isOfPlan({ id }: Pick<MigrationEntry, 'id'>, planId: string): bo
   return id.startsWith(`${planId}-`);
 }
 
-/** `memory` of an entry whose guest did not run when its migration was planned. */
+/** The `memory` value of an entry whose guest was stopped when the migration was planned. */
 export const WITHOUT_MEMORY = formatBytes(0);
 
-/** When the migration began, Proxmox time in milliseconds; when it was intended, as long as its task is not known. */
+/**
+ * Returns the migration's start time, or the intent time if its task is unknown, in milliseconds of Proxmox
+ * time.
+ */
 export function beginTimeOf({ startTime, intentTime }: MigrationEntry): number {
   return Date.parse(startTime ?? intentTime);
 }
@@ -122,21 +126,22 @@ export function withTask<S extends MigrationRecord>(
   }));
 }
 
-/** A running task of ours that no entry names: the status was wiped. */
+/** Adds the entry for a running task of ours that was lost when the status was wiped. */
 export function withAdopted<S extends MigrationRecord>(status: S, entry: MigrationEntry): S {
   const { migrations = [] } = status;
   if (migrations.some(({ upid }) => upid === entry.upid)) return status;
   const { companions: _, ...alone } = entry;
   const whole = [...migrations, entry];
-  // A status that is refused would lose it.
+  // Drop companions that exceed the CRD's limit, or the write would be rejected and the entry lost.
   const fits = withinCompanions(whole, MOST_COMPANIONS_UNDER_WAY).length === whole.length;
   return { ...status, migrations: fits ? whole : [...migrations, alone] };
 }
 
 /**
- * Restores entries that a person has removed, alone or with the rest of the status. Those in the history have ended.
+ * Restores in-flight entries that a user has removed from the status, unless the history shows that they
+ * ended.
  *
- * @param underWay What this process last saw in the record.
+ * @param inFlight The entries that this process last saw in the record.
  */
 export function withRemoved<S extends Pick<MigrationRecord, 'migrations' | 'history'>>(
   status: S,
@@ -179,7 +184,7 @@ export function withEnd<S extends MigrationRecord>(
   };
 }
 
-/** As the history has it. */
+/** Converts an in-flight entry to a history entry. */
 export function endedEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEntry {
   return {
     id: entry.id,
@@ -201,8 +206,8 @@ export function endedEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEnt
 }
 
 /**
- * The latest of times in Proxmox time that is not to come yet; undefined when there is none. One that is to come was written
- * before the clock of the cluster was set back, or by hand, and says nothing of how long ago anything was.
+ * Returns the latest of `times` that is not in the future, if any. All are Proxmox time. A future time is
+ * meaningless: it was edited by hand, or written before the cluster's clock was set back.
  */
 export function latestPast(times: readonly number[], proxmoxTime: number): number | undefined {
   const past = times.filter((time) => time <= proxmoxTime + NODES_APART_MS);

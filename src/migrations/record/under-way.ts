@@ -5,17 +5,19 @@ import type { RunningMigration } from '../../proxmox/inventory/running-migration
 import { guestMovesOf, movedGuests } from './companions.ts';
 
 /**
- * What is under way in a physical cluster: the entries of all records on it, and the running tasks of all users.
- * `entries` must hold those of all policies and maintenances on the cluster.
+ * Finds the migrations in flight in a physical cluster, from the recorded entries and the running tasks of
+ * all users. `entries` must include every policy and maintenance on the cluster.
  */
 
-/** A guest under way, in a migration of any user. The target is unknown for some. */
+/** A guest that any user is migrating. Its target may be unknown. */
 export interface MigratingGuest {
   readonly source: string;
   readonly target: string | undefined;
 }
 
-/** Guests that migrate, for the concurrency limits: those of our entries, and of the running tasks that none of them is. */
+/**
+ * Returns the guests that count towards the concurrency limits, from our entries and all other running tasks.
+ */
 export function migratingGuests(
   entries: readonly MigrationEntry[],
   running: readonly RunningMigration[],
@@ -35,7 +37,7 @@ export function foreignMigrations(
   return running.filter((task) => !entries.some((entry) => isEntryOf(entry, task)));
 }
 
-/** Running migrations of our own user that neither an entry nor a task known to have ended accounts for. */
+/** Returns the running migrations of our own user that have no entry and are not known to have ended. */
 export function unaccounted(
   entries: readonly MigrationEntry[],
   running: readonly RunningMigration[],
@@ -45,24 +47,28 @@ export function unaccounted(
   return foreignMigrations(entries, running).filter((task) => task.user === user && !ended.has(task.upid));
 }
 
-// By the guest and where it comes from, not by UPID alone: an entry without one may be this very task, its POST's answer
-// being lost, and what HA has queued runs as a task of root.
+// Matches by guest and source as well as by UPID. An entry has no UPID if the response was lost, and HA runs
+// a queued migration as a separate task.
 function isEntryOf(entry: MigrationEntry, task: RunningMigration): boolean {
   if (entry.upid === task.upid) return true;
   if (entry.source !== task.node) return false;
   return movedGuests(entry).some(({ vmid, type }) => vmid === task.vmid && type === task.type);
 }
 
-/** The cluster with the memory of entries counted at their target that no running task accounts for yet. */
+/**
+ * Returns the cluster with each in-flight guest's memory reserved on its target, unless a running task
+ * already reserves it.
+ */
 export function withEntriesIncoming(cluster: Cluster, entries: readonly MigrationEntry[]): Cluster {
   const more = entries.flatMap((entry) =>
     movedGuests(entry).flatMap(({ vmid }) => {
       const node = entry.target;
       const guest = cluster.guests.find((each) => each.vmid === vmid);
-      // Once it is on the target, its memory is in the target's own figures.
+      // Once the guest has arrived, the target's statistics include its memory.
       if (guest?.node === node) return [];
       if (cluster.incoming.some((each) => each.vmid === vmid && each.node === node)) return [];
-      // One that cannot be read at the moment takes along what it had when it was begun, or more: all of its group had.
+      // For an unreadable guest, use the entry's memory. That is an upper bound, as it covers the whole
+      // group.
       const bytes = guest ? guestRoomBytes(guest) : parseBytes(entry.memory ?? '');
       return [{ node, vmid, bytes: bytes ?? 0 }];
     }),
@@ -74,8 +80,9 @@ export function withEntriesIncoming(cluster: Cluster, entries: readonly Migratio
 export type ConcurrencyLimits = BalancePolicySpec['migration']['concurrency'];
 
 /**
- * Whether one more migration fits, of as many guests as move by it. One with unknown target may touch any node, so it
- * counts on each. Guests that move together and are more than the limits ever allow begin when nothing else is under way.
+ * Whether the concurrency limits allow one more migration, counting each of its guests. A migration with an
+ * unknown target counts on every node. A group that is larger than the limits may start once nothing else is
+ * in flight.
  */
 export function hasRoomFor(
   next: { readonly source: string; readonly target: string; readonly companions?: readonly unknown[] },

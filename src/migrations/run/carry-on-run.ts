@@ -15,12 +15,12 @@ import { requestMigration } from './request-migration.ts';
 import { dropRun, endRunIfStopped, stateAt, withoutStep } from './run.ts';
 import { mayStillBecomePossible, NO_BONDS, ruleBonds, stepReadiness } from './step-order.ts';
 
-/** How often a cluster that the migrations of others keep busy is read again. */
+/** The poll interval while other migrations keep the cluster busy. */
 export const OTHERS_POLL_MS = 10_000;
 
 /**
- * Begins what the limits allow of the run in memory. It decides on `justRead`, or on a fresh inventory. Nothing is read while the
- * owner's own migrations fill the limits.
+ * Starts as many of the run's migrations as the limits allow. Reads the inventory unless `freshInventory` is
+ * given. Nothing is read while the owner's own migrations use up the limits.
  */
 export async function carryOnRun(context: MigrationContext, justRead?: Inventory): Promise<void> {
   const { memory, proxmox, clock } = context;
@@ -51,7 +51,7 @@ export async function carryOnRun(context: MigrationContext, justRead?: Inventory
   }
 }
 
-/** As far as can be told without a look at the cluster. */
+/** Whether any step might be able to start, based on the records alone. */
 function mayBeginAny(entries: readonly MigrationEntry[], run: Run, limits: ConcurrencyLimits): boolean {
   const ours = migratingGuests(entries, []);
   const unread = { bonds: NO_BONDS, proxmoxTime: 0 };
@@ -63,8 +63,9 @@ function mayBeginAny(entries: readonly MigrationEntry[], run: Run, limits: Concu
 }
 
 /**
- * Goes through the steps in the plan's order. One that builds on others waits for them (`step-order.ts`). Each is checked
- * afresh, and its intent stored, before the one request that is ever sent for it (docs/development/architecture.md).
+ * Starts the steps in plan order, skipping those that wait for others (`step-order.ts`). Each step passes a
+ * preflight check and has its intent stored before its only request is sent
+ * (docs/development/architecture.md).
  */
 async function beginMigrations(start: Start, run: Run): Promise<void> {
   const { context, inventory, settings } = start;
@@ -113,7 +114,9 @@ function nameOf({ type, vmid, name }: PlannedMigration): string {
   return `${type}/${vmid} '${name}'`;
 }
 
-/** Each guest whose migration ends may need a cooldown, and none may find the list full. */
+/**
+ * Whether the cooldown list would overflow if every in-flight guest and the next migration needed an entry.
+ */
 function isFullOfCooldowns({ record, clock }: MigrationContext, next: PlannedMigration): boolean {
   const guests = [...(record.status.migrations ?? []), next].flatMap(movedGuests).length;
   return liveCooldowns(record.status, clock.now()).length + guests > MOST_COOLDOWNS;

@@ -16,31 +16,31 @@ import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts'
 import { withFailingTargets } from '../record/failing-targets.ts';
 import { withEntriesIncoming } from '../record/under-way.ts';
 
-/** What the migrations of a run need to begin. */
+/** The inputs for starting a run's migrations. */
 export interface Start {
   readonly context: MigrationContext;
-  /** Read just before. */
+  /** A freshly read inventory. */
   readonly inventory: Inventory;
   readonly settings: BalanceSettings;
   readonly others: OtherMigrations;
 }
 
-/** All migrations under way in the cluster that have a record. */
+/** Returns the in-flight entries of all owners in the cluster. */
 export function entriesOf({ context, others }: Pick<Start, 'context' | 'others'>): readonly MigrationEntry[] {
   return [...(context.record.status.migrations ?? []), ...others.entries];
 }
 
 /**
- * In which state the guest was when its migration was planned: only one that does not run takes no memory along. The memory of
- * a group does not tell, and Proxmox takes its guests for running ones without harm.
+ * Returns the guest's status at planning time. Only a stopped guest has no memory to move. A group always
+ * counts as running: its memory does not show each guest's status, and Proxmox tolerates the mismatch.
  */
 export function statusOf({ memoryBytes, companions }: PlannedMigration): 'running' | 'stopped' {
   return memoryBytes === 0 && companions.length === 0 ? 'stopped' : 'running';
 }
 
-/** What a last look at a guest, right before its migration is asked for, has found. */
+/** The result of the check that runs right before a migration is requested. */
 export type LastLook =
-  /** `before` are the migrate tasks that the guest had so far. */
+  /** The migration may start. `before` lists the guest's earlier migrate tasks. */
   | {
       readonly kind: 'Clear';
       readonly before: MigrateTasks;
@@ -49,7 +49,14 @@ export type LastLook =
     }
   | { readonly kind: 'Prevented'; readonly why: string };
 
-/** Throws errors that do not concern this guest alone. */
+/**
+ * Checks that a planned migration can still start:
+ * - None of its guests has an in-flight entry, a running migrate task or a recent HA request.
+ * - Each guest is on the source, is unlocked, and has the planned name, status and HA state.
+ * - The target is still allowed after each guest has been examined again.
+ *
+ * Throws errors that affect more than this guest.
+ */
 export async function takeLastLook(start: Start, migration: PlannedMigration): Promise<LastLook> {
   try {
     return await lookAt(start, migration);
@@ -97,14 +104,14 @@ async function lookAt(start: Start, migration: PlannedMigration): Promise<LastLo
   return { kind: 'Clear', before, withLocalDisks, warnings: tieWarnings(migration, examined, settings) };
 }
 
-// A request without an answer may have no task to show yet.
+// Entries are checked as well as tasks, because a request without a response may have no task yet.
 function whyNotByEntries(start: Start, migration: PlannedMigration): string | undefined {
   const moved = new Set(movedGuests(migration).map(({ vmid }) => vmid));
   const open = entriesOf(start).find((entry) => movedGuests(entry).some(({ vmid }) => moved.has(vmid)));
   return open && `a migration of it from ${open.source} to ${open.target} is not over`;
 }
 
-/** The inventory, with what this run has changed since: guests on their way, and bad targets. */
+/** Returns the inventory's cluster, updated with the current in-flight migrations and failing targets. */
 function clusterNow(start: Start): Cluster {
   const { context, inventory, others, settings } = start;
   const failing = [...(context.record.status.failingTargets ?? []), ...others.failingTargets];
@@ -134,14 +141,17 @@ async function whyNotByGuest(
   return undefined;
 }
 
-/** Longer than HA takes from a request to its work; until then the guest looks as if nothing was asked for. */
+/**
+ * An upper bound on the time HA takes to act on a request. Until then the guest's state does not show the
+ * request.
+ */
 const REQUEST_LASTS_MS = 60_000;
 
 function whyNotByTasks({ tasks, proxmoxTime }: MigrateTasks): string | undefined {
-  // A task that has only just begun has not locked the guest yet.
+  // A task that has just started has not locked the guest yet.
   const running = tasks.find((task) => task.running);
   if (running) return `it is being migrated (${running.upid})`;
-  // Any user may have sent it, even our own, if the record got lost.
+  // Count requests from every user, including our own, whose record may have been lost.
   const request = tasks.find(
     ({ upid, startTime }) => isRequestToHa(upid) && proxmoxTime - startTime < REQUEST_LASTS_MS,
   );

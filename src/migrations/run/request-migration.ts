@@ -10,10 +10,13 @@ import { entryId, withIntent, withTask } from '../record/migration-record.ts';
 import { sendOnce } from '../send-once.ts';
 import { type LastLook, statusOf } from './last-look.ts';
 
-/** Proxmox answers within 30 s. After that, the operator looks for the task, so that a hostile host does not keep other objects waiting. */
+/**
+ * Proxmox responds within 30 s. After this timeout the operator searches for the task instead, so that a
+ * hostile host cannot block other objects.
+ */
 const LONGEST_REQUEST_MS = 120_000;
 
-/** Stores the intent, sends its only request, and records the answer. */
+/** Stores the intent, sends the migrate request once, and records the response. */
 export async function requestMigration(
   context: MigrationContext,
   planId: string,
@@ -33,7 +36,7 @@ export async function requestMigration(
   const id = entryId(planId, vmid, randomUUID().slice(0, 8));
   const remembered = entryMemory(memory, id);
   remembered.requestedAs = proxmox.user;
-  // Until the answer is there. A write that fails may have stored the intent after all.
+  // Set this before the write, because a write that fails may still have stored the intent.
   remembered.neverSent = true;
   const answer = await sendOnce(context, {
     longestMs: LONGEST_REQUEST_MS,

@@ -6,14 +6,17 @@ import type { MigrationMemory, Run } from '../migration-memory.ts';
 import { guestMovesOf } from '../record/companions.ts';
 import type { RuleBonds, RunState } from './step-order.ts';
 
-/** A run is a plan that is being carried out. It lives in memory only: after a restart, the owner plans anew. */
+/**
+ * A run is a plan that is being executed. It is kept only in memory, so the owner plans again after a
+ * restart.
+ */
 
-/** Whether migrations are under way, or are still to begin. */
+/** Whether any migration is in flight or waiting to start. */
 export function isBusy({ record, memory }: Pick<MigrationContext, 'record' | 'memory'>): boolean {
   return (record.status.migrations?.length ?? 0) > 0 || (memory.run?.remaining.length ?? 0) > 0;
 }
 
-/** Begins to carry out a plan. `carryOnRun` then requests its migrations one after the other. */
+/** Creates the run for a plan. `continueRun` then requests its migrations in order. */
 export function beginRun(
   { memory, identity }: MigrationContext,
   run: Pick<Run, 'planId' | 'settings' | 'specDigest' | 'countsTowardsDailyLimit'> & {
@@ -24,7 +27,7 @@ export function beginRun(
   memory.run = { ...plan, identity, remaining: migrations, ended: [] };
 }
 
-/** Drops what has not begun. */
+/** Ends the run and reports the migrations that were not started. */
 export function dropRun(
   { memory, announce }: Pick<MigrationContext, 'memory' | 'announce'>,
   why: string,
@@ -35,8 +38,8 @@ export function dropRun(
 }
 
 /**
- * Drops the rest of the run once it may begin nothing more, and says whether it did. Migrations that were requested are
- * settled in any case.
+ * Drops the run if it may start no more migrations, and returns whether it did. Migrations in flight are
+ * still tracked to their end.
  */
 export function endRunIfStopped(context: MigrationContext): boolean {
   const { run } = context.memory;
@@ -62,7 +65,7 @@ export function stateAt(
   return { before, underWay: underWay.flatMap(guestMovesOf), ended: run.ended, bonds, proxmoxTime };
 }
 
-/** Names exactly one plan: the generation it was made for, and a digest over owner, time and moves. */
+/** Returns a unique plan ID: the owner's generation and a digest of the owner, the time and the moves. */
 export function planId(
   ownerUid: string,
   generation: number,

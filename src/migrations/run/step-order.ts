@@ -5,20 +5,20 @@ import type { EndedMove } from '../migration-memory.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';
 
 /**
- * In which order the migrations of one run begin, where one builds on another: it makes room, takes the guest to where the
- * next one fetches it, or takes it from the side of one that it must not be with. Pure. All times are Proxmox time.
+ * Orders the migrations of a run. A step depends on an earlier one that frees capacity for it, brings its
+ * guest to its source, or moves a conflicting guest away. This file is pure, and uses Proxmox time.
  *
- * No run waits for ever: a migration waits only for those before it in the plan, for what is under way, and for a moment
- * after that has ended; and the first that has not begun has none before it.
+ * A run cannot deadlock. A step waits only for earlier steps, for in-flight migrations and briefly for their
+ * statistics, and the first pending step has no earlier one.
  */
 
 /** The state of a run, for one of its migrations. */
 export interface RunState {
-  /** Earlier migrations of the plan that have not begun. */
+  /** Earlier migrations of the plan that have not started. */
   readonly before: readonly GuestMove[];
-  /** All our migrations under way in the cluster. */
+  /** All our in-flight migrations in the cluster. */
   readonly underWay: readonly GuestMove[];
-  /** Of this run, in the order they ended. */
+  /** The finished moves of this run, oldest first. */
   readonly ended: readonly EndedMove[];
   readonly bonds: RuleBonds;
   readonly proxmoxTime: number;
@@ -29,10 +29,12 @@ export type Readiness =
   | { readonly kind: 'Waits'; readonly why: string }
   | { readonly kind: 'Never'; readonly why: string };
 
-/** How long the statistics may still be wrong after a migration has ended, with some reserve. */
+/** How long the statistics may lag behind a finished migration, including a margin. */
 const FIGURES_LAG_MS = 60_000;
 
-/** Whether the other migrations let it begin. Does not look at the guest and the target themselves. */
+/**
+ * Returns whether the other migrations allow this move to start. The guest and the target are not checked.
+ */
 export function readinessOf(step: GuestMove, { before, underWay, ended, bonds }: RunState): Readiness {
   const same = before.find(({ vmid }) => vmid === step.vmid);
   if (same) return waits(`it goes to ${same.target} first`);
@@ -63,7 +65,7 @@ export function mayStillBecomePossible(step: GuestMove, state: RunState): boolea
   );
 }
 
-/** Whether it takes the guest to where the step fetches it. */
+/** Whether `move` brings the step's guest to the step's source. */
 function leadsTo(move: GuestMove, step: GuestMove): boolean {
   return move.vmid === step.vmid && move.target === step.source;
 }
@@ -76,7 +78,7 @@ function waits(why: string): Readiness {
   return { kind: 'Waits', why };
 }
 
-/** When all guests of a step may begin: it never begins where one of them never does. */
+/** Returns the most restrictive readiness among the guests of a step. */
 export function stepReadiness(step: PlannedMigration, state: RunState): Readiness {
   const all = guestMovesOf(step).map((move) => readinessOf(move, state));
   return (
@@ -84,20 +86,23 @@ export function stepReadiness(step: PlannedMigration, state: RunState): Readines
   );
 }
 
-/** What binds guests to each other. */
+/** The relations between guests that affect the migration order. */
 export interface RuleBonds {
-  /** Whether both are in a rule of the policy or of HA. */
+  /** Whether both guests are in the same placement rule or HA rule. */
   shareRule(left: number, right: number): boolean;
-  /** What the left one is to the right one where they are never migrated at the same time: follows its VMID in a sentence. */
+  /**
+   * Returns why two guests may not migrate concurrently, as a message fragment that follows the VMID of
+   * `left`. Undefined if they may.
+   */
   whyNotAtOnce(left: number, right: number): string | undefined;
 }
 
-/** Before the cluster has been read. */
+/** A placeholder for use before the cluster has been read. */
 export const NO_BONDS: RuleBonds = { shareRule: () => false, whyNotAtOnce: () => undefined };
 
-// Between its nodes a guest counts on both.
+// A migrating guest counts on both its source and its target.
 const KEPT_APART = ' of the same AntiAffinity or Spread rule';
-// The second could arrive first, and be alone there.
+// If both migrated concurrently, the second guest could arrive first and be alone on the target.
 const BROUGHT_TOGETHER = ' of the same Affinity rule';
 const CONTROL_PLANE = ', another control plane of its Kubernetes cluster,';
 
