@@ -1,0 +1,285 @@
+import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { parse, stringify } from 'yaml';
+import { runCommandLine } from '../../src/commands/command-line.ts';
+import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
+import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
+import { chartTool } from '../support/chart/helm.ts';
+import { recordedIo } from '../support/commands/command-io.ts';
+import {
+  ADMIN_PASSWORD,
+  type InitCluster,
+  initClusters,
+  TOTP_CODE,
+} from '../support/commands/init-cluster.ts';
+import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
+import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
+import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
+import { waitFor } from '../support/processes/wait-for.ts';
+
+const CHARTS = fileURLToPath(new URL('../../helm', import.meta.url));
+const PAGE = readFileSync(new URL('../../docs/getting-started.md', import.meta.url), 'utf8');
+const [CLONE = '', INSTALL = '', INIT = '', ...LATER_STEPS] = Array.from(
+  PAGE.matchAll(/^```sh\n(.*?)^```$/gms),
+  ([, block = '']) => block.replaceAll(/\\\n */g, ''),
+);
+const SYSTEM = 'pve-cslb-system';
+const REPLIES = { '[y/N] ': 'y', 'root@pam: ': ADMIN_PASSWORD, 'TOTP code: ': TOTP_CODE };
+const PLANNED_MIGRATION = /guest-10\d +pve1 → pve\d/;
+
+describe('kubectl cslb init', () => {
+  let lab: ChartLab;
+  let shell: PluginShell;
+  let namespaces = 0;
+
+  before(async () => {
+    lab = await openChartLab();
+    shell = await openPluginShell(lab.controlPlane.adminKubeconfig);
+    // Other tests cover the image and the npm package, so their tools are stubs here.
+    for (const program of ['git', 'docker', 'npm']) {
+      writeFileSync(join(lab.directory, program), '#!/bin/sh\necho "$COMMIT"\n', { mode: 0o755 });
+    }
+    mkdirSync(join(lab.directory, 'pve-cslb-operator'));
+    symlinkSync(CHARTS, join(lab.directory, 'pve-cslb-operator/helm'));
+  });
+
+  afterEach(() => lab.controlPlane.kubectl(['delete', 'bpol,pve', '--all', '--all-namespaces']));
+  const start = initClusters();
+
+  after(async () => {
+    shell.close();
+    await lab.close();
+  });
+
+  async function paste(script: string): Promise<string> {
+    const path = `${lab.directory}:${dirname(await chartTool('helm'))}`;
+    const { code, stdout, stderr } = await shell.run(
+      `set -e; cd '${lab.directory}'; PATH='${path}':$PATH\n${script}`,
+    );
+    expect(code, `${script}\n${stderr}`).to.equal(0);
+    return stdout;
+  }
+
+  async function init({ host, fingerprint }: InitCluster, namespace: string, ...flags: string[]) {
+    const io = recordedIo({
+      env: {
+        KUBECONFIG: lab.controlPlane.adminKubeconfig,
+        HOME: lab.directory,
+        CSLB_PROXMOX_PASS: ADMIN_PASSWORD,
+      },
+    });
+    const args = ['init', host, '--fingerprint', fingerprint, '--yes', '--namespace', namespace, ...flags];
+    return { code: await runCommandLine(args, io, KUBECTL_COMMANDS, KUBECTL_CSLB), ...io.written };
+  }
+
+  async function createNamespace(): Promise<string> {
+    namespaces += 1;
+    await lab.kubectl(['create', 'namespace', `init-${namespaces}`]);
+    return `init-${namespaces}`;
+  }
+
+  const install = (commit: string) => paste(`export COMMIT=${commit}\n${CLONE}${INSTALL}`);
+  const setValues = (values: object) =>
+    lab.helm(
+      ['upgrade', 'pve-cslb-operator', join(CHARTS, 'pve-cslb-operator'), '-n', SYSTEM, '--reuse-values'],
+      values,
+    );
+
+  it('prints the documented install commands if there is no operator, before it contacts Proxmox', async () => {
+    const cluster = await start();
+    const { code, stderr } = await init(cluster, SYSTEM);
+    expect(code).to.equal(2);
+    expect(stderr.replaceAll(/^ +/gm, '')).to.include(INSTALL);
+    expect(cluster.simulator.requests()).to.deep.equal([]);
+  });
+
+  it('explains an operator that watches other namespaces, was uninstalled or does not run @extended', async () => {
+    const cluster = await start();
+    const namespace = await createNamespace();
+    await install('1234567');
+    await setValues({ watchNamespaces: [SYSTEM] });
+    expect((await init(cluster, namespace)).stderr).to.include(`set --namespace to ${SYSTEM}.`);
+    await lab.helm(['uninstall', 'pve-cslb-operator', '-n', SYSTEM]);
+    expect((await init(cluster, namespace)).stderr).to.include('helm upgrade --install');
+    expect(cluster.logins()).to.equal(0);
+    const { code, stderr } = await init(cluster, namespace, '--skip-operator-check', '--timeout', '1ms');
+    expect(code).to.equal(1);
+    expect(stderr).to.match(
+      /Timed out .* waiting for PveCluster .*: check the operator with `kubectl get pods/,
+    );
+  });
+
+  describe('with the operator', () => {
+    before(async () => {
+      await install('1234567');
+      await setValues(await portValues());
+      await lab.startOperator(SYSTEM, 'pve-cslb-operator');
+    });
+
+    it('follows docs/getting-started.md from a password in a terminal to one approved migration', async () => {
+      const cluster = await start({ totp: true, speed: 5 });
+      const { code, screen } = await runInTerminal(
+        INIT.replace('pve1.example', cluster.host),
+        shell.environment,
+        REPLIES,
+      ).ended;
+      expect(code, screen).to.equal(0);
+      expect(screen).to.match(PLANNED_MIGRATION).and.include(cluster.fingerprint);
+      expect(screen.replaceAll(/!init-\w+/g, '!init-3fa9c1d2')).to.include(
+        /```text\n(.*?)```/s.exec(PAGE)?.[1],
+      );
+      for (const secret of [ADMIN_PASSWORD, TOTP_CODE, cluster.tokens()[0]?.secret])
+        expect(screen).to.not.include(secret);
+      const objects = lab.objects(SYSTEM);
+      expect((await objects.cluster('lab')).spec.endpoints).to.deep.equal(cluster.endpoints);
+      expect((await objects.policy('lab')).spec).to.include({ mode: 'DryRun', strategy: 'Optimize' });
+
+      const migrations = () => cluster.writes().filter(({ path }) => path.endsWith('/migrate'));
+      const [read = '', propose = '', approve = '', ...automate] = LATER_STEPS.map((step) =>
+        step.replace('30m', '2m'),
+      );
+      await paste(read + propose);
+      expect(migrations()).to.have.length(0);
+      expect(await paste(approve)).to.include('Succeeded');
+      expect(migrations()).to.have.length(1);
+      await paste(automate.join(''));
+      expect((await objects.policy('lab')).spec).to.include({ mode: 'Automatic', suspend: true });
+    });
+
+    it('explains an endpoint that pods cannot reach, and accepts another one', async () => {
+      const cluster = await start();
+      const namespace = await createNamespace();
+      expect((await init(cluster, namespace, '--endpoint', cluster.blockedHost)).stderr).to.include(
+        `The operator's pod cannot reach https://${cluster.blockedHost}:8006: allow that traffic, or run the command again with an --endpoint that pods can reach.\n`,
+      );
+      const { stdout, stderr } = await init(cluster, namespace, '--endpoint', cluster.host);
+      expect(stdout, stderr).to.match(PLANNED_MIGRATION);
+      expect(cluster.writes()).to.have.length(4);
+    });
+
+    it('exports working manifests, with the Secret in a private file', async () => {
+      const cluster = await start();
+      const namespace = await createNamespace();
+      const file = join(lab.directory, 'secret.yaml');
+      const flags = ['--export', '--secret-file', file, '--kubeconfig', join(lab.directory, 'missing')];
+      const { stdout, stderr } = await init(cluster, namespace, ...flags);
+      expect(stdout.match(/^kind: .*/gm), stderr).to.deep.equal(['kind: PveCluster', 'kind: BalancePolicy']);
+      expect(statSync(file).mode & 0o777).to.equal(0o600);
+      expect((await init(cluster, namespace, ...flags)).stdout).to.equal(stdout);
+      expect(cluster.writes()).to.have.length(4);
+      await paste(/kubectl apply .*/.exec(stderr)?.[0] ?? 'false');
+      await lab.kubectl(['apply', '--filename=-'], stdout);
+      await lab
+        .objects(namespace)
+        .policyWhen('lab', 'has a plan', ({ status }) => status?.plan !== undefined);
+    });
+
+    it('changes nothing in Proxmox if the Secret cannot be created', async () => {
+      const cluster = await start();
+      const namespace = await createNamespace();
+      expect((await init(cluster, 'missing')).stderr).to.include('`kubectl create namespace missing`');
+      await lab.kubectl(['create', 'secret', 'generic', 'lab-pve', '-n', namespace]);
+      expect((await init(cluster, namespace)).stderr).to.include(
+        `Secret ${namespace}/lab-pve was not created by init`,
+      );
+      await lab.kubectl(['create', 'serviceaccount', 'guest', '-n', namespace]);
+      const kubeconfig = await lab.controlPlane.kubeconfigFor({
+        serviceAccount: { namespace, name: 'guest' },
+      });
+      expect((await init(cluster, namespace, '--kubeconfig', kubeconfig)).stderr).to.include(
+        'You may not get secrets',
+      );
+      await lab.kubectl(['delete', 'namespace', namespace, '--wait=false']);
+      expect((await init(cluster, namespace, '--name', 'other')).stderr).to.include('being terminated');
+      expect(cluster.writes()).to.deep.equal([]);
+    });
+
+    it('prints working next and undo commands, and keeps an edited policy @extended', async () => {
+      const cluster = await start();
+      const namespace = await createNamespace();
+      const [next = '', status = '', undo = ''] =
+        (await init(cluster, namespace)).stderr.match(/^ +kubectl .*/gm) ?? [];
+      await paste(`${next}\n${status}`);
+      expect((await init(cluster, namespace)).stderr).to.include('everything is already set up');
+      expect((await lab.objects(namespace).policy('lab')).spec.mode).to.equal('Approve');
+      expect((await init(cluster, namespace, '--name', 'other')).stderr).to.include(
+        'already connects this cluster: add --name lab.',
+      );
+      await paste(undo);
+      expect(await lab.kubectl(['get', 'secrets,pve,bpol', '-n', namespace, '--output=name'])).to.equal('');
+    });
+
+    it('gets a new image from the documented upgrade @extended', async () => {
+      await install('89abcde');
+      expect(await lab.kubectl(['get', 'deployments', '-n', SYSTEM, '--output=jsonpath={..image}'])).to.equal(
+        'registry.example/pve-cslb-operator:89abcde',
+      );
+    });
+
+    describe('killed and run again @extended', () => {
+      let proxy: ApiProxy;
+      let env: NodeJS.ProcessEnv;
+
+      before(async () => {
+        const kubeconfig = parse(readFileSync(lab.controlPlane.adminKubeconfig, 'utf8'));
+        const { cluster } = kubeconfig.clusters[0];
+        proxy = await startApiProxy({
+          url: cluster.server,
+          caCertificate: atob(cluster['certificate-authority-data']),
+        });
+        Object.assign(cluster, {
+          server: proxy.url,
+          'certificate-authority-data': btoa(proxy.caCertificate),
+        });
+        const file = join(lab.directory, 'proxied.yaml');
+        writeFileSync(file, stringify(kubeconfig));
+        env = { ...shell.environment, KUBECONFIG: file };
+      });
+
+      after(() => proxy.close());
+
+      /** Resolves once the write has taken effect. Its response is withheld. */
+      async function interceptWrite(cluster: InitCluster, method: string, path: RegExp): Promise<void> {
+        const matches = (request: { method: string; path: string }) =>
+          request.method === method && path.test(request.path);
+        if (path.source.startsWith('access')) {
+          cluster.simulator.control.hangNextAnswer({ method, path });
+          await waitFor('the write arrives', cluster.writes, (writes) =>
+            writes.some((write) => matches(write) && write.user !== undefined),
+          );
+        } else {
+          await (await proxy.hold('the write', matches)).forward();
+        }
+      }
+
+      for (const [step, method, path] of [
+        ['creating the Secret', 'POST', /secrets/],
+        ['creating the role', 'POST', /access\/roles/],
+        ['creating the user', 'POST', /access\/users$/],
+        ['creating the token', 'POST', /access\/users\/.*\/token/],
+        ['storing the token', 'PATCH', /secrets/],
+        ['granting the role', 'PUT', /access\/acl/],
+        ['creating the PveCluster', 'POST', /pveclusters/],
+        ['requesting a probe', 'PATCH', /pveclusters/],
+        ['creating the policy', 'POST', /balancepolicies/],
+      ] as const) {
+        it(`ends with a plan and one token after ${step}`, async () => {
+          const cluster = await start({ totp: true });
+          const command = `kubectl cslb init ${cluster.host} --namespace ${await createNamespace()}`;
+          const intercepted = interceptWrite(cluster, method, path);
+          const first = runInTerminal(command, env, REPLIES);
+          await intercepted;
+          first.kill();
+          expect((await first.ended).code).to.equal(137);
+          const { code, screen } = await runInTerminal(command, env, REPLIES).ended;
+          expect(code, screen).to.equal(0);
+          expect(screen).to.match(PLANNED_MIGRATION);
+          expect(cluster.tokens()).to.have.length(1);
+          expect(screen.includes('delete token')).to.equal(step === 'creating the token');
+        });
+      }
+    });
+  });
+});
