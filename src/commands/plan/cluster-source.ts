@@ -62,7 +62,7 @@ export const PLANNED_CLUSTER_OPTIONS = {
 export function lookOptions(parts: string) {
   const source = 'Default: the one in the snapshot, or else a BalancePolicy that sets nothing';
   return {
-    snapshot: { value: 'FILE', help: 'look at a cluster that `cslb snapshot` has recorded' },
+    snapshot: { value: 'FILE', help: 'use a cluster that `cslb snapshot` has recorded' },
     policy: { value: 'FILE', help: `YAML or JSON with one BalancePolicy, whose ${parts} count. ${source}` },
     ...PROXLB_OPTION,
   } as const;
@@ -94,9 +94,7 @@ export function clusterSource(
   const connection = connectionSettings(options, io);
   const isNamed = connection['proxmox-node'] !== undefined || backendOf(connection) === 'local';
   if (snapshot === undefined && !isNamed) {
-    throw usageError(
-      `${command} needs a cluster: --proxmox-node HOST or --snapshot FILE; --help tells more.`,
-    );
+    throw usageError(`${command} needs a cluster: --proxmox-node HOST or --snapshot FILE; see --help.`);
   }
   const live = (['proxmox-node', 'proxmox-backend'] as const).find((name) => options[name] !== undefined);
   if (snapshot !== undefined && live !== undefined) {
@@ -228,7 +226,7 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<SeenClu
     },
     assumed() {
       const paths = reader.assumed().join(', ');
-      return paths === '' ? undefined : `Not in the snapshot and taken as unproblematic: ${paths}.`;
+      return paths === '' ? undefined : `Not in the snapshot and assumed to be harmless: ${paths}.`;
     },
     ...examinations(inventory, reader, new AbortController().signal),
   };

@@ -105,13 +105,13 @@ function notesOn(plan: Plan, { inventory, unseen, assumed, hasExamination }: See
     !quorate && 'The cluster has no quorum: nothing may be migrated.',
     plan.undecided !== undefined && `${plan.undecided}.`,
     ...shortened(absent, 'more nodes take no part.'),
-    ...shortened(unreadable, 'more guests are left alone for want of data.'),
+    ...shortened(unreadable, 'more guests are left alone because they could not be read.'),
     assumed(),
     unexamined.length > 0 &&
       (unexamined.length === plan.migrations.length
-        ? "Each guest's own configuration and preconditions were not looked at and are taken as unproblematic."
-        : `The configuration or preconditions of ${someOf(unexamined)} are taken as unproblematic.`),
-    ...shortened(problems, 'more parts of the policy cannot be had as they are written.'),
+        ? "Each guest's own configuration and preconditions were not examined and are assumed to be harmless."
+        : `The configuration or preconditions of ${someOf(unexamined)} are assumed to be harmless.`),
+    ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
     describeUnmet(plan),
     ...describeLackOfTime(plan),
     plan.exhausted !== undefined && `${plan.exhausted}.`,

@@ -68,7 +68,7 @@ export function roomLines(room: MadeRoom, style: Style): readonly string[] {
       : [
           '',
           ...wrapText(
-            `Proxmox HA carries out the migration of ${someOf(queued)}, and its command returns at once. Wait until the guest has arrived.`,
+            `Proxmox HA executes the migration of ${someOf(queued)}, and its command returns immediately. Wait until the guest has arrived.`,
           ),
         ]),
   ];

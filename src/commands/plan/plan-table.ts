@@ -79,7 +79,7 @@ function skippedLines({ skipped }: Plan): string[] {
 function verdict(plan: Plan, style: Style): string {
   const nothing = 'nothing would be migrated';
   if (plan.undecided !== undefined) {
-    return `${style('red', 'Cannot be judged')}: too few online nodes are known; ${nothing}.`;
+    return `${style('red', 'Cannot be evaluated')}: too few online nodes are known; ${nothing}.`;
   }
   const { value, tolerance, resources } = plan.imbalance;
   const outlook =

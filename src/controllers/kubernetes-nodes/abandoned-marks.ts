@@ -52,8 +52,8 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
       current.set(name, since);
       if (clock.monotonic() - since < GRACE_MS) continue;
       const wait = await releaseNode(source, node, { awaitsReady: true }, signal);
-      if (wait) logger.warn({ node: name, detail: wait.message }, 'Cannot give Kubernetes node back');
-      else logger.info({ node: name }, 'Made Kubernetes node usable again');
+      if (wait) logger.warn({ node: name, detail: wait.message }, 'Could not release Kubernetes node');
+      else logger.info({ node: name }, 'Released Kubernetes node');
     }
   }
 

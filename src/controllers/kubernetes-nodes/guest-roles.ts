@@ -38,7 +38,7 @@ export function describeControlPlanesTogether(
     )
     .map(([node, guests]) => {
       const names = someOf(guests.map(({ kubernetesNode }) => kubernetesNode?.name ?? ''));
-      return `The Kubernetes control planes ${names} are all on ${node}: set placement.kubernetesNodes: Apart to keep them apart.`;
+      return `The Kubernetes control-plane nodes ${names} are all on ${node}: set placement.kubernetesNodes: Apart to keep them apart.`;
     });
 }
 
@@ -62,7 +62,7 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
   // While one member is down, pausing a second one for a migration could cost etcd its quorum.
   const away = matches.find(({ node }) => isControlPlane(node) && whyUnfit(node) !== undefined);
   const awayName = away?.source.isTrusted || away?.vmid !== undefined ? away.node.name : 'another one';
-  const waits = away && `is a control plane, and stays while ${awayName} ${whyUnfit(away.node)}`;
+  const waits = away && `is a control-plane node, and stays while ${awayName} ${whyUnfit(away.node)}`;
   return matches.flatMap(({ node, vmid }) => {
     if (vmid === undefined) return [];
     const { name, cluster, pool } = node;

@@ -55,7 +55,7 @@ export function releaseAdvice({ kind }: NodeSource, node: KubernetesNode): strin
     kind === 'Machines' && machine
       ? `kubectl annotate machines.cluster.x-k8s.io --namespace ${machine.namespace} ${machine.name} ${SKIP_REMEDIATION}-`
       : releaseCommand(name, drainMark?.uncordon === true);
-  return `To give ${describeNode(node)} back yourself: \`${command}\`.`;
+  return `To release ${describeNode(node)} by hand: \`${command}\`.`;
 }
 
 /** Whether the mark has another owner: a different operator, or this PveCluster before a restore. */

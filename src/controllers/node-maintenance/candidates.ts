@@ -104,7 +104,7 @@ export function isOffWithPermission(
 }
 
 function describeOff(node: string): string {
-  return `${node} is off, which spec.nodesThatMayBeOff allows, and has its turn when it is back. If it never will be, remove it from the cluster: \`pvecm delnode ${node}\`.`;
+  return `${node} is off, which spec.nodesThatMayBeOff allows, and is maintained when it is back. If it never will be, remove it from the cluster: \`pvecm delnode ${node}\`.`;
 }
 
 /** Whether the node still needs the maintenance's action. Throws if the node cannot be read. */

@@ -48,7 +48,7 @@ export async function recoveryOf(
     guests.toStart.length > 0 && (await cycle.proxmox.missingPowerPrivileges(cycle.signal, true)).length > 0;
   if (isForbidden) return undefined;
   if ((await readLostInterfaces(cycle, reboot)).length > 0) return undefined;
-  cycle.logger.info({ node: failed.name, sinceRequestMs }, 'A failed node is back; going on with it');
+  cycle.logger.info({ node: failed.name, sinceRequestMs }, 'A failed node is back; resuming its maintenance');
   const settling = inState({ ...failed, rebootTime: formatTime(now) }, 'Settling', now);
   return (status) => withNode(status, settling);
 }

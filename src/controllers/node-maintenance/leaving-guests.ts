@@ -96,7 +96,7 @@ const OF_TASKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapsho
  * @param tasks The tasks running on the guest's node, such as `vzdump 101`.
  */
 function adviceOn(guest: Guest, tasks: readonly string[]): string | undefined {
-  if (guest.ha?.state === 'error') return `HA has given it up: ${haErrorCommands(guest)}`;
+  if (guest.ha?.state === 'error') return `it is in the HA error state: ${haErrorCommands(guest)}`;
   const { lock = '', activeTask, type, vmid, status } = guest;
   if (status === 'paused') return `resume it with \`qm resume ${vmid}\`, or shut it down`;
   // A backup task for several guests has no VMID, so any backup task counts.

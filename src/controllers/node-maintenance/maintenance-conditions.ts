@@ -81,7 +81,7 @@ export function retryCommand({ namespace, name }: StoredMaintenance['metadata'])
 function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedNode): string {
   switch (state) {
     case 'Draining':
-      return `${name} is being emptied, guests left: ${guestsLeft}. ${message}`.trimEnd();
+      return `${name} is being drained, guests left: ${guestsLeft}. ${message}`.trimEnd();
     case 'Rebooting':
       return `${name} reboots.`;
     case 'Settling':

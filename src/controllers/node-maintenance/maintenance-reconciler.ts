@@ -73,7 +73,7 @@ export async function reconcileMaintenance(
   const own = peerKeyOf('NodeMaintenance', key);
   const runMemory = options.memories.of(own, uid);
   return await reconcileInFrame(context, record, {
-    unseen: unseenConditions('The maintenance was not looked at yet.', ['Complete']),
+    unseen: unseenConditions('The maintenance has not been reconciled yet.', ['Complete']),
     async takeSteps(ended) {
       rejectUnknownAction(record.object);
       const isClusterGone = options.clusters.cluster(clusterKeyOf(object)) === undefined;

@@ -179,13 +179,13 @@ export function whileRebooting(node: MaintainedNode, facts: Rebooting, now: numb
   if (late) {
     const message =
       facts.power === 'Down'
-        ? `${late}: it does not answer. Look at its console. If it stays off, name it in spec.nodesThatMayBeOff, and the others go on.`
-        : `${late}: it has not gone down. Look at its console.`;
+        ? `${late}: it does not respond. Check its console. If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.`
+        : `${late}: it has not gone down. Check its console.`;
     return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
   }
   if (facts.power !== 'Up' || facts.sinceRequestMs < LOST_AFTER_MS) return { kind: 'Follow' };
   if (facts.requests < MOST_REQUESTS) return { kind: 'NotReceived' };
-  const message = `${node.name} was asked to reboot ${facts.requests} times and did not: look at its log.`;
+  const message = `${node.name} was asked to reboot ${facts.requests} times and did not: check its log.`;
   return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
 }
 

@@ -28,7 +28,7 @@ export function whyPaused(
   milliseconds: number,
 ): Why | undefined {
   const window = windowState(windows, now);
-  if (suspend) return { reason: 'Suspended', message: 'Suspended, nothing is begun.' };
+  if (suspend) return { reason: 'Suspended', message: 'The maintenance is suspended.' };
   if (window.kind === 'Closed') {
     const message = `Outside its windows, the next opens at ${formatTime(window.opens)}.`;
     const doubts = windows
@@ -111,7 +111,7 @@ export async function readBeforeReboot(
       ({ name, availability }) => name === node.name && availability === 'Offline',
     );
     const advice = isOff ? '. Bring it back, or name it in spec.nodesThatMayBeOff.' : '';
-    const message = `${node.name} could not be looked at: ${error.message}${advice}`;
+    const message = `${node.name} could not be read: ${error.message}${advice}`;
     return { ...facts, unread: { reason: 'NodeUnavailable', message } };
   }
 }

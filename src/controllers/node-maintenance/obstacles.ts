@@ -135,7 +135,7 @@ function tasks({ node, stake, foreignMigrations }: Surroundings) {
     stake.tasks.length > 0 && `Tasks run on ${node}: ${someOf(stake.tasks)}.`,
     old &&
       `${old.name} has run for more than a day. If it hangs, stop it: \`pvesh delete /nodes/${node}/tasks/${old.upid}\`.`,
-    foreignMigrations.length > 0 && `Somebody else migrates guests: ${someOf(foreignMigrations)}.`,
+    foreignMigrations.length > 0 && `Another client is migrating guests: ${someOf(foreignMigrations)}.`,
   ]).join(' ');
 }
 
@@ -163,12 +163,12 @@ export function notesOf(surroundings: Surroundings): readonly string[] {
     off.length > 0 && `May be off: ${someOf(off.map(({ name }) => name))}.`,
     ...assessShutdown(surroundings).notes.map(describeFinding),
     first &&
-      `Proxmox HA has given up guests: ${someOf(givenUp.map(({ vmid }) => String(vmid)))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
+      `Guests are in the HA error state: ${someOf(givenUp.map(({ vmid }) => String(vmid)))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
   ]);
 }
 
 /** Returns the commands that clear HA's `error` state, which requires disabling the service first. */
 export function haErrorCommands({ type, vmid }: Pick<Guest, 'type' | 'vmid'>): string {
   const command = `ha-manager set ${type === 'qemu' ? 'vm' : 'ct'}:${vmid} --state`;
-  return `mend it, then run \`${command} disabled\` and \`${command} started\``;
+  return `fix the cause, then run \`${command} disabled\` and \`${command} started\``;
 }

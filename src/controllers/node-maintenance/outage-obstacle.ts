@@ -21,7 +21,7 @@ export function outageObstacle(all: OutageAssessment['objections']) {
   const isAcceptable = !checks.includes(undefined);
   const message = present([
     ...[...new Set(objections.map(describeFinding))].slice(0, MAX_FINDINGS),
-    isAcceptable && `To reboot all the same, name ${checks.join(', ')} in spec.ignoredCephWarnings.`,
+    isAcceptable && `To reboot anyway, name ${checks.join(', ')} in spec.ignoredCephWarnings.`,
   ]).join(' ');
   return { reason: REASONS[subject], message, stalled: objections.some(({ isPermanent }) => isPermanent) };
 }

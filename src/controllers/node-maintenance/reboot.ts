@@ -93,6 +93,6 @@ export async function readLostInterfaces(
   const lost = interfaces.filter((name) => found.missing.includes(name));
   if (lost.length === 0) return [];
   return [
-    `${node} has no network interface ${someOf(lost)} any more. Maybe its new kernel calls it otherwise: compare \`ip link\` with /etc/network/interfaces.`,
+    `${node} has no network interface ${someOf(lost)} any more. Its new kernel may have renamed it: compare \`ip link\` with /etc/network/interfaces.`,
   ];
 }

@@ -188,7 +188,7 @@ async function send(
       return undefined;
     }
     case 'Refused': {
-      const message = `Proxmox refuses to reboot ${name}: ${response.message}`;
+      const message = `Proxmox rejected the request to reboot ${name}: ${response.message}`;
       const failed = inState(entry, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
       await record.storeSurely((status) => withNode(status, failed));
       announce.reached(name, 'Failed', message);
@@ -204,7 +204,7 @@ async function send(
     case 'Unknown':
       cycle.logger.warn(
         { node: name, detail: response.message },
-        'Got no answer to a reboot request; watching the node instead of repeating it',
+        'Got no response to a reboot request; watching the node instead of repeating it',
       );
       return undefined;
   }

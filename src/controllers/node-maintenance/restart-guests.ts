@@ -110,7 +110,7 @@ export async function requestStart(
   });
   switch (answer.kind) {
     case 'Refused': {
-      const message = `Proxmox refuses to start guests on ${node.name} again (${someOf(vmids.map(String))}): ${answer.message}`;
+      const message = `Proxmox rejected the request to start guests on ${node.name} again (${someOf(vmids.map(String))}): ${answer.message}`;
       await record.storeSurely((status) => {
         const failed = inState(node, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
         if (!status.reboot) return withNode(status, failed);
@@ -124,7 +124,7 @@ export async function requestStart(
     case 'Unknown':
       cycle.logger.warn(
         { node: node.name, detail: answer.message },
-        'Got no answer to a request to start guests; looking for its task before repeating it',
+        'Got no response to a request to start guests; looking for its task before repeating it',
       );
   }
 }

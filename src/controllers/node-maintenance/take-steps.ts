@@ -145,7 +145,7 @@ async function stayBusy(cycle: MaintenanceCycle, node: MaintainedNode | undefine
   const pauseMs = MIGRATING_POLL_MS;
   if (node?.state === 'Returning') return await report(cycle, { node: node.name, pauseMs });
   if (node?.state !== 'Draining') {
-    const why: Why = { reason: 'Migrating', message: 'Migrations under way are followed to their end.' };
+    const why: Why = { reason: 'Migrating', message: 'Waiting for the migrations in flight.' };
     return await report(cycle, { why, node: node?.name, pauseMs });
   }
   const { spec } = cycle.record.object;
@@ -159,7 +159,7 @@ async function stayBusy(cycle: MaintenanceCycle, node: MaintainedNode | undefine
   if (late) {
     dropRun(cycle.migrations, late.message);
     const vmids = migrations.map(({ vmid }) => String(vmid));
-    const message = `${late.message} Migrations under way: ${someOf(vmids)}.`;
+    const message = `${late.message} Migrations in flight: ${someOf(vmids)}.`;
     return await failNode(cycle, node, { ...late, message });
   }
   // These are only the guests of the current plan. The next plan may find more.
@@ -291,7 +291,7 @@ async function carryOut(cycle: MaintenanceCycle, node: MaintainedNode, decision:
       const { why } = step;
       dropRun(migrations, why.message);
       const entry = inState(withDrainTime(node, false, now), 'Waiting', now, { why });
-      const event = `${name} is given back${why.reason === 'OutsideWindow' ? ' until the next window' : ''}. ${why.message}`;
+      const event = `${name} is released${why.reason === 'OutsideWindow' ? ' until the next window' : ''}. ${why.message}`;
       return await report(cycle, { why, entry, event, pauseMs: pauseFor(cycle, why) });
     }
     case 'Claim': {
@@ -303,14 +303,14 @@ async function carryOut(cycle: MaintenanceCycle, node: MaintainedNode, decision:
       const undone = whyUndone(cycle, name, guests);
       if (undone) return await failNode(cycle, node, undone);
       const begins = state !== 'Draining';
-      if (begins) dropRun(migrations, 'another node is emptied');
+      if (begins) dropRun(migrations, 'another node is being drained');
       const { drainTime: _, ...anew } = node;
       // Guests cannot leave during their backups.
       const timed = withDrainTime(begins ? anew : node, !facts.isBackedUp, now);
       const entry = inState(timed, 'Draining', now, { guests, notes });
       const returns = begins && record.object.spec.afterwards === 'Return';
       const away = guestsToReturn(record.object, node, guests, now);
-      const message = `${name} is being emptied, guests left: ${guests.length}.`;
+      const message = `${name} is being drained, guests left: ${guests.length}.`;
       const pauseMs = await report(cycle, {
         node: name,
         entry,

@@ -38,7 +38,7 @@ export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealth
   const [first] = unsafe;
   if (first) {
     const count = unsafe.reduce((sum, each) => sum + each.count, 0);
-    const message = `Ceph has ${count} placement groups that are not whole, such as ${first.state_name}`;
+    const message = `Ceph has ${count} placement groups that are degraded or inactive, such as ${first.state_name}`;
     return [{ weight: 'Unsafe', message }, ...found];
   }
   if (health.status === 'HEALTH_OK' || checks.length > 0) return found;

@@ -29,7 +29,7 @@ OTHERS    CPU  MEMORY  WHY NOT
 pve03   22.4%   44.0%  possible, but the nodes would be less evenly loaded
 pve01   78.5%   78.1%  possible, but the nodes would be less evenly loaded
 
-Not in the snapshot and taken as unproblematic: /cluster/replication.
+Not in the snapshot and assumed to be harmless: /cluster/replication.
 `,
     });
   });

@@ -34,9 +34,9 @@ pve03  Target     147  21.2%   37.8%       6
   1  excluded by VMID
   1  is a template
 
-Not in the snapshot and taken as unproblematic: /cluster/replication.
-Each guest's own configuration and preconditions were not looked at and are
-taken as unproblematic.
+Not in the snapshot and assumed to be harmless: /cluster/replication.
+Each guest's own configuration and preconditions were not examined and are
+assumed to be harmless.
 
 Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
 69.6%.
@@ -104,7 +104,7 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
       memoryBytes: 832362377,
     });
     expect(report.skipped).to.deep.include({ vmid: 107, reason: 'excluded by VMID' });
-    expect(stderr).to.contain('taken as unproblematic: /cluster/replication.');
+    expect(stderr).to.contain('assumed to be harmless: /cluster/replication.');
   });
 
   it('prints the same as YAML', async () => {
@@ -168,7 +168,7 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
       expect(table.code).to.equal(0);
       expect(table.stdout).to.contain('pve01 takes no part: ');
       expect(table.stdout).to.match(
-        /\nCannot be judged: too few online nodes are known; nothing would be migrated\.\n$/,
+        /\nCannot be evaluated: too few online nodes are known; nothing would be migrated\.\n$/,
       );
       const json = await folder.planOf({ snapshot: { responses } }, '-o', 'json');
       expect(JSON.parse(json.stdout)).to.deep.include({ balanced: null, migrations: [] });

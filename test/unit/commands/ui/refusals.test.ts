@@ -72,7 +72,7 @@ describe('a page that cannot be shown', () => {
     const { code, stderr } = await runCslb(['ui']);
     expect({ code, stderr }).to.deep.equal({
       code: 2,
-      stderr: 'cslb: ui needs a cluster: --proxmox-node HOST or --snapshot FILE; --help tells more.\n',
+      stderr: 'cslb: ui needs a cluster: --proxmox-node HOST or --snapshot FILE; see --help.\n',
     });
   });
 });

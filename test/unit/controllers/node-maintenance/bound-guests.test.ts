@@ -132,7 +132,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     world.proxmox.power.faults.set('pve3', 'Refused');
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
     expect(maintainedNode(world, 'pve3')?.message).to.equal(
-      'Proxmox refuses to start guests on pve3 again (900): Permission check failed',
+      'Proxmox rejected the request to start guests on pve3 again (900): Permission check failed',
     );
   });
 

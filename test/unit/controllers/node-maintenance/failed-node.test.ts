@@ -211,7 +211,7 @@ describe('a task that hangs', () => {
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(3 * HOUR);
     expect(stateOf(world, 'pve1')).to.equal('Failed');
-    expect(maintainedNode(world, 'pve1')?.message).to.contain('Migrations under way: 103.');
+    expect(maintainedNode(world, 'pve1')?.message).to.contain('Migrations in flight: 103.');
     await world.run(2 * HOUR);
     expect(world.maintenance().status?.migrations ?? []).to.deep.equal([]);
   });

@@ -16,7 +16,7 @@ const told = (world: PolicyWorld) =>
   world.maintenance().status?.conditions?.find(({ type }) => type === 'Ready')?.message;
 
 describe('a node that stays off', () => {
-  it('is named with what lets the others go on, and has its turn when it is back', async () => {
+  it('is named with what lets the others go on, and is maintained when it is back', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     power.broken.add('pve3');

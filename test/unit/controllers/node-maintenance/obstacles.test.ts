@@ -77,7 +77,7 @@ const OBSTACLES: readonly Obstacle[] = [
       ]),
     },
     'CephUnhealthy',
-    'To reboot all the same, name OSD_NEARFULL in spec.ignoredCephWarnings.',
+    'To reboot anyway, name OSD_NEARFULL in spec.ignoredCephWarnings.',
   ),
   stake(
     'Ceph has several warnings that people may allow',
@@ -116,7 +116,7 @@ const OBSTACLES: readonly Obstacle[] = [
     },
     clear: () => undefined,
     reason: 'NodeBusy',
-    message: 'Somebody else migrates guests: 100 (root@pam).',
+    message: 'Another client is migrating guests: 100 (root@pam).',
   },
   {
     title: 'the credentials may not reboot nodes',
@@ -305,7 +305,7 @@ describe('a maintenance does not wait, and says what is not perfect, while', () 
         proxmox.addGuest(950, 'pve5', { haManaged: true, haState: 'error', status: 'stopped' });
       },
       {},
-      'Proxmox HA has given up guests: 950. For 950, mend it, then run `ha-manager set vm:950 --state disabled` and `ha-manager set vm:950 --state started`.',
+      'Guests are in the HA error state: 950. For 950, fix the cause, then run `ha-manager set vm:950 --state disabled` and `ha-manager set vm:950 --state started`.',
     ],
   ] as const) {
     it(title, async () => {

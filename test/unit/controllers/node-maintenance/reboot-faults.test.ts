@@ -53,7 +53,7 @@ describe('a request to reboot a node', () => {
     world.maintain({ onlyIf: 'Always' });
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
     expect(maintainedNode(world, 'pve3')?.message).to.equal(
-      'Proxmox refuses to reboot pve3: Permission check failed',
+      'Proxmox rejected the request to reboot pve3: Permission check failed',
     );
     expect(maintenanceCondition(world, 'Stalled')).to.equal('True NodeFailed');
     await world.run(5 * HOUR);
@@ -73,7 +73,7 @@ describe('a node that does not return', () => {
     const failed = world.events.find(({ reason }) => reason === 'NodeFailed');
     expect(failed).to.include({ type: 'Warning' });
     expect(failed?.message).to.equal(
-      'pve3 did not return from its reboot in time: it does not answer. Look at its console. If it stays off, name it in spec.nodesThatMayBeOff, and the others go on.',
+      'pve3 did not return from its reboot in time: it does not respond. Check its console. If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.',
     );
     await world.run(5 * HOUR);
     expect(rebooted(world)).to.deep.equal(['pve3']);

@@ -162,7 +162,8 @@ describe('what Ceph has to say about a node that goes down', () => {
     expect(found).to.deep.equal({
       subject: 'Ceph',
       verdict: 'Unsafe',
-      message: 'Ceph has 28 placement groups that are not whole, such as active+undersized+degraded',
+      message:
+        'Ceph has 28 placement groups that are degraded or inactive, such as active+undersized+degraded',
     });
   });
 
