@@ -13,7 +13,10 @@ export type ConditionUpdate =
       readonly reason: Reason;
       readonly message: string;
     }
-  /** `Reconciling` and `Stalled` exist only while they are True, the others while the policy asks for them. */
+  /**
+   * Removes a condition. `Reconciling` and `Stalled` exist only while True, and the others only while the
+   * spec enables them.
+   */
   | {
       readonly type: 'Reconciling' | 'Stalled' | 'Drained' | 'SurvivesNodeLoss';
       readonly status: 'Absent';
@@ -23,9 +26,9 @@ export type ConditionUpdate =
 export const LONGEST_MESSAGE = 1024;
 
 /**
- * Applies the updates to the conditions. `lastTransitionTime` changes only with the status. Conditions without an update stay
- * the same, and so does the order, so that a list changes only if a condition does. Drops those that this version does not know:
- * a newer operator wrote them, and this one cannot update them. Conditions that belong to others stay stored.
+ * Applies the updates to the conditions. `lastTransitionTime` changes only if the status does. Other
+ * conditions and the order are preserved. Unknown types are omitted: this removes those written by a newer
+ * operator, which would go stale, while those of other field managers stay stored.
  */
 export function withConditions(
   conditions: readonly Condition[] | undefined,
@@ -54,9 +57,9 @@ export function withConditions(
 }
 
 /**
- * Before anything was found out about an object, so that a new one does not look like a working one.
+ * Returns the conditions of an object that has not been reconciled yet, so that it does not appear healthy.
  *
- * @param findings The conditions that its kind has beside `Ready`, `Reconciling` and `Stalled`.
+ * @param extraTypes The kind's condition types in addition to `Ready`, `Reconciling` and `Stalled`.
  */
 export function unseenConditions(
   message: string,
@@ -70,7 +73,7 @@ export function unseenConditions(
   ];
 }
 
-/** What keeps an object from its job. The findings are unknown then. */
+/** Returns the conditions after a failed reconcile. All `extraTypes` become Unknown. */
 export function failedConditions(
   { reason, message, stalled }: ErrorOutcome,
   findings: readonly ConditionType[],

@@ -1,13 +1,13 @@
 import type { Reason } from '../api/reasons.ts';
 import { type ErrorAction, type ErrorCode, isOperatorError, messageOf } from '../lib/errors.ts';
 
-/** What a controller does when a cycle fails. */
+/** How a controller reports a failed reconcile. */
 export interface ErrorOutcome {
-  /** In the conditions. */
+  /** The reason to set in the conditions. */
   readonly reason: Reason;
-  /** Only a person can fix it: the condition `Stalled` becomes True, and the next try comes late. */
+  /** Whether a user must fix the error. If so, `Stalled` becomes True and the retry is delayed longer. */
   readonly stalled: boolean;
-  /** Whether a Warning Event is recorded when the failure begins. */
+  /** Whether a Warning Event is recorded when the failure first occurs. */
   readonly event: boolean;
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   readonly message: string;
@@ -23,7 +23,10 @@ const REPORTS: Readonly<Record<ErrorAction, Report>> = {
   User: STALLED,
 };
 
-/** These concern the operator or the API server, and not the owner of the object. */
+/**
+ * The log levels of errors that get no Event, because they concern the operator or the API server rather than
+ * the object.
+ */
 const UNTOLD: Readonly<Partial<Record<ErrorCode, ErrorOutcome['level']>>> = {
   MemoryShort: 'warn',
   Conflict: 'debug',

@@ -10,21 +10,28 @@ import { type Fields, fieldsOf } from '../lib/fields.ts';
 import { OLDER_CRD, type ServedSchemas } from './served-schemas.ts';
 
 const NOTICE = `The CustomResourceDefinition is ${OLDER_CRD}. `;
-/** How the API server refuses a status that does not fit its schema. 500 is for fields that it does not know. */
+/**
+ * The HTTP codes with which the API server rejects a status that violates its schema. Unknown fields cause a
+ * 500.
+ */
 const REFUSALS: ReadonlySet<number | undefined> = new Set([400, 422, 500]);
 
-/** By kind, what the next process must find: otherwise it begins a migration or a reboot again. */
+/**
+ * The status fields of each kind that must never be pruned. Without them, the next process would repeat a
+ * migration or a reboot.
+ */
 const RECORDS: Readonly<Record<string, readonly string[]>> = {
   BalancePolicy: ['migrations'],
   NodeMaintenance: ['migrations', 'nodes', 'reboot'],
 };
 
 /**
- * The API server as the controllers see it, whichever version of our CRDs it has. It stores as much of a status as its schema takes.
- * This process remembers the rest and reads the status whole, so that it does not take for undone what it has just done.
+ * Wraps the API client so that the controllers work with any version of our CRDs. A status is pruned to the
+ * served schema before it is written. The full status is kept in memory and restored on reads, so that the
+ * controllers do not repeat finished work.
  */
 export function createFittedClient(client: ApiClient, schemas: ServedSchemas): ApiClient {
-  /** Statuses that were cut, by the uid of the object. */
+  /** The statuses that were pruned, by object UID. */
   const cut = new Map<string, { readonly stored: object | undefined; readonly whole: object }>();
 
   function whole<T extends KubernetesObject>(object: T): T {
@@ -89,7 +96,10 @@ function sizeOf(value: unknown): number {
   return Array.isArray(value) ? value.length : Number(value !== undefined);
 }
 
-/** The status, with the notice first in what `Ready` says: a command may be at the end. */
+/**
+ * Prepends the outdated-CRD notice to the `Ready` message. It is not appended, because the message may end
+ * with a command.
+ */
 function withNotice(status: Fields): object {
   const { conditions } = status;
   if (!Array.isArray(conditions)) return status;

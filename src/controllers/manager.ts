@@ -26,14 +26,14 @@ export interface OperatorOptions
   extends Pick<Surroundings, 'planner' | 'clock' | 'random' | 'graceSignal'>,
     Pick<NodeAccessOptions, 'client' | 'openKubernetes' | 'nodeLabels' | 'evictsPodsFor' | 'ownPod'> {
   readonly openProxmox: OpenProxmox;
-  /** Names this process in Events: the pod's name. */
+  /** The pod's name, which identifies this process in Events. */
   readonly instance: string;
-  /** All namespaces when empty. */
+  /** The namespaces to watch. An empty list means all. */
   readonly namespaces: readonly string[];
   readonly logger: Logger;
-  /** Aborted when the operator is to stop. */
+  /** Aborted when the operator shuts down. */
   readonly signal: AbortSignal;
-  /** Decides which of several operators acts. Absent when there is only this one. */
+  /** The leader elector. It is absent if leader election is disabled. */
   readonly elector?: LeaderElector;
   readonly observers?: OperatorObservers;
 }
@@ -56,7 +56,10 @@ export interface Controller extends Pick<ControllerOptions, 'name' | 'queue' | '
   close?(): Promise<void>;
 }
 
-/** A namespace gets half of a controller's workers. While all are busy, 24 others still get one each. */
+/**
+ * One namespace may use half of a controller's workers. If all are busy, up to 24 other namespaces each get a
+ * reserve worker.
+ */
 const WORKER_POOL = { workers: 8, reserve: 24 } as const;
 /** The maximum number of concurrent reconciles per controller. */
 export const WORKERS = WORKER_POOL.workers + WORKER_POOL.reserve;

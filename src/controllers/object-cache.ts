@@ -2,11 +2,11 @@ import type { KubernetesObject } from '../kubernetes/kubernetes-object.ts';
 import { createReflector, type ObjectChange, type ReflectorOptions } from '../kubernetes/reflector.ts';
 
 export interface ObjectCacheOptions extends Omit<ReflectorOptions, 'namespace'> {
-  /** All namespaces when empty. */
+  /** The namespaces to watch. An empty list means all. */
   readonly namespaces: readonly string[];
 }
 
-/** A local copy of the objects of one kind in the watched namespaces. It is as old as the last event. */
+/** A cache of the objects of one kind in the watched namespaces, updated by watch events. */
 export type ObjectCache<T extends KubernetesObject> = ReturnType<typeof createObjectCache<T>>;
 
 export function createObjectCache<T extends KubernetesObject>({ namespaces, ...rest }: ObjectCacheOptions) {
@@ -21,7 +21,10 @@ export function createObjectCache<T extends KubernetesObject>({ namespaces, ...r
     async waitForSync(signal: AbortSignal): Promise<void> {
       await Promise.all(reflectors.map((reflector) => reflector.waitForSync(signal)));
     },
-    /** Why the copy cannot be used. Undefined when it can, even if an outage has made it old. */
+    /**
+     * Returns why the cache is unusable, or undefined. A cache that is stale after an outage counts as
+     * usable.
+     */
     problem(): string | undefined {
       if (!reflectors.every((reflector) => reflector.isServed())) {
         return `the API server does not serve ${rest.kind.plural}; is the CustomResourceDefinition installed?`;

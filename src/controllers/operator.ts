@@ -30,7 +30,7 @@ const CONTROLLER_FACTORIES = [
 export interface KindReadiness {
   readonly kind: string;
   readonly problem: string | undefined;
-  /** Problems that do not keep the operator from the other kinds. */
+  /** A problem that does not make the operator unready. */
   readonly note?: string;
 }
 
@@ -51,7 +51,7 @@ export function createOperator(options: OperatorOptions) {
   const caches: Caches = {
     clusters: cacheOf<StoredCluster>(PVE_CLUSTERS),
     policies: cacheOf<StoredPolicy>(BALANCE_POLICIES),
-    // This CRD is newer than the others. Where the operator is upgraded before the CRDs, it works without this kind.
+    // This CRD is optional, because it is missing if the operator is upgraded before the CRDs.
     maintenances: cacheOf<StoredMaintenance>(NODE_MAINTENANCES, true),
   };
   const { clusters, policies, maintenances } = caches;
@@ -79,9 +79,9 @@ export function createOperator(options: OperatorOptions) {
 
   return {
     /**
-     * Waits for the PveClusters and the leadership, and runs each controller once it knows its objects, until the signal is aborted.
-     * Then it lets running steps end and gives the leadership back. When the leadership is lost, it aborts everything and rejects at
-     * once with `LeadershipLost`: the process must then end.
+     * Waits for the PveCluster cache and for leadership, then runs the controllers until the signal is
+     * aborted. On shutdown it lets running reconciles finish and releases the Lease. If leadership is lost,
+     * it aborts all work and immediately rejects with `LeadershipLost`. The process must then exit.
      */
     async run(): Promise<void> {
       logger.info({ namespaces: namespaces.length === 0 ? 'all' : namespaces }, 'Starting operator');
@@ -90,12 +90,12 @@ export function createOperator(options: OperatorOptions) {
       const following = schemas.follow(signal);
       await orAborted(runUntilStopped(), lost);
       await following;
-      // Not after a failure: something may still be running, so the lease must expire by itself.
+      // This is skipped after an error: work may still be running, so the Lease must expire by itself.
       await elector?.release();
       logger.info({}, 'Stopped operator');
     },
 
-    /** What is wrong with the cache of each kind, if anything. Followers keep their caches up to date too. */
+    /** Returns the cache readiness of each kind. Standby replicas keep their caches up to date too. */
     readiness(): readonly KindReadiness[] {
       const problem = maintenances.problem();
       return [
@@ -105,7 +105,7 @@ export function createOperator(options: OperatorOptions) {
       ];
     },
 
-    /** From the cache. */
+    /** These three functions list the cached objects. */
     policies: policies.list,
     clusters: clusters.list,
     maintenances: maintenances.list,

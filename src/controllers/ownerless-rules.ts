@@ -3,24 +3,27 @@ import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
 import { isRecord } from '../lib/is-record.ts';
 
 /**
- * Placement rules that were removed and are stored all the same. Before the rules had keys, the tool that applied them owned the list as a
- * whole. The first server-side apply after that takes over the rules that it still has, and leaves the others without an owner.
+ * Finds placement rules that were removed from the manifest but are still stored. In older CRDs the rule list
+ * was atomic. The first server-side apply after an upgrade takes ownership of the rules in the manifest, and
+ * leaves the others without a field manager.
  */
 
 export interface OwnerlessRule {
   readonly name: string;
-  /** In the stored list. */
+  /** The rule's index in the stored list. */
   readonly index: number;
 }
 
-/** @param policy With `metadata.managedFields`. Without them, owners are unknown, and every rule counts. */
+/**
+ * Returns the rules that no field manager owns. Returns none if the policy has no `metadata.managedFields`.
+ */
 export function ownerlessRules({ metadata, spec }: Fields): readonly OwnerlessRule[] {
   const owned = ownedFields(metadata);
   if (owned.length === 0) return [];
   const lists = owned
     .map((fields) => part(fields, 'f:placement', 'f:rules'))
     .filter((list) => list !== undefined);
-  // A tool owns the list as a whole, and so each rule.
+  // A field manager that owns the whole list owns every rule.
   if (lists.some((list) => Object.keys(list).length === 0)) return [];
   const names = new Set(lists.flatMap((list) => Object.keys(list)));
   return listOf(part(spec, 'placement')?.rules).flatMap((rule, index) => {
@@ -29,7 +32,7 @@ export function ownerlessRules({ metadata, spec }: Fields): readonly OwnerlessRu
   });
 }
 
-/** What each field manager owns of the spec. */
+/** Returns the spec fields that each field manager owns. */
 function ownedFields(metadata: unknown): readonly Fields[] {
   return listOf(fieldsOf(metadata).managedFields)
     .map((entry) => part(entry, 'fieldsV1', 'f:spec'))
@@ -41,7 +44,10 @@ function part(value: unknown, ...path: readonly string[]): Fields | undefined {
   return isRecord(found) ? found : undefined;
 }
 
-/** Says so, with the command that deletes the first of them. The next one has another index by then. */
+/**
+ * Returns a warning with the command that deletes the first ownerless rule. It covers only one, because
+ * deleting shifts the indexes.
+ */
 export function describeOwnerless(
   [first, ...others]: readonly OwnerlessRule[],
   { namespace, name }: NamespacedName,

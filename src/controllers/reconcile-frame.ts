@@ -7,21 +7,21 @@ import { type ClusterSource, clusterKeyOf } from './physical-cluster/find-cluste
 import type { StoredMaintenance, StoredPolicy } from './resources.ts';
 import type { Status, StatusChangeOf, StatusRecord } from './status-record.ts';
 
-/** What one reconcile of an object that was just read does. */
+/** The kind-specific parts of a reconcile. */
 export interface ReconcileFrame {
-  /** The conditions of an object that no operator has looked at. */
+  /** The conditions to store before an object's first reconcile. */
   readonly unseen: readonly ConditionUpdate[];
   /**
-   * Takes the next steps. What keeps the object from its job is thrown.
+   * Reconciles the object. Errors that concern the object are passed to `fail`.
    *
-   * @param ended Aborted when this reconcile has ended, and needs nothing any more of what it read.
+   * @param ended Aborted when the reconcile has ended and no longer needs the data that it read.
    */
   takeSteps(ended: AbortSignal): Promise<ReconcileResult>;
-  /** Stores what was thrown, and says when to try again. */
+  /** Stores the error in the status and returns when to retry. */
   fail(error: unknown): Promise<ReconcileResult>;
 }
 
-/** These concern the API server or the operator, and not the object. The work queue tries again. */
+/** Errors of the API server or the operator. They are rethrown so that the work queue retries. */
 const FOR_QUEUE = [
   'Conflict',
   'ObjectGone',
@@ -30,7 +30,7 @@ const FOR_QUEUE = [
   'MemoryShort',
 ] as const;
 
-/** What the reconciles of all kinds have in common. */
+/** Runs a reconcile with the initial conditions and error handling that all kinds share. */
 export async function reconcileInFrame(
   { signal, stopSignal }: Pick<ReconcileContext, 'signal' | 'stopSignal'>,
   { status, storeConditions }: Pick<StatusRecord<object, Status>, 'status' | 'storeConditions'>,
@@ -57,17 +57,17 @@ interface Failed<S> {
 }
 
 interface FailureReport<S> {
-  /** `Could not evaluate policy` */
+  /** The log message, such as `Could not evaluate policy`. */
   readonly what: string;
   conditions(failure: ErrorOutcome): readonly ConditionUpdate[];
   change(failure: ErrorOutcome): StatusChangeOf<S>;
-  /** How soon to try again at the latest; undefined leaves it to the pauses after failures. */
+  /** The maximum delay before the retry. If undefined, only the queue's exponential backoff applies. */
   readonly withinMs: number | undefined;
 }
 
 /**
- * Stores what keeps a policy or a maintenance from its job. Tells of it in an Event and in the log, once for as long as it lasts, and has
- * the cluster probed if that may be away.
+ * Stores a failed reconcile in the status of a policy or a maintenance. Records an Event and a log line
+ * unless the failure is a repeat. Requests a probe after a connection error.
  */
 export async function storeFailure<S>(
   { record, memory, announce, clusters, logger }: Failed<S>,

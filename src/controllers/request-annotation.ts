@@ -3,7 +3,10 @@ import { shorten } from '../lib/shortened-text.ts';
 
 const LONGEST_REQUEST = 256;
 
-/** What a person asks for by an annotation, in the form in which the status later says that it was handled. */
+/**
+ * Returns the value of a request annotation, truncated to the length that the status stores once it is
+ * handled.
+ */
 export function requestIn(
   { annotations }: Pick<ObjectMeta, 'annotations'>,
   annotation: string,

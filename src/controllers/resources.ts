@@ -38,7 +38,7 @@ export const FIELD_MANAGER = 'pve-cslb-operator';
 
 export type StoredPolicy = BalancePolicy &
   KubernetesObject & {
-    /** Left out of the spec. */
+    /** Rules without a field manager, which were removed from `spec` when the object was read. */
     readonly ownerlessRules?: readonly OwnerlessRule[];
   };
 export type StoredCluster = PveCluster & KubernetesObject;
@@ -46,8 +46,8 @@ export type StoredMaintenance = NodeMaintenance & KubernetesObject;
 export type StoredReport = GuestReport & KubernetesObject;
 
 /**
- * Makes an object as the API server sends it one that the controllers understand: with the defaults that an older CRD does not fill
- * in, and without placement rules that no tool owns any more.
+ * Returns a function that normalizes objects from the API server. It fills in defaults that an older CRD
+ * lacks, and removes placement rules without a field manager.
  */
 function readStored(kind: Kind): (object: Fields) => Fields {
   return (object) => {

@@ -8,12 +8,12 @@ import { messageOf } from '../lib/errors.ts';
 import { fieldsOf, listOf, textOf } from '../lib/fields.ts';
 import type { Logger } from '../lib/logger.ts';
 
-/** Follows "The CustomResourceDefinition is". */
+/** A message fragment that follows "The CustomResourceDefinition is". */
 export const OLDER_CRD = 'older than the operator: apply the one that came with the operator';
 
 const REFRESH_MS = 60_000;
 
-/** The CustomResourceDefinitions that the API server has. People upgrade them before the operator or after it, and roll back. */
+/** The CRD schemas that the API server serves. They may be older or newer than the operator. */
 export type ServedSchemas = ReturnType<typeof createServedSchemas>;
 
 export function createServedSchemas({
@@ -25,12 +25,12 @@ export function createServedSchemas({
   readonly clock: Clock;
   readonly logger: Logger;
 }) {
-  /** Where the API server publishes them, which changes with the schemas. Undefined until it has told. */
+  /** The URL of the OpenAPI document, which changes whenever the schemas do. Undefined until it is known. */
   let address: string | undefined;
   let served: ReadonlyMap<unknown, StructuralSchema> = new Map();
   let missing: ReadonlyMap<string, readonly string[]> = new Map();
 
-  /** Says whether they have changed. */
+  /** Reads the schemas and returns whether they have changed. */
   async function read(signal: AbortSignal): Promise<boolean> {
     const { paths } = fieldsOf(await client.getDocument('/openapi/v3', signal));
     const found = textOf(fieldsOf(fieldsOf(paths)[`apis/${API_VERSION}`]).serverRelativeURL);
@@ -40,7 +40,10 @@ export function createServedSchemas({
     return true;
   }
 
-  /** Reads them, and says whether they have changed. Never rejects. */
+  /**
+   * Reloads the schemas, warns about missing fields, and returns whether the schemas have changed. Never
+   * rejects.
+   */
   async function refresh(signal: AbortSignal): Promise<boolean> {
     try {
       if (!(await read(signal))) return false;
@@ -55,7 +58,7 @@ export function createServedSchemas({
   }
 
   return {
-    /** That of this operator's own CustomResourceDefinition until the API server has told of its one. */
+    /** Returns the served status schema of a kind, or the built-in one until the served schema is known. */
     statusOf(kind: string): StructuralSchema | undefined {
       const own = KINDS.find((known) => known.kind === kind);
       return (served.get(kind) ?? (own && kindSchema(own.kind)))?.properties?.status;
@@ -65,7 +68,7 @@ export function createServedSchemas({
     missing: (kind: string) => missing.get(kind) ?? [],
     refresh,
 
-    /** Reads them again every minute as long as they are older than the operator. Ends when it is aborted. */
+    /** Reloads the schemas every minute while they are unknown or outdated, until the signal is aborted. */
     async follow(signal: AbortSignal): Promise<void> {
       while (!signal.aborted) {
         await clock.sleep(REFRESH_MS, signal).catch(() => undefined);
@@ -75,7 +78,7 @@ export function createServedSchemas({
   };
 }
 
-/** By kind. */
+/** Returns the schemas in an OpenAPI document, by kind. */
 function schemasIn(document: unknown): ReadonlyMap<unknown, StructuralSchema> {
   const schemas = Object.values(fieldsOf(fieldsOf(fieldsOf(document).components).schemas));
   const byKind = schemas.flatMap((schema) =>

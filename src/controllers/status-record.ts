@@ -18,25 +18,31 @@ export interface ObjectWithStatus<S> extends KubernetesObject {
   readonly status?: S;
 }
 
-/** One object for the length of one reconcile. */
+/** Reads and writes one object's status during a reconcile. */
 export interface StatusRecord<T, S> {
-  /** As last read or stored. */
+  /** The object as it was last read or written. */
   readonly object: T;
-  /** One write on the condition that the object has not changed since; none when the change changes nothing. Throws Conflict. */
+  /**
+   * Writes the change once, unless it is a no-op. Throws Conflict if the object has changed since it was
+   * read.
+   */
   store(change: StatusChangeOf<S>): Promise<void>;
-  /** For what must not be lost (a UPID, an outcome): reads and writes again until it is stored. Throws ObjectGone. */
+  /**
+   * Retries until the change is written. Use it for data that must not be lost, such as a UPID or an outcome.
+   * Throws ObjectGone.
+   */
   storeSurely(change: StatusChangeOf<S>): Promise<void>;
   readonly status: S;
-  /** `store`, with conditions as of the present generation. */
+  /** Like `store`, but also updates conditions for the current generation. */
   storeConditions(conditions: readonly ConditionUpdate[], change?: StatusChangeOf<S>): Promise<void>;
 }
 
-/** Where an object is kept, and the two ways to change its status there. */
+/** The storage behind a `StatusRecord`. */
 type StatusKeeper<T, S> = Pick<StatusRecord<T, S>, 'object' | 'store' | 'storeSurely'>;
 
-/** A record that also changes whether a deleted object stays. */
+/** A record that can also change the object's finalizers. */
 export interface KeepingRecord<T, S> extends StatusRecord<T, S> {
-  /** Adds or removes the finalizer on the condition that the object has not changed since. Throws Conflict. */
+  /** Adds or removes a finalizer. Throws Conflict if the object has changed since it was read. */
   keep(finalizer: string, isKept: boolean): Promise<void>;
 }
 
@@ -70,9 +76,9 @@ export function recordOf<T extends ObjectWithStatus<S>, S extends Status>(
 export type RecordSurroundings = Pick<Surroundings, 'client' | 'clock' | 'random' | 'graceSignal'> &
   Pick<ReconcileContext, 'logger' | 'signal'>;
 
-/** What a person may have removed from the status, and this process remembers. */
+/** An in-memory copy of status fields, used to restore them if a user removes them. */
 export interface StatusMemory<S> {
-  /** Gives the status with it. */
+  /** Returns the status with the removed fields restored. */
   complete(status: S): S;
   remember(status: S): void;
 }
@@ -82,14 +88,14 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
     readonly kind: OwnKind;
     readonly object: T;
     readonly memory?: StatusMemory<S>;
-    /** Makes a changed status one that is stored. */
+    /** A final change that is applied to the status before every write. */
     readonly finish?: StatusChangeOf<S>;
   },
 ): KeepingRecord<T, S> {
   const { client, kind, clock, random, logger, signal, graceSignal } = options;
   const { memory = { complete: (status) => status, remember: () => undefined } } = options;
   const finished = (status: S) => withinLargest(options.finish?.(status) ?? status);
-  // Without what the memory adds, so that the next write restores it.
+  // This excludes the restored fields, so that the next write sees a difference and stores them.
   let written = statusOf(options.object);
   let object: T = { ...options.object, status: memory.complete(written) };
   memory.remember(statusOf(object));
@@ -145,12 +151,12 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
   });
 }
 
-/** With the largest spec beside it, an object stays below half of what etcd takes. */
+/** The maximum status size. Even with the largest spec, an object stays below half of etcd's size limit. */
 export const LARGEST_STATUS_BYTES = 480 * 1024;
 
 /**
- * The status without the oldest entries of its history, as far as it would be too large with them. The other lists have room even
- * when all of them are full.
+ * Drops the oldest history entries until the status fits `MAX_STATUS_BYTES`. The other lists fit even if all
+ * are full.
  */
 export function withinLargest<S extends object>(status: S): S {
   if (!('history' in status) || !Array.isArray(status.history)) return status;
@@ -159,7 +165,7 @@ export function withinLargest<S extends object>(status: S): S {
   let kept = status.history.length;
   while (kept > 0 && excess > 0) {
     kept -= 1;
-    // With the comma before it.
+    // Add one byte for the separating comma.
     excess -= bytesOf(status.history[kept]) + 1;
   }
   return { ...status, history: status.history.slice(0, kept) };

@@ -8,12 +8,12 @@ import type { ObjectMemories } from './object-memory.ts';
 import type { ClusterHolds } from './physical-cluster/cluster-holds.ts';
 import type { ClusterSource } from './physical-cluster/find-cluster.ts';
 
-/** What the controllers that migrate guests share. */
+/** The dependencies shared by the controllers that migrate guests. */
 export interface Surroundings {
   readonly client: ControllerClient;
   readonly events: EventRecorder;
   readonly clock: Clock;
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly clusters: ClusterSource;
   readonly memories: ObjectMemories;
@@ -21,6 +21,6 @@ export interface Surroundings {
   readonly kubernetesNodes: KnownNodes;
   readonly leadership: Leadership;
   readonly planner: Planner;
-  /** Outlasts the signal of a reconcile by the grace period of a stop. */
+  /** Aborted one shutdown grace period after the reconcile's signal. */
   readonly graceSignal: AbortSignal;
 }

@@ -7,7 +7,7 @@ import type { ClusterDirectory } from './physical-cluster/cluster-directory.ts';
 import { clusterKeyOf } from './physical-cluster/find-cluster.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from './resources.ts';
 
-/** Those that the operator heeds. */
+/** The annotations that the operator reacts to. */
 export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES];
 
 /** Whether a change needs a reconcile. Our own status writes do not, but a deleted status does. */
@@ -24,7 +24,7 @@ function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMai
   );
 }
 
-/** Of the kinds that the controllers look after. */
+/** The caches of the reconciled kinds. */
 export interface Caches {
   readonly clusters: ObjectCache<StoredCluster>;
   readonly policies: ObjectCache<StoredPolicy>;
@@ -72,7 +72,7 @@ export function watchDependents(
   directory.onChange(enqueueOn);
 }
 
-/** Queues a key after a change that may have fixed it, and makes its pauses after failures short again. */
+/** Enqueues a key and resets its backoff, because a change may have fixed the failure. */
 function addAnew(queue: WorkQueue, key: string): void {
   queue.forget(key);
   queue.add(key);

@@ -2,7 +2,7 @@ import type { MigrationWindow } from '../api/generated/balance-policy.ts';
 import type { Run } from '../migrations/migration-memory.ts';
 import { windowState } from './windows.ts';
 
-/** What people stop migrations with, in the objects of both kinds. */
+/** The fields of a BalancePolicy or NodeMaintenance that can stop a run. */
 interface Steered {
   readonly metadata?: { readonly deletionTimestamp?: string };
   readonly spec: { readonly suspend: boolean; readonly windows: readonly MigrationWindow[] };
@@ -10,9 +10,9 @@ interface Steered {
 }
 
 /**
- * Why a run may begin nothing more; undefined when it may. It ends when the spec, the physical cluster or the status changes under it.
+ * Returns why a run may start no more migrations, or undefined if it may continue.
  *
- * @param wanted What a run would be made for now.
+ * @param current The owner's current cluster identity and spec digest.
  */
 export function whyStopped(
   { metadata, spec, status }: Steered,
@@ -25,7 +25,8 @@ export function whyStopped(
   if (run.specDigest !== wanted.specDigest) return 'the spec was changed';
   if (run.identity !== wanted.identity) return 'the PveCluster is another physical cluster now';
   if (windowState(spec.windows, now).kind === 'Closed') return 'the window has closed';
-  // The plan's own record stored it; without it our entries are gone as well, and with them the limits.
+  // Planning always sets `lastEvaluationTime`. If it is missing, the status was wiped, including the
+  // in-flight entries that enforce the concurrency limits.
   if (status?.lastEvaluationTime === undefined) return 'the status was wiped';
   return undefined;
 }

@@ -5,19 +5,19 @@ import { parseDuration } from '../lib/duration.ts';
 import { messageOf, OperatorError } from '../lib/errors.ts';
 
 export type WindowState =
-  /** `closes` is undefined where there are no windows. Milliseconds since the epoch. */
+  /** Times are milliseconds since the epoch. `closes` is undefined if there are no windows. */
   | { readonly kind: 'Open'; readonly closes: number | undefined }
   | { readonly kind: 'Closed'; readonly opens: number };
 
-// Cron knows minutes; looking this much past a moment finds the run that is due at the moment itself.
+// Searching backwards from this long after now includes a start that is due exactly now.
 const INSTANT_MS = 1_000;
 
 /**
- * Whether one of the windows is open. A window lasts its duration in elapsed time, also across a change of the clocks; a
- * start that a change skips happens right after the gap, one that it repeats happens once. Starts with a `*` in minute or
- * hour are those of the hours that pass.
+ * Returns whether any window is open. A window's duration is elapsed time, even across a daylight saving
+ * change. A start in a skipped hour happens right after the gap, and one in a repeated hour happens once. A
+ * schedule with `*` in its minute or hour starts in every hour that actually occurs.
  *
- * @throws OperatorError InvalidSpec: a schedule or time zone that is none, or a schedule that never comes.
+ * @throws OperatorError InvalidSpec if a schedule or time zone is invalid, or a schedule never matches.
  */
 export function windowState(windows: readonly MigrationWindow[], now: number): WindowState {
   if (windows.length === 0) return { kind: 'Open', closes: undefined };
@@ -36,10 +36,10 @@ interface Starts {
   readonly next: number;
 }
 
-/** The answer last found for each schedule. It is right at any time between the two starts. */
+/** The cached result for each schedule, valid between its two starts. */
 const startsFound = new WeakMap<Cron, Starts>();
 
-/** The last start until now, and the next one. To search for them takes long. */
+/** Returns the most recent start and the next one. The search is slow, so the result is cached. */
 function startsAround(cron: Cron, now: number): Starts {
   const before = startsFound.get(cron);
   if (before && before.last <= now && now < before.next) return before;
@@ -49,10 +49,13 @@ function startsAround(cron: Cron, now: number): Starts {
   return starts;
 }
 
-/** No window follows another without a break this often, but for schedules that are always open. */
+/** How many past starts are searched. Only an always-open schedule has this many windows without a gap. */
 const MOST_STARTS = 50;
 
-/** When the present window opened, or the last one. Windows without a break between them are one. Undefined before the first one. */
+/**
+ * Returns when the current or most recent window opened, if any. Windows without a gap between them count as
+ * one.
+ */
 export function lastOpening(windows: readonly MigrationWindow[], now: number): number | undefined {
   const starts = windows
     .map(parseWindow)
@@ -63,7 +66,7 @@ export function lastOpening(windows: readonly MigrationWindow[], now: number): n
   return starts.find((start) => windowState(windows, start - 1).kind === 'Closed');
 }
 
-/** What is wrong with the windows, as a sentence. A schema sees neither hour 25 nor 30 February. */
+/** Returns an error message if a window is invalid. The CRD schema cannot detect hour 25 or 30 February. */
 export function windowProblem(windows: readonly MigrationWindow[]): string | undefined {
   try {
     windows.forEach(parseWindow);
@@ -81,7 +84,10 @@ function parseWindow(window: MigrationWindow, index: number) {
   return { cron: cronOf(window, index), durationMs };
 }
 
-/** By time zone and schedule. Policies ask every few seconds, and to parse takes most of the time. */
+/**
+ * Parsed schedules, by time zone and expression. Policies check their windows every few seconds, and parsing
+ * is the main cost.
+ */
 const crons = new Map<string, Cron>();
 const MOST_CRONS = 1_000;
 
@@ -104,7 +110,7 @@ function parseCron(schedule: string, timezone: string, index: number): Cron {
       mode: '5-part',
       timezone,
       paused: true,
-      // Several starts a day are no less those of a clock on the wall than one.
+      // Treat a schedule with several fixed starts a day as wall-clock time too.
       fixedTimeRule: 'no-wildcard',
     });
     if (cron.nextRun() === null) {

@@ -4,7 +4,7 @@ import type { Outcome } from '../../migrations/record/migration-record.ts';
 import type { Downtime } from '../../proxmox/tasks/migration-log.ts';
 import type { PolicyAnnouncer } from './policy-announcer.ts';
 
-/** Gets every migration that has ended. */
+/** Is notified of every finished migration. */
 export interface MigrationObserver {
   migrationEnded(migration: EndedMigration): void;
 }
@@ -13,9 +13,9 @@ export interface EndedMigration {
   readonly namespace: string;
   readonly policy: string;
   readonly outcome: Outcome;
-  /** Rounded, as the record has it; undefined when it is not known. */
+  /** The migrated memory, rounded as in the record. Undefined if unknown. */
   readonly memoryBytes: number | undefined;
-  /** Of its task, in Proxmox time; undefined when it had none. */
+  /** The task's duration, in Proxmox time. Undefined if there was no task. */
   readonly milliseconds: number | undefined;
   readonly downtime?: Downtime;
 }

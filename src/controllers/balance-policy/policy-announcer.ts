@@ -10,7 +10,7 @@ import { HARD_TO_MIGRATE_DAYS } from '../../migrations/record/hard-to-migrate.ts
 import type { MigrationEnd } from '../../migrations/record/migration-record.ts';
 import type { ErrorOutcome } from '../error-outcomes.ts';
 
-/** Reports each thing that people should know, with an Event on the policy and a log line. */
+/** Reports a policy's activity as Events and log lines. */
 export interface PolicyAnnouncer extends MigrationAnnouncer {
   planned(plan: Plan, planId: string): void;
   /** Warns about tags of ProxLB that the plan does not follow. `planned` includes this. */

@@ -23,7 +23,7 @@ export interface PolicyCycle extends EvaluationContext {
 type Parts = Pick<PolicyCycle, 'record' | 'memory' | 'announce' | 'logger' | 'signal' | 'ended'> &
   Surroundings & { readonly reports?: ReportWriter };
 
-/** The cycle of a BalancePolicy on the cluster that it names. */
+/** Creates the reconcile context of a BalancePolicy for its cluster. */
 export function createPolicyCycle(
   { clusters, holds, memories, reports, ...parts }: Parts,
   { identity, identityProven, proxmox }: FoundCluster,

@@ -35,16 +35,16 @@ export interface PolicyReconcilerOptions extends Surroundings {
   readonly reports?: ReportWriter;
 }
 
-/** How often tasks under way are looked at (docs/proxmox-api.md §7.7). */
+/** The poll interval for in-flight migrations (docs/proxmox-api.md §7.7). */
 const POLL_MS = 2_000;
-/** How often it is looked whether the statistics have caught up; their round is 10 s. */
+/** The poll interval while waiting for fresh statistics, which Proxmox updates every 10 s. */
 const SETTLE_POLL_MS = 5_000;
-/** How often migrations under way are looked at while something else keeps the policy from its job. */
+/** The poll interval for in-flight migrations while reconciles fail. */
 const FOLLOW_MS = 5_000;
 
 /**
- * Brings one BalancePolicy a step further. It reads the object from the API server and not from the cache: a cached copy may
- * not show a migration that began a moment ago.
+ * Reconciles one BalancePolicy. It reads the object from the API server, because the cache may not show a
+ * migration that has just started.
  */
 export async function reconcilePolicy(
   key: string,
@@ -78,15 +78,18 @@ export async function reconcilePolicy(
   });
 }
 
-/** While another tool's finalizer keeps it, a policy that is being deleted still follows what it has under way. */
+/**
+ * Whether the policy is being deleted and has no migration in flight. While another tool's finalizer keeps
+ * the object, its migrations are still tracked.
+ */
 function hasNothingLeftToDo({ metadata, status }: StoredPolicy): boolean {
   return metadata.deletionTimestamp !== undefined && (status?.migrations ?? []).length === 0;
 }
 
 /**
- * The steps of one reconcile, in their order. What keeps the policy from its job is thrown.
+ * Runs the steps of one reconcile. The caller stores any thrown error in the status.
  *
- * @param notReady Why nothing but following migrations is possible.
+ * @param notReady If set, in-flight migrations are tracked and then this error is thrown.
  */
 async function takeSteps(cycle: PolicyCycle, notReady: OperatorError | undefined): Promise<ReconcileResult> {
   await completePlan(cycle.record);
@@ -108,7 +111,7 @@ async function evaluateWhenDue(cycle: PolicyCycle): Promise<ReconcileResult> {
   if (milliseconds > 0) return { kind: 'RequeueAfter', milliseconds };
   const unsettled = await untilStatistics(cycle);
   if (unsettled === 0) return await evaluateAndBegin(cycle);
-  // By then a lost migration may have ended, and would never be recorded.
+  // Adopt now: an untracked migration that ends during the wait would never be recorded.
   if (mayAdopt(cycle) && (await adoptLost(cycle, await cycle.readInventory(signal))))
     return await stayBusy(cycle);
   return { kind: 'RequeueAfter', milliseconds: Math.min(unsettled, SETTLE_POLL_MS) };
@@ -153,13 +156,13 @@ async function storeActivity(
 ): Promise<void> {
   const { observedGeneration, evaluation } = record.status;
   const isCurrent = observedGeneration === record.object.metadata.generation;
-  // A run below the tolerance does not change that the last evaluation found the cluster balanced.
+  // Keep `Balanced` unchanged during a run that continues within the tolerance.
   const isBalanced = isCurrent && evaluation?.result === 'Balanced';
   const told = isBalanced ? conditions.filter(({ type }) => type !== 'Balanced') : conditions;
   await record.storeConditions(told, (status) => ({ ...status, activity }));
 }
 
-/** What the last evaluation found wrong with the rules. It holds until the next one, or until the spec changes. */
+/** Returns the rule conflict from the last evaluation, unless the spec has changed since. */
 function ruleConflictOf({ object, status }: PolicyRecord): string | undefined {
   return status.observedGeneration === object.metadata.generation
     ? status.evaluation?.ruleConflict
@@ -170,7 +173,8 @@ type Shared = Pick<PolicyCycle, 'record' | 'memory' | 'announce' | 'logger'> & S
 
 async function fail(shared: Shared, error: unknown): Promise<ReconcileResult> {
   const { record } = shared;
-  // A doubt about the lease passes, or ends the process. Any other failure may last, and makes the plan an old one.
+  // Uncertain leadership soon resolves or ends the process. Any other failure may last, so the plan is
+  // dropped as stale.
   const passes = isOperatorError(error, 'LeadershipUncertain');
   if (!passes) {
     dropRun(shared, messageOf(error));

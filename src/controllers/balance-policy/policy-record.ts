@@ -22,7 +22,8 @@ export function createPolicyRecord({
     object: policy,
     memory: {
       complete(status) {
-        // Without a history, a missing entry may be one whose end was stored although the answer was lost.
+        // Without a history, a removed entry looks the same as one whose outcome was stored by a write with a
+        // lost response.
         if (status.migrations !== undefined && policy.spec.historyLimit === 0) return status;
         return withRemoved(status, memory.underWay);
       },

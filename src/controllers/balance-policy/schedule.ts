@@ -6,7 +6,10 @@ import { specDuration } from './settings.ts';
 
 const INTERVAL_JITTER = 0.1;
 
-/** Milliseconds until the cluster is to be evaluated; 0 when it is time. After a failed cycle it always is. */
+/**
+ * Returns the milliseconds until the next evaluation, or 0 if it is due. It is always due after a failed
+ * reconcile.
+ */
 export function untilEvaluation(
   policy: Policy,
   { knownApproval }: Pick<PolicyMemory, 'knownApproval'>,
@@ -21,11 +24,11 @@ export function untilEvaluation(
   const remaining = Date.parse(status.nextEvaluationTime) - now;
   // The time of an evaluation is rounded up to a second.
   const longest = intervalMs(policy) * (1 + INTERVAL_JITTER) + 1_000;
-  // Further away than it ever is: the clock was set back, or the status edited or restored.
+  // A longer delay means that the clock was set back, or that the status was edited or restored.
   return remaining > longest ? 0 : Math.max(0, remaining || 0);
 }
 
-/** When the evaluation after one that ends now is due, milliseconds since the epoch. */
+/** Returns the time of the next evaluation with jitter, in milliseconds since the epoch. */
 export function nextEvaluation(policy: Policy, now: number, random: () => number): number {
   return now + withJitter(intervalMs(policy), INTERVAL_JITTER, random);
 }

@@ -6,7 +6,7 @@ import { parseDuration } from '../../lib/duration.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import type { MigrationLimits } from '../../migrations/migration-context.ts';
 
-/** The spread that a plan aims at, as a share of the tolerance. */
+/** The spread that a plan aims for, as a fraction of the tolerance. */
 const AIM_SHARE = 0.5;
 
 export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
@@ -16,7 +16,10 @@ const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
 /** `BalanceSettings.contentionThreshold`, unless the policy sets `relieveAbove.cpu`. */
 const CONTENTION_THRESHOLD = 0.85;
 
-/** What planning needs of a policy, in its units. Throws `InvalidSpec` where a spec was stored past its validation. */
+/**
+ * Converts a policy's spec to the planner's settings. Throws `InvalidSpec` if an invalid spec bypassed
+ * validation.
+ */
 export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mode'>): BalanceSettings {
   const { exclusions, load, migration } = spec;
   const { cpu, memory } = spec.weights ?? DEFAULT_WEIGHTS;
@@ -51,7 +54,7 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
       memory: fractionOf(relieveAbove.memory, 'relieveAbove.memory'),
       cpu: fractionOf(relieveAbove.cpu, 'relieveAbove.cpu'),
     },
-    // With a tolerance of 100 %, a policy keeps rules and does not balance.
+    // With a tolerance of 100 %, a policy enforces rules but does not balance.
     ...(tolerance === 1 && {
       relievesNone: (['memory', 'cpu'] as const).filter((name) => spec.relieveAbove?.[name] === undefined),
     }),
@@ -71,7 +74,9 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
   };
 }
 
-/** What a policy allows its migrations. Throws `InvalidSpec` where a spec was stored past its validation. */
+/**
+ * Converts a policy's spec to migration limits. Throws `InvalidSpec` if an invalid spec bypassed validation.
+ */
 export function migrationLimits({
   migration,
   stabilization,
@@ -89,12 +94,18 @@ export function migrationLimits({
   };
 }
 
-/** For how long loads are averaged, in milliseconds. Cslb compares the present ones. */
+/**
+ * Returns the window over which loads are averaged, in milliseconds. It is 0 for Cslb, which uses current
+ * loads.
+ */
 export function loadWindowOf({ strategy, load }: Pick<BalancePolicySpec, 'strategy' | 'load'>): number {
   return strategy === 'Optimize' ? specDuration(load?.window ?? DEFAULT_LOAD_WINDOW, 'spec.load.window') : 0;
 }
 
-/** Whether the policy leaves CPU bursts alone. A policy that sets `load.window` evens out those averages. */
+/**
+ * Whether the policy uses the CPU history to ignore bursts. With `load.window` set, it balances the averages
+ * over that window instead.
+ */
 export function usesCpuHistory({
   strategy,
   load,
@@ -138,12 +149,15 @@ function sizeOf(quantity: string, field: string): number {
   return valid(parseBytes(quantity), `${field} '${quantity}': must be a size such as '16Gi'.`);
 }
 
-/** A duration of the spec in milliseconds. */
+/** Parses a duration from the spec into milliseconds. */
 export function specDuration(text: string, field: string): number {
   return valid(parseDuration(text), `\`${field}\` is '${text}', it must be a duration such as '5m'`);
 }
 
-/** The API server refuses anything else, unless its validation was bypassed. */
+/**
+ * Throws `InvalidSpec` if a value could not be parsed, which happens only if the API server's validation was
+ * bypassed.
+ */
 function valid<T>(value: T | undefined, problem: string): T {
   if (value === undefined) throw new OperatorError('InvalidSpec', problem);
   return value;

@@ -4,8 +4,9 @@ import { isRecord } from '../../lib/is-record.ts';
 import { DEFAULT_WEIGHTS } from './settings.ts';
 
 /**
- * The same for two specs that mean the same. Tools raise the generation when they write defaults out or leave them out. That must
- * not discard a plan that a user looks at or has approved. It is stored, so later versions have to find the same.
+ * Returns a digest that is equal for equivalent specs. Tools increase the generation when they add or omit
+ * defaults, which must not discard a pending or approved plan. The digest is stored, so later versions must
+ * compute the same value.
  */
 export function specDigest({ weights, windows, placement, ...rest }: BalancePolicySpec): string {
   const complete = {
@@ -25,7 +26,7 @@ export function specDigest({ weights, windows, placement, ...rest }: BalancePoli
   return digestOf(complete);
 }
 
-/** The same whatever the order of the fields. */
+/** Returns a digest that does not depend on the order of the keys. */
 export function digestOf(value: object): string {
   return createHash('sha256').update(JSON.stringify(value, inOrder)).digest('hex').slice(0, 12);
 }

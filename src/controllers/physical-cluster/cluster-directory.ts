@@ -4,8 +4,8 @@ import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 
 /**
- * Tells the policies what the last probe of each PveCluster found, by the object's key. It is in memory only, so a cluster is
- * missing until its first probe after the operator's start.
+ * The result of each PveCluster's last probe, by object key. It is kept only in memory, so after a restart a
+ * cluster is missing until it has been probed.
  */
 export interface ClusterDirectory {
   get(key: string): ClusterState | undefined;
@@ -13,25 +13,25 @@ export interface ClusterDirectory {
   delete(key: string): void;
   /** Calls `handler` after each `set` or `delete` that changes something for policies. */
   onChange(handler: (key: string) => void): void;
-  /** A policy met a fault that concerns the whole cluster, so the last probe may not hold any more. */
+  /** Requests a new probe, because a policy ran into a cluster-wide error. */
   doubt(key: string): void;
-  /** Calls `handler` at each doubt. */
+  /** Calls `handler` whenever a probe is requested. */
   onDoubt(handler: (key: string) => void): void;
 }
 
-/** A physical cluster that answers. */
+/** A physical cluster whose API is reachable. */
 export interface AnsweringCluster extends ClusterIdentity {
   readonly proxmox: ProxmoxCluster;
 }
 
-/** With the `uid` and the `generation` of the PveCluster that was probed. */
+/** A probe result, with the `uid` and `generation` of the probed PveCluster. */
 export type ClusterState = { readonly uid: string; readonly generation: number } & (
   | ({ readonly kind: 'Ready' } & AnsweringCluster)
   | {
       readonly kind: 'NotReady';
       readonly reason: Reason;
       readonly message: string;
-      /** Set when it answers all the same, so that migrations under way can be followed. */
+      /** Set if the cluster is still reachable, so that in-flight migrations can be tracked. */
       readonly answering?: AnsweringCluster;
     }
 );

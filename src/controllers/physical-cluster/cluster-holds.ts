@@ -2,16 +2,16 @@ import type { ObjectMeta } from '../../kubernetes/kubernetes-object.ts';
 import type { Peer } from './peers.ts';
 
 /**
- * Who acts on which physical cluster. The objects decide; what is remembered here only bridges the moment until the cache shows what one
- * has just begun.
+ * Ensures that only one object acts on a physical cluster at a time. The holder is derived from the stored
+ * objects. The in-memory state only covers the delay until the cache shows a new migration.
  */
 export interface ClusterHolds {
   /**
-   * Takes the cluster for `own`, or gives the key of the peer that has it: the oldest with migrations under way, else the oldest that
-   * may begin any. All peers get the same answer.
+   * Acquires the cluster for `own`, or returns the holder's key. The holder is the oldest peer with
+   * migrations in flight, or else the oldest that could start one. Every peer gets the same result.
    */
   take(identity: string, own: Peer, others: readonly Peer[], now: number): string | undefined;
-  /** Releases the cluster that the peer with this key has. */
+  /** Releases the cluster held by the peer with this key. */
   release(key: string): void;
 }
 
@@ -25,7 +25,7 @@ export function createClusterHolds(): ClusterHolds {
           ({ key, record }) =>
             held.get(key) === identity || record.migrations?.some((entry) => entry.identity === identity),
         ) ??
-        // Nothing else keeps the one that asks from acting.
+        // The caller has already checked that it could start migrations.
         byAge.find((peer) => peer === own || peer.couldBegin(now));
       if (holder !== undefined && holder !== own) return holder.key;
       held.set(own.key, identity);
@@ -37,7 +37,7 @@ export function createClusterHolds(): ClusterHolds {
   };
 }
 
-/** The oldest first. Ties by uid, so that all peers see the same order. */
+/** Sorts the oldest object first. The UID breaks ties, so that all peers see the same order. */
 export function compareAge(left: ObjectMeta, right: ObjectMeta): number {
   const age = ({ creationTimestamp = '', uid }: ObjectMeta) => `${creationTimestamp} ${uid}`;
   return age(left) < age(right) ? -1 : 1;

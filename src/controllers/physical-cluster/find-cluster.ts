@@ -6,13 +6,13 @@ import type { AnsweringCluster, ClusterDirectory } from './cluster-directory.ts'
 /** Finds the physical cluster that a policy or a maintenance is for. */
 
 export interface FoundCluster extends AnsweringCluster {
-  /** Why nothing but following migrations is possible. Undefined when everything is. */
+  /** If set, in-flight migrations can be tracked, but nothing new may start. */
   readonly notReady: OperatorError | undefined;
 }
 
-/** What the caches and the last probes know. */
+/** Access to the cached objects and the latest probe results. */
 export interface ClusterSource {
-  /** By `namespace/name`. */
+  /** Returns the PveCluster with the key `namespace/name`. */
   cluster(key: string): StoredCluster | undefined;
   policies(): readonly StoredPolicy[];
   maintenances(): readonly StoredMaintenance[];
@@ -23,18 +23,22 @@ export function clusterKeyOf({ metadata, spec }: StoredPolicy | StoredMaintenanc
   return `${metadata.namespace}/${spec.clusterRef.name}`;
 }
 
-/** What to do while `findCluster` gives undefined. The directory reports every probe, but not that a cache has caught up with one. */
+/**
+ * The reconcile result while `findCluster` returns undefined. Polling is needed because nothing signals that
+ * the cache has caught up with a probe.
+ */
 export const UNTIL_PROBED: ReconcileResult = { kind: 'RequeueAfter', milliseconds: 10_000 };
 
 /**
- * Whether another PveCluster of the namespace was never probed. It may be the same physical cluster, and then its policies
- * and maintenances would not count yet. Other namespaces must not be able to delay this one.
+ * Whether a PveCluster used in this namespace has not been probed yet. It may be the same physical cluster,
+ * whose policies and maintenances would then be missed. Other namespaces are ignored, so that they cannot
+ * delay this one.
  */
 export function awaitsOthers({ metadata }: StoredMaintenance, source: ClusterSource): boolean {
   return [...source.policies(), ...source.maintenances()].some((other) => {
     const key = clusterKeyOf(other);
     const cluster = source.cluster(key);
-    // One that is being deleted is not probed.
+    // A PveCluster that is being deleted is never probed.
     const isAwaited = cluster !== undefined && cluster.metadata.deletionTimestamp === undefined;
     const isUnseen = isAwaited && source.directory.get(key) === undefined;
     return other.metadata.namespace === metadata.namespace && isUnseen;
@@ -42,9 +46,9 @@ export function awaitsOthers({ metadata }: StoredMaintenance, source: ClusterSou
 }
 
 /**
- * The cluster that the object names, as of its last probe; undefined while the probe of it as it is now has not ended (after
- * a start or a change), or the cache shows it later than the probe did. Throws ClusterNotFound, ClusterChanged, and ClusterNotReady
- * when it does not answer.
+ * Returns the object's cluster as of its last probe. Returns undefined until the probe and the cache agree on
+ * the PveCluster's generation. Throws ClusterNotFound, ClusterChanged, or ClusterNotReady if the cluster is
+ * unreachable.
  */
 export function findCluster(
   object: StoredPolicy | StoredMaintenance,
@@ -77,7 +81,7 @@ export function findCluster(
   const answering = state.kind === 'Ready' ? state : state.answering;
   if (!answering) throw notReady;
   const { identity, identityProven, proxmox } = answering;
-  // Entries can only be followed on the physical cluster on which they were begun.
+  // A migration can only be tracked on the physical cluster where it started.
   const stray = object.status?.migrations?.find((entry) => entry.identity !== identity);
   if (stray) {
     throw new OperatorError(

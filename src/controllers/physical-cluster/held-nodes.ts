@@ -4,14 +4,17 @@ import type { Cluster } from '../../balancing/cluster.ts';
 import { objectKey } from '../../kubernetes/kubernetes-object.ts';
 import type { StoredMaintenance } from '../resources.ts';
 
-/** A node that a NodeMaintenance keeps for itself. */
+/** A node that a NodeMaintenance has taken out of balancing. */
 export interface HeldNode {
   readonly name: string;
   /** `namespace/name` of the NodeMaintenance. */
   readonly by: string;
 }
 
-/** From the first guest that leaves until the node is done. One that has failed stays out of use until it is well again. */
+/**
+ * States in which a node is held, from the start of its drain until it is done. A failed node is held until
+ * it recovers.
+ */
 const HELD: readonly MaintainedNode['state'][] = ['Draining', 'Drained', 'Rebooting', 'Settling', 'Failed'];
 /** States in which a suspended maintenance releases its node, which could stay half drained for weeks. */
 const BEFORE_REBOOT: readonly MaintainedNode['state'][] = ['Draining', 'Drained'];
@@ -26,7 +29,10 @@ export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly 
   });
 }
 
-/** The node that is being emptied or rebooted, or is about to. Meanwhile policies begin nothing. */
+/**
+ * Returns the node that is being drained or rebooted, or is about to be. Policies start no migration while
+ * there is one.
+ */
 export function nodeInWork(maintenances: readonly StoredMaintenance[]): HeldNode | undefined {
   for (const maintenance of maintenances) {
     const name = maintenance.status?.node;
@@ -35,7 +41,7 @@ export function nodeInWork(maintenances: readonly StoredMaintenance[]): HeldNode
   return undefined;
 }
 
-/** The cluster as a policy is to see it: held nodes take no part in it. */
+/** Returns the cluster with held nodes marked as in maintenance, so that policies ignore them. */
 export function withoutHeldNodes(cluster: Cluster, held: readonly HeldNode[]): Cluster {
   if (held.length === 0) return cluster;
   return {

@@ -9,13 +9,13 @@ import { type ClusterSource, clusterKeyOf } from './find-cluster.ts';
 
 /** A BalancePolicy or a NodeMaintenance, as others on the same physical cluster see it. */
 export interface Peer {
-  /** `BalancePolicy 'lab/lab'` */
+  /** The kind and object key, such as `BalancePolicy 'lab/lab'`. */
   readonly key: string;
   readonly metadata: ObjectMeta;
-  /** Of its PveCluster. */
+  /** The key of the peer's PveCluster. */
   readonly clusterKey: string;
   readonly record: MigrationRecord;
-  /** Whether it could begin migrations if it had the cluster for itself. */
+  /** Whether the peer could start migrations if it held the cluster. */
   couldBegin(now: number): boolean;
 }
 
@@ -23,12 +23,12 @@ export function policyPeer(policy: StoredPolicy): Peer {
   return { ...peerOf('BalancePolicy', policy), couldBegin: (now) => couldBegin(policy, now) };
 }
 
-/** It takes the cluster before it begins, and never keeps others waiting by that it could. */
+/** Returns the peer for a maintenance. It blocks other peers only after it has acquired the cluster. */
 export function maintenancePeer(maintenance: StoredMaintenance): Peer {
   return { ...peerOf('NodeMaintenance', maintenance), couldBegin: () => false };
 }
 
-/** @param key `namespace/name` */
+/** Builds `Peer.key` from a kind and a `namespace/name` key. */
 export function peerKeyOf(kind: 'BalancePolicy' | 'NodeMaintenance', key: string): string {
   return `${kind} '${key}'`;
 }
@@ -41,7 +41,7 @@ function peerOf(
   return { key: peerKeyOf(kind, objectKey(object)), metadata, clusterKey: clusterKeyOf(object), record };
 }
 
-/** A policy that waits for a person, or for its time, must not keep the others waiting. */
+/** Activities in which a policy waits for a user or a timer, and so must not block other policies. */
 const KEPT_BACK: readonly BalancePolicyStatus['activity'][] = [
   'Stalled',
   'AwaitingApproval',
@@ -61,21 +61,21 @@ function couldBegin({ metadata, spec, status }: StoredPolicy, now: number): bool
   }
 }
 
-/** The others that have to do with a physical cluster, from the cache. */
+/** The other policies and maintenances on a physical cluster, from the cache. */
 export interface Peers {
   readonly policies: readonly StoredPolicy[];
   readonly maintenances: readonly StoredMaintenance[];
   readonly all: readonly Peer[];
   /**
-   * What they have under way on this cluster. The entries themselves say where: the PveCluster of such a peer may
-   * not have been probed yet, or be another one by now.
+   * The peers' in-flight migrations on this cluster. They are matched by each entry's own identity, because a
+   * peer's PveCluster may not be probed yet or may now point elsewhere.
    */
   readonly entries: readonly MigrationEntry[];
 }
 
 /**
- * The author of a PveCluster decides what its endpoint claims to be. So objects of another namespace count only where both
- * clusters have proven to be this one.
+ * Returns the peers of `own`. An endpoint can claim any identity, so objects in other namespaces count only
+ * if both PveClusters have proven theirs.
  */
 export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSource): Peers {
   const isHere = ({ metadata }: Peer, there: Partial<ClusterIdentity>) =>
@@ -94,7 +94,12 @@ export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSou
   return { policies, maintenances, all, entries: all.flatMap(entriesOf) };
 }
 
-/** @param lastEnd When the last migration of a peer ended, as this process remembers it: a history may keep none, and the cache may be late. */
+/**
+ * Combines the migration records of all peers.
+ *
+ * @param lastEnd Returns the in-memory end time of a peer's last migration, since its history may be disabled
+ *   or the cache may lag.
+ */
 export function migrationsOf(
   { all, entries }: Peers,
   lastEnd: (key: string) => number | undefined,

@@ -12,10 +12,10 @@ import { outcomeOfError } from '../error-outcomes.ts';
 const UNVERIFIED =
   'WARNING: its certificate is not verified (`spec.tls.insecureSkipVerify`), so whoever gets in between can read the credentials: set `spec.tls.caRef` or `spec.tls.fingerprints` instead.';
 
-/** What a probe finds out, beside whether the cluster can be used. */
+/** The condition types of a PveCluster in addition to `Ready`, `Reconciling` and `Stalled`. */
 export const CLUSTER_FINDINGS = ['Reachable', 'Authorized', 'Quorate', 'IdentityProven'] as const;
 
-/** Why a cluster cannot be used although it answered. */
+/** Why a reachable cluster cannot be used. */
 export interface Shortcoming {
   readonly reason: 'Forbidden' | 'NotQuorate' | 'DuplicateCluster';
   readonly message: string;
@@ -41,11 +41,11 @@ export function shortcomingOf(probe: ClusterProbe, older: string | undefined): S
   return undefined;
 }
 
-/** What works, and should be corrected all the same. */
+/** Insecure settings that do not prevent the cluster from being used. */
 export interface Warnings {
   /** Whether the endpoints' certificates are accepted without verification. */
   readonly unverified: boolean;
-  /** What the Secret lacks, as a sentence. */
+  /** A warning if the Secret does not specify which certificates to trust. */
   readonly unbound: string | undefined;
 }
 
@@ -56,7 +56,7 @@ export function probedConditions(
 ): readonly ConditionUpdate[] {
   const { total, online } = probe.nodes;
   const summary = `Proxmox VE ${probe.version}, ${online} of ${total} nodes online.`;
-  // A quorum returns by itself. Everything else needs a person.
+  // Quorum can return by itself. A user must fix the other problems.
   const isStalled = shortcoming !== undefined && shortcoming.reason !== 'NotQuorate';
   return [
     shortcoming

@@ -43,31 +43,37 @@ export interface ClusterReconcilerOptions {
   readonly directory: ClusterDirectory;
   /** All PveClusters in the cache. */
   readonly clusters: () => readonly StoredCluster[];
-  /** Whether the connection is to outlast the PveCluster: guests that a reboot has shut down have to start again. */
+  /**
+   * Whether the connection must outlive a deleted PveCluster, to restart guests that were shut down for a
+   * reboot.
+   */
   readonly isNeeded: (key: string) => boolean;
   /** The guests that are nodes of the operator's own Kubernetes cluster; undefined when there are none. */
   readonly kubernetesOf: (key: string) => PveClusterStatus['kubernetes'];
-  /** Called with each cluster that a probe has found, before policies and maintenances hear of it. */
+  /** Called after each successful probe, before policies and maintenances are notified. */
   readonly onProbed: (cluster: ProbedCluster, signal: AbortSignal) => Promise<void>;
 }
 
-/** What a probe, or its failure, means for policies and people. */
+/** The result of a successful or failed probe. */
 interface Finding {
   readonly state: ClusterState;
   readonly conditions: readonly ConditionUpdate[];
-  /** The fields of the status that it tells. Those that a failed probe says nothing about stay. */
+  /** The status fields to update. Fields that a failed probe could not read keep their values. */
   readonly facts: PveClusterStatus;
-  /** Whether a person has to correct the credentials, their privileges or the certificates. */
+  /** Whether a user must fix the credentials, their privileges or the certificates. */
   readonly needsCorrection: boolean;
   readonly failure?: { readonly error: unknown };
 }
 
 const NEEDED_POLL_MS = 10_000;
 const PROBE_JITTER = 0.1;
-/** A person who corrects a Secret waits for the result. The operator may not watch Secrets, because it could then read them all. */
+/**
+ * The probe interval while a user has to fix the Secret. The operator polls because permission to watch
+ * Secrets would let it read all of them.
+ */
 const CORRECTED_WITHIN_MS = 10_000;
 
-/** Probes one PveCluster. Reports the result in its status for people, and in the directory for the policies. */
+/** Probes one PveCluster, and publishes the result in its status and in the cluster directory. */
 export async function reconcileCluster(
   key: string,
   context: ReconcileContext,
@@ -101,7 +107,7 @@ export async function reconcileCluster(
 
 type ClusterRecord = StatusRecord<StoredCluster, PveClusterStatus>;
 
-/** Tells policies and people what a probe has found, and says when the next one is due. */
+/** Publishes a probe result and returns when the next probe is due. */
 async function tell(
   key: string,
   record: ClusterRecord,
@@ -133,7 +139,7 @@ async function tell(
   const pause = finding.needsCorrection ? Math.min(interval, CORRECTED_WITHIN_MS) : interval;
   const milliseconds = withJitter(pause, PROBE_JITTER, random);
   if (!finding.failure) return { kind: 'RequeueAfter', milliseconds };
-  // Most faults are short, and policies do nothing before they hear that this one is over.
+  // Retry with backoff: most failures are brief, and policies are blocked until a probe succeeds.
   return { kind: 'Retry', withinMs: milliseconds, failure: finding.needsCorrection ? 'Stalled' : 'Failed' };
 }
 
@@ -176,7 +182,7 @@ function failed(error: unknown, cluster: StoredCluster): Finding {
   const { reason, message, stalled } = outcomeOfError(error);
   const { uid, generation = 0 } = cluster.metadata;
   const { activeEndpoint } = cluster.status ?? {};
-  // A refusal is an answer too.
+  // An endpoint that rejects the credentials is still reachable.
   const answers = isOperatorError(error, 'Unauthorized', 'Forbidden');
   return {
     state: { kind: 'NotReady', uid, generation, reason, message },
@@ -190,13 +196,19 @@ function failed(error: unknown, cluster: StoredCluster): Finding {
   };
 }
 
-/** The API server refuses `insecureSkipVerify` next to a CA or fingerprints. If it is there anyway, those are still verified. */
+/**
+ * Whether certificates go unverified. If `insecureSkipVerify` is set together with a CA or fingerprints,
+ * which the API server normally rejects, they are still verified.
+ */
 function skipsVerification({ spec }: StoredCluster): boolean {
   const { caRef, fingerprints = [], insecureSkipVerify = false } = spec.tls ?? {};
   return insecureSkipVerify && caRef === undefined && fingerprints.length === 0;
 }
 
-/** Records an Event and logs a line when the status or the reason of the condition Ready changes, and when there is something unwise. */
+/**
+ * Records an Event and logs a line when `Ready` changes its status or reason, or when an insecure setting
+ * appears.
+ */
 function announce(
   before: StoredCluster,
   after: StoredCluster,
@@ -213,7 +225,7 @@ function announce(
     if (risk?.reason !== 'CertificateUnverified' && risk?.reason !== 'SecretUnbound') continue;
     const { reason, message } = risk;
     events.record(after, { type: 'Warning', reason, action: 'Probe', message });
-    // The client logs the other one itself.
+    // The Proxmox client logs CertificateUnverified itself.
     if (reason === 'SecretUnbound')
       logger.warn({ reason, detail: message }, 'Credentials are not bound to certificates');
   }

@@ -16,7 +16,12 @@ interface OwnedConnection extends Connection {
  * only at the next `open`. Policies still use it until the new one is probed, and a closed one would look like an outage.
  */
 export interface Connections {
-  /** @param request Also changes when a person asks for a new try. A new connection forgets that the credentials were refused. */
+  /**
+   * Returns the PveCluster's connection, and replaces it if its settings have changed.
+   *
+   * @param request The token of a user's reconcile request. A new token also replaces the connection, which
+   *   resets the login backoff.
+   */
   open(key: string, connection: OwnedConnection, request?: string): Promise<ProxmoxCluster>;
   close(key: string): Promise<void>;
   closeAll(): Promise<void>;

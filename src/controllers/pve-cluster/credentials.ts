@@ -33,7 +33,10 @@ export async function readConnection(
   return { endpoints: cluster.spec.endpoints, credentials, ...trust };
 }
 
-/** Throws `CredentialsNotFound`, or `CredentialsInvalid` when the Secret has another type. */
+/**
+ * Reads a Secret's data. Throws `CredentialsNotFound`, or `CredentialsInvalid` if the Secret has the wrong
+ * type.
+ */
 export async function readSecret(
   client: Pick<ApiClient, 'get'>,
   { namespace, name }: NamespacedName,

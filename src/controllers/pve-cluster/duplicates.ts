@@ -4,7 +4,9 @@ import { findCondition } from '../conditions.ts';
 import { compareAge } from '../physical-cluster/cluster-holds.ts';
 import type { StoredCluster } from '../resources.ts';
 
-/** The key of the oldest PveCluster that is the same physical cluster, older than this one and not being deleted. */
+/**
+ * Returns the key of the oldest PveCluster that this one duplicates, if any. Those being deleted are ignored.
+ */
 export function olderDuplicate(
   { metadata: own }: StoredCluster,
   found: ClusterIdentity,
@@ -19,8 +21,8 @@ export function olderDuplicate(
 }
 
 /**
- * Another namespace's PveCluster has to be what it claims to be, and to work. Otherwise every user with some login at the Proxmox
- * cluster, or with one that was revoked, could keep its owner from using it.
+ * Whether a PveCluster is Ready and has proven its identity. This is required across namespaces. Otherwise
+ * anyone with a Proxmox login, even a revoked one, could lock out the cluster's owner.
  */
 function isInUse({ status }: StoredCluster): boolean {
   return (['IdentityProven', 'Ready'] as const).every(

@@ -5,18 +5,19 @@ import { decode, invalid, type SecretData } from './secret-data.ts';
 
 export interface BoundTrust extends TlsTrust {
   readonly settingNames?: SettingNames;
-  /** Set when the Secret leaves it to the PveCluster which certificates to trust: a sentence that says what to add to it. */
+  /** A warning that names the key to add. Set if the Secret does not specify which certificates to trust. */
   readonly unbound?: string;
 }
 
 type PveClusterTls = Partial<NonNullable<StoredCluster['spec']['tls']>>;
 
 /**
- * A user who may change a PveCluster may often not read its Secret. So the Secret can say where its credentials go: to which
- * `endpoints`, and to holders of which certificates. The PveCluster may ask for more than that, never for less. Throws
- * `CredentialsInvalid` when it asks for less. Older Secrets have only `endpoints`: those get the trust of the PveCluster, and a warning.
+ * Returns the TLS trust for a PveCluster's credentials. Users who can edit a PveCluster often may not read
+ * its Secret, so the Secret can restrict the endpoints and certificates that its credentials are sent to.
+ * Throws `CredentialsInvalid` if the PveCluster tries to loosen these restrictions. A Secret with only
+ * `endpoints` uses the PveCluster's TLS settings and causes a warning.
  *
- * @param readAuthority Reads the CA that the PveCluster names. Called only when the Secret has none.
+ * @param readCaCertificate Reads the CA that the PveCluster names. Called only if the Secret has none.
  */
 export async function boundTrust(
   cluster: StoredCluster,
@@ -69,7 +70,10 @@ function requireEndpoints({ spec }: StoredCluster, data: SecretData): void {
   );
 }
 
-/** An empty key would look like protection and be none. */
+/**
+ * Decodes an optional key. An empty value is rejected, because it would only appear to protect the
+ * credentials.
+ */
 function textOf(data: SecretData, key: 'ca.crt' | 'fingerprints', secret: string): string | undefined {
   const value = decode(data[key]);
   if (value !== '') return value;
@@ -84,7 +88,7 @@ function fingerprintsIn(text: string, secret: string): readonly string[] {
   );
 }
 
-/** One a line, or with blanks in between, which is easier to type. */
+/** Splits a list at line breaks, spaces or commas. */
 function partsOf(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter((part) => part !== '');
 }

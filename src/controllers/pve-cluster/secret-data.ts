@@ -23,7 +23,7 @@ export function credentialsIn(data: SecretData, shown: string): Credentials {
       `${shown} holds ${quoted(given)}: it must hold either an API token (\`tokenId\` and \`tokenSecret\`) or a login (\`username\` and \`password\`), remove the other`,
     );
   }
-  // A password may begin or end with a space. Only a final line break comes from a file.
+  // A password may start or end with a space, so strip only the trailing newline that a file adds.
   const read = (key: string) =>
     key === 'password' ? textOf(data[key]).replace(/\r?\n$/, '') : unquoted(textOf(data[key]).trim());
   const [first = '', second = ''] = wanted.map(read);

@@ -6,7 +6,9 @@ import type { Policy, PolicyStore } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 
-/** The plan that waits for approval, and until when; undefined when there is none that could still be approved. */
+/**
+ * Returns the stored plan that awaits approval and its expiry time, or undefined if no plan can be approved.
+ */
 export function frozenPlan(
   policy: Policy,
   now: number,
@@ -21,7 +23,7 @@ export function frozenPlan(
   return expires > now ? { plan, expires } : undefined;
 }
 
-/** Adds to a plan what an older operator did not store: which spec it is for. */
+/** Adds `specDigest` to a plan that an older operator stored without it. */
 export async function completePlan({ policy, status, store }: PolicyStore): Promise<void> {
   const { plan } = status;
   const { spec, generation } = policy;
@@ -34,7 +36,10 @@ function generationOf({ id }: PlanStatus): number {
   return Number.parseInt(id, 10);
 }
 
-/** The migrations of a stored plan. The status has the memory of all companions together, and rounded. It is only for display. */
+/**
+ * Returns the migrations of a stored plan. Their memory is only for display: the status stores one rounded
+ * total for a guest and its companions.
+ */
 export function movesOf(plan: PlanStatus): readonly PlannedMigration[] {
   return plan.migrations.map(({ memory, companions = [], ...migration }) => ({
     ...migration,

@@ -16,19 +16,22 @@ import type { Proposal } from './propose.ts';
 export interface Situation {
   readonly proposal: Proposal;
   readonly inventory: Inventory;
-  /** Since when every evaluation has found the cluster out of tolerance, operator's clock; now where this is the first. */
+  /** When the current imbalance was first seen, on the operator's clock. */
   readonly imbalancedSince: number;
-  /** When the first guest may migrate again that only its cooldown keeps; undefined when cooldowns keep none. */
+  /**
+   * The earliest time at which a migration blocked only by cooldowns becomes possible. Undefined if there is
+   * none.
+   */
   readonly coolingUntil: number | undefined;
-  /** Of our user, and in no record. */
+  /** Running migrations of our Proxmox user that are in no record. */
   readonly strangers: readonly RunningMigration[];
 }
 
-/** What the policy does about its plan: the first reason to do nothing, or `Acting`. */
+/** Returns the first reason not to execute the plan, or `Acting` if there is none. */
 export function decideActivity(cycle: EvaluationContext, situation: Situation): Activity {
   const keptBack = keptBackByItself(cycle, situation);
   if (keptBack) return keptBack;
-  // Last, so that only a policy that can act takes it.
+  // Acquire the cluster after those checks, so that a blocked policy does not hold it.
   const by = cycle.host?.acquireCluster();
   if (by !== undefined) return { kind: 'ClusterHeld', by };
   const { strangers, coolingUntil } = situation;
@@ -43,7 +46,7 @@ function keptBackByItself(cycle: EvaluationContext, situation: Situation): Activ
   const policy = cycle.record.policy;
   const { spec, status } = policy;
   const now = cycle.clock.now();
-  // First, so that people see a mistake in a window before they let the policy migrate.
+  // Parse the windows first, so that an invalid one is reported even in a dry run.
   const window = windowState(spec.windows, now);
   if (spec.suspend) return { kind: 'Suspended' };
   if (spec.mode === 'DryRun') return { kind: 'DryRun' };
@@ -93,7 +96,10 @@ function awaitingApproval(
   };
 }
 
-/** Whether the policy goes on to even out the load below its tolerance. In the other modes, users are not asked to approve that. */
+/**
+ * Whether the policy continues a balancing run although the imbalance is within the tolerance. Only Automatic
+ * mode does, so that users are not asked to approve such plans.
+ */
 export function isBalancing({ spec, status }: Pick<Policy, 'spec' | 'status'>): boolean {
   return spec.mode === 'Automatic' && status.balancingSince !== undefined;
 }

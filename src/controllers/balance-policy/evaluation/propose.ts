@@ -12,25 +12,25 @@ import { specDigest } from '../spec-digest.ts';
 import { type PlanFigures, planFigures } from '../status/policy-figures.ts';
 import { frozenPlan, movesOf } from './approval.ts';
 
-/** What an evaluation found, and the one plan that may run after it. */
+/** The result of an evaluation, with the one plan that may be executed. */
 export interface Proposal {
   /** The state of the cluster, and the plan for it. */
   readonly found: Plan;
-  /** As they are stored, with the plan that may run; without a plan when there is nothing to do. */
+  /** The status fields to store, including the proposed plan if there is one. */
   readonly figures: PlanFigures;
-  /** Of that plan. */
+  /** The ID of the proposed plan. */
   readonly id: string;
   readonly migrations: readonly PlannedMigration[];
   readonly approved: boolean;
-  /** When it has waited too long for approval, milliseconds since the epoch. */
+  /** When the approval times out, in milliseconds since the epoch. */
   readonly expires: number;
 }
 
-/** Proposes the plan that waits for approval as long as it is possible, and otherwise the new one. */
+/** Proposes the plan that awaits approval if it is still feasible, and otherwise the new plan. */
 export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
   const { spec, generation } = policy;
   const { plan, rested, settings } = live;
-  // A stored plan without all of its migrations could not be approved. The next one has the others.
+  // Only a fully stored plan can be approved, so migrations that do not fit are left to the next plan.
   const storable = withinCompanions(plan.migrations, MOST_PLANNED_COMPANIONS);
   const found = spec.mode === 'Approve' ? { ...plan, migrations: storable } : plan;
   const time = formatTime(now);
@@ -61,7 +61,10 @@ export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
   };
 }
 
-/** Only a plan that waits for approval has to outlast a change of the generation. */
+/**
+ * Adds the spec digest in Approve mode, so that a pending plan survives a generation change with an
+ * equivalent spec.
+ */
 function withSpec(plan: PlanStatus, spec: BalancePolicySpec): PlanStatus {
   return spec.mode === 'Approve' ? { ...plan, specDigest: specDigest(spec) } : plan;
 }

@@ -3,14 +3,14 @@ import { someOf } from '../../../lib/listing.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 
-/** Stands before the command that approves a plan. */
+/** The text that precedes the command to approve a plan. */
 export const APPROVE_ADVICE = 'To approve it, run:';
 
-/** What a policy does about its plan, or what keeps it from doing anything. */
+/** Whether a policy executes its plan, or why it does not. */
 export type Activity =
   | { readonly kind: 'Suspended' }
   | { readonly kind: 'DryRun' }
-  /** Its migrations fail. Proxmox time. */
+  /** The policy is backing off after failed migrations. `until` is Proxmox time. */
   | { readonly kind: 'MigrationsFailing'; readonly failures: number; readonly until: number }
   | { readonly kind: 'CooldownsFull' }
   | { readonly kind: 'DailyLimitReached'; readonly limit: number; readonly until: number }
@@ -24,18 +24,18 @@ export type Activity =
       readonly expires: number;
       readonly stray?: string;
     }
-  /** `by` has it instead: `BalancePolicy 'lab/lab'`. */
+  /** Another object holds the cluster. `by` names it: `BalancePolicy 'lab/lab'`. */
   | { readonly kind: 'ClusterHeld'; readonly by: string }
-  /** `by` is the key of the NodeMaintenance that empties or reboots the node. */
+  /** `by` is the key of the NodeMaintenance that drains or reboots the node. */
   | { readonly kind: 'NodeMaintenance'; readonly by: string; readonly node: string }
   | { readonly kind: 'ForeignMigrations'; readonly user: string; readonly tasks: readonly string[] }
-  /** What could be migrated rests. */
+  /** Every guest whose migration would help is in cooldown. */
   | { readonly kind: 'CoolingDown'; readonly until: number }
   | { readonly kind: 'Acting' };
 
 type Idle = Exclude<Activity, { kind: 'Acting' }>;
 
-/** With the others, the policy does its job all the same. */
+/** Activities that set `Ready` to False. */
 const TROUBLES: readonly Activity['kind'][] = ['MigrationsFailing', 'CooldownsFull', 'ForeignMigrations'];
 
 export function reportActivity(activity: Idle, terms = SPEC_TERMS) {
@@ -79,7 +79,7 @@ function describe(activity: Idle, terms: SettingTerms): string {
   }
 }
 
-/** What a person can do, with a command at its end that can be pasted. */
+/** Returns the user's next step, if there is one. The text ends with a command that can be pasted. */
 export function adviceOn(activity: Activity): string | undefined {
   if (activity.kind !== 'AwaitingApproval') return undefined;
   return activity.command && `${APPROVE_ADVICE} ${activity.command}`;

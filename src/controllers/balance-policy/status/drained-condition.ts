@@ -9,19 +9,22 @@ import type { ConditionUpdate } from '../../conditions.ts';
 import type { Policy } from '../policy.ts';
 import { type Activity, reportActivity } from './activity.ts';
 
-/** `Drained` tells whether an admin may reboot or remove the nodes of `drainNodes`. So it is True only on proof. */
+/**
+ * Admins rely on `Drained` to reboot or remove the nodes in `drainNodes`, so it is True only if they are
+ * known to be empty.
+ */
 
 interface Evaluated {
   readonly spec: Pick<BalancePolicySpec, 'placement' | 'strategy'>;
-  /** With everything that is on its way to a node as `incoming`. */
+  /** The cluster, with all in-flight migrations listed in `incoming`. */
   readonly cluster: Cluster;
-  /** Whether `cluster` has every guest, also those of other users. */
+  /** Whether the credentials can see every guest in the cluster. */
   readonly seesAllGuests: boolean;
   readonly plan: Pick<Plan, 'skipped' | 'exhausted'>;
   readonly activity: Activity;
 }
 
-/** What an evaluation found. A node that is offline is drained when no guest belongs to it. */
+/** Returns the `Drained` condition after an evaluation. An offline node is drained if it has no guests. */
 export function drainedCondition(evaluated: Evaluated): ConditionUpdate {
   const { spec, cluster, plan } = evaluated;
   const { drainNodes } = spec.placement;
@@ -53,8 +56,8 @@ export function drainedCondition(evaluated: Evaluated): ConditionUpdate {
 }
 
 /**
- * Adds `Drained` to the conditions of a policy whose nodes were not looked at since its last evaluation. It is as uncertain as
- * `Balanced`, has the same reason, and repeats what that evaluation found.
+ * Adds `Drained` to condition updates made between evaluations, with the same reason as `Balanced`. It is
+ * False if the last evaluation's finding still applies, and Unknown otherwise.
  */
 export function withDrained(
   updates: readonly ConditionUpdate[],
@@ -83,7 +86,7 @@ const ABSENT = { type: 'Drained', status: 'Absent' } as const;
 interface GuestLeft {
   readonly vmid: number;
   readonly node: string;
-  /** Why it does not leave; undefined when it may. */
+  /** Why the guest cannot leave the node. Undefined if it can. */
   readonly reason: string | undefined;
 }
 
@@ -100,7 +103,7 @@ function guestsLeft(
       .filter(({ template }) => !template)
       .map(({ vmid, node }) => ({ vmid, node, reason: reasons.get(vmid) })),
   ].filter(({ node }) => names.includes(node));
-  // One that is there is not on its way any more.
+  // A guest that has arrived replaces its `incoming` entry.
   const byVmid = new Map(left.map((guest) => [guest.vmid, guest]));
   return [...byVmid.values()].sort((one, other) => one.vmid - other.vmid);
 }
@@ -113,7 +116,7 @@ function describeLeft(left: readonly GuestLeft[]): string {
 }
 
 const REASONS_NAMED = 3;
-// So that the reasons leave room for each other.
+// Each reason is truncated so that all fit into one message.
 const LONGEST_REASON = 200;
 
 function whatKeeps(left: readonly GuestLeft[], { spec, plan, activity }: Evaluated): string {

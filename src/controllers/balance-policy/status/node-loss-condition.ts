@@ -6,7 +6,7 @@ import { shorten } from '../../../lib/shortened-text.ts';
 import type { ConditionUpdate } from '../../conditions.ts';
 import type { Policy } from '../policy.ts';
 
-/** `SurvivesNodeLoss` tells whether an admin may lose nodes. So it is True only on proof. */
+/** Admins rely on `SurvivesNodeLoss` for failover capacity, so it is True only if that capacity is proven. */
 
 const TYPE = 'SurvivesNodeLoss';
 const ABSENT = { type: TYPE, status: 'Absent' } as const;
@@ -21,7 +21,7 @@ const REASONS: Readonly<Record<NonNullable<NodeLoss['cause']>, Reason>> = {
   Search: 'SearchCutShort',
 };
 
-/** @param loss What the plan found; undefined without `failures`. */
+/** Returns the `SurvivesNodeLoss` condition. `loss` is undefined unless `spec.placement.failures` is set. */
 export function nodeLossCondition(
   { placement: { failures } }: Policy['spec'],
   loss: NodeLoss | undefined,
@@ -36,7 +36,10 @@ export function nodeLossCondition(
   };
 }
 
-/** Adds the condition to those of a policy that could not be evaluated. It is as uncertain as `Balanced`, and has the same reason. */
+/**
+ * Adds `SurvivesNodeLoss` as Unknown for a policy that could not be evaluated, with the same reason as
+ * `Balanced`.
+ */
 export function withUnknownNodeLoss(
   updates: readonly ConditionUpdate[],
   { spec }: Pick<Policy, 'spec'>,

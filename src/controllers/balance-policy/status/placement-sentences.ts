@@ -2,24 +2,27 @@ import type { PlacementProblem, Plan, Violation } from '../../../balancing/plan.
 import { SPEC_TERMS } from '../../../balancing/setting-terms.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
 
-/** Sentences about the rules and drained nodes of a policy. */
+/** Messages about a policy's placement rules and drained nodes. */
 
 const NAMED = 3;
-// So that each of them leaves room in a condition for the others.
+// Each reason is truncated so that all fit into one condition message.
 const LONGEST_REASON = 240;
 
-/** The rules and drained nodes that cannot be met, with the reasons. Undefined when there are none. */
+/** Describes the rules and drains that cannot be satisfied. Returns undefined if there are none. */
 export function describeConflicts({ problems }: Pick<Plan, 'problems'>): string | undefined {
   const conflicts = problems.filter(({ kind }) => kind === 'Conflict');
   return conflicts.length === 0 ? undefined : `In spec.placement, ${listOf(conflicts)}.`;
 }
 
-/** The conflicts of a plan that was decided at all. */
+/** Describes a plan's conflicts, unless the plan is undecided. */
 export function ruleConflictIn(plan: Pick<Plan, 'problems' | 'undecided'>): string | undefined {
   return plan.undecided === undefined ? describeConflicts(plan) : undefined;
 }
 
-/** Sentences about nodes that a drain fills, exclusions that match nothing, rules that name no guest, and limits that nodes report nothing for. */
+/**
+ * Returns warnings about ignored tags, nodes overloaded by a drain, exclusions and rules that match nothing,
+ * and thresholds for which nodes report no data.
+ */
 export function describeUnnamed({ problems }: Pick<Plan, 'problems'>, terms = SPEC_TERMS): readonly string[] {
   return (['Unhonoured', 'Overfill', 'Overload', 'Unmatched', 'NoGuests', 'Unreported'] as const).flatMap(
     (wanted) => {

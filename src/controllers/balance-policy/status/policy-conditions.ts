@@ -12,7 +12,7 @@ import { describeUnmet, describeUnnamed, ruleConflictIn } from './placement-sent
 
 /** The conditions of a policy in each situation. */
 
-/** What is found out about a policy, beside whether it can do its job. */
+/** The condition types of a policy in addition to `Ready`, `Reconciling` and `Stalled`. */
 export const POLICY_FINDINGS = ['Balanced', 'DataComplete'] as const;
 
 interface DataProblem {
@@ -20,7 +20,7 @@ interface DataProblem {
   readonly message: string;
 }
 
-/** Describes what is not known of the cluster. Undefined when everything is known. */
+/** Describes the nodes and guests whose data is missing or stale. Returns undefined if there are none. */
 export function dataProblem(cluster: Cluster): DataProblem | undefined {
   const nodes = cluster.nodes.flatMap((node) =>
     node.availability === 'Unknown' ? [{ doubt: node.doubt, text: `node ${node.name}: ${node.detail}` }] : [],
@@ -37,11 +37,11 @@ export function dataProblem(cluster: Cluster): DataProblem | undefined {
 
 type ReadyCondition = Exclude<ConditionUpdate, { readonly status: 'Absent' }>;
 
-/** What `Ready` says in addition to the plan. */
+/** The parts of the `Ready` message other than the plan summary. */
 interface Telling {
-  /** Sentences with commands. They come first, so that they are never cut. */
+  /** Warnings that contain commands. They come first, so that they are never truncated. */
   readonly warnings?: readonly string[];
-  /** Sentences about nodes. */
+  /** Notes about nodes. */
   readonly notes?: readonly string[];
   readonly terms?: SettingTerms | undefined;
 }
@@ -74,7 +74,9 @@ export function evaluatedConditions(
   ];
 }
 
-/** Puts the command that goes on from here at the end, where it can be copied, however long the message is. */
+/**
+ * Appends the command for the user's next step. The message is truncated so that the command stays complete.
+ */
 function withAdvice(message: string, activity: Activity): string {
   const advice = adviceOn(activity);
   return advice === undefined
@@ -82,7 +84,7 @@ function withAdvice(message: string, activity: Activity): string {
     : `${shorten(message, LONGEST_MESSAGE - advice.length - 1)} ${advice}`;
 }
 
-/** Rules that cannot be met do not stop the policy, but a person must act. */
+/** Sets `Ready` to False for a rule conflict. The policy keeps running, but a user must fix the rules. */
 function conflicting(conflict: string, { message }: { readonly message: string }): ReadyCondition {
   return { type: 'Ready', status: 'False', reason: 'RuleConflict', message: `${conflict} ${message}` };
 }
@@ -137,17 +139,17 @@ function balancedReason({ cpuSpread }: Plan): Reason {
   return cpuSpread === undefined ? 'Balanced' : CPU_SPREADS[cpuSpread].reason;
 }
 
-/** While migrations of the policy are under way. */
+/** Returns the conditions while the policy has migrations in flight. */
 export function migratingConditions(work: {
   readonly underWay: number;
   readonly toCome: number;
   readonly overdue: readonly string[];
-  /** Sentences about migrations that do not converge. */
+  /** Warnings about migrations that do not converge. */
   readonly warnings?: readonly string[];
   readonly specChanged: boolean;
-  /** Which of them waits, and for what beside the limits; a sentence part. */
+  /** A message fragment that names a waiting migration and the reason. */
   readonly holdUp?: string | undefined;
-  /** What `Stalled` says of rules that contradict each other; they do so still. */
+  /** The rule conflict from the last evaluation, as shown in `Stalled`. */
   readonly conflict?: string | undefined;
 }): readonly ConditionUpdate[] {
   const come = work.toCome > 0 ? `, ${work.toCome} to come` : '';
@@ -158,7 +160,7 @@ export function migratingConditions(work: {
     work.overdue.length === 0
       ? undefined
       : `Overdue: ${work.overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and begins nothing new before it ends. If that node is gone for good, delete the policy and create it again.`;
-  // The changed spec may have solved it.
+  // The changed spec may have resolved the conflict.
   const conflict = work.specChanged ? undefined : work.conflict;
   return [
     ...workingConditions('Migrating', message, conflict, late),
@@ -173,21 +175,25 @@ export function migratingConditions(work: {
   ];
 }
 
-/** After a run, until the cluster is judged again. */
+/** Returns the conditions between the end of a run and the next evaluation. */
 export function settlingConditions(conflict?: string): readonly ConditionUpdate[] {
   const message =
     'All migrations have ended. The next evaluation begins once the statistics of the cluster show them.';
   return workingConditions('Settling', message, conflict);
 }
 
-/** After a plan of which no migration could begin. */
+/** Returns the conditions after none of a plan's migrations could start. */
 export function nothingBegunConditions(conflict?: string): readonly ConditionUpdate[] {
   const message =
     'None of the planned migrations could begin; the Events and `status.history` say why. The next evaluation makes a new plan.';
   return workingConditions('Imbalanced', message, conflict);
 }
 
-/** Until the next evaluation. @param late What `Ready` says instead where migrations are overdue. */
+/**
+ * Returns the conditions that apply until the next evaluation.
+ *
+ * @param overdueMessage If set, `Ready` is False with this message.
+ */
 function workingConditions(
   reason: Reason,
   message: string,
@@ -209,7 +215,7 @@ function ready(reason: Reason, message: string): ReadyCondition {
   return { type: 'Ready', status: 'True', reason, message };
 }
 
-/** The plan in a few sentences. If the load is no reason to migrate, what else is wrong comes first. */
+/** Summarizes a plan. If the load needs no migration, other problems are listed first. */
 export function summarize(plan: Plan): string {
   const load = describeLoad(plan);
   const others = present([plan.exhausted && `${plan.exhausted}.`, describeUnmet(plan), plan.advice]);
@@ -226,7 +232,7 @@ function describeUnrelieved({ unrelievedNodes, exhausted }: Plan): readonly stri
   ];
 }
 
-/** Where no migration was found, `exhausted` says so. */
+/** Reports that planning timed out. For a plan without migrations, `exhausted` already does. */
 export function describeLackOfTime({ cutShort, migrations }: Plan): readonly string[] {
   return cutShort && migrations.length > 0
     ? ['The time for planning ran out, so there may be a better plan.']
@@ -242,7 +248,7 @@ function describeLoad(plan: Plan): string {
   const isWithin = isWithinTolerance(plan);
   const judged = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
-  // `exhausted` names them too.
+  // If `exhausted` is set, it already names the full nodes.
   const isFull = fullNodes.length > 0 && exhausted === undefined;
   const full = isFull ? `, ${isWithin ? 'but' : 'and'} ${describeFullNodes(fullNodes)}` : '';
   const course = migrations.length === 0 ? '' : `${outlook}, to ${formatPercent(plan.predicted.value)}`;

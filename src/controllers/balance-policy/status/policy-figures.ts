@@ -24,7 +24,10 @@ import {
 } from '../../../migrations/record/companions.ts';
 import { nodeFailoverStatus } from './node-loss-condition.ts';
 
-/** How a plan looks in a policy's status: numbers as strings with one decimal, lists cut at the CRD's bounds. */
+/**
+ * Converts a plan to status fields. Numbers become strings with one decimal, and lists are truncated to the
+ * CRD's limits.
+ */
 
 const MOST_NODES = 128;
 export const MOST_MIGRATIONS = 100;
@@ -121,7 +124,7 @@ function planEntry(migration: PlannedMigration): PlanEntry {
   };
 }
 
-/** Guests that may not move, counted by reason. @param skipped By VMID. */
+/** Counts the blocked guests by reason. `skipped` must be sorted by VMID. */
 function blockedFigures(skipped: readonly SkippedGuest[]): BlockedEntry[] {
   return [...Map.groupBy(skipped, ({ block }) => block)]
     .sort(([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1))
