@@ -1,4 +1,4 @@
-// The Reflect polyfill must load before x509, whose dependency injection needs it (docs/development/decisions/x509.md).
+// The Reflect polyfill must load before x509, whose dependency injection needs it (docs/development/decisions/libraries.md).
 import 'reflect-metadata';
 
 import { createHash, X509Certificate as NodeCertificate, webcrypto } from 'node:crypto';

@@ -26,7 +26,7 @@ import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
 
 /**
  * Plans one run of CSLB. The order of the lists in the cluster and in the settings does not change the plan.
- * docs/guides/differences-from-pve-cslb.md describes where this deliberately differs from pve-cslb.
+ * docs/guides/coming-from-pve-cslb.md describes where this deliberately differs from pve-cslb.
  */
 export function planCslb(cluster: Cluster, settings: BalanceSettings) {
   const shares = weightShares(settings.weights);

@@ -23,9 +23,9 @@ describe('what the documentation installs', () => {
     const places = DOCUMENTED_VALUES.map(({ place, chart }) => `${place.split(',')[0]}: ${chart}`);
     expect(places).to.deep.equal([
       'docs/guides/install.md: pve-cslb-policies',
-      'docs/guides/gitops.md: pve-cslb-operator',
-      'docs/guides/gitops.md: pve-cslb-policies',
-      'docs/guides/gitops.md: pve-cslb-operator',
+      'examples/argocd/applications.yaml: pve-cslb-operator',
+      'examples/flux/operator.yaml: pve-cslb-operator',
+      'examples/flux/policies.yaml: pve-cslb-policies',
     ]);
   });
 

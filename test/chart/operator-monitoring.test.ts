@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
+import { parse } from 'yaml';
 import { chartFolder } from '../support/chart/helm.ts';
 import { resultLabels, selectorsOf, undocumentedIn } from '../support/chart/promql.ts';
 import { objectOf, type RenderedObject, renderChart } from '../support/chart/render-chart.ts';
@@ -82,6 +83,20 @@ describe('the labels of what an expression gives', () => {
 });
 
 describe('the alerts of the operator chart', () => {
+  it('all reach a receiver of the Alertmanager example, and critical ones the pager', async () => {
+    const config = parse(readFileSync(new URL('../../examples/alertmanager.yaml', import.meta.url), 'utf8'));
+    const [route] = config.route.routes;
+    const [pager] = route.routes;
+    const [, pattern] = /^alertname=~"(.+)"$/.exec(route.matchers[0]) ?? [];
+    const all = await alerts();
+    for (const { alert } of all) expect(alert).to.match(new RegExp(`^${pattern}$`));
+    expect(all.map(({ labels }) => `severity="${labels.severity}"`)).to.include.members(pager.matchers);
+    expect(config.receivers.map(({ name }: { name: string }) => name)).to.include.members([
+      route.receiver,
+      pager.receiver,
+    ]);
+  });
+
   it('use only metrics and labels that there are', async () => {
     for (const { alert, expr } of await alerts()) {
       expect(selectorsOf(expr), alert).not.to.deep.equal([]);

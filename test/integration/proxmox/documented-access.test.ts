@@ -14,7 +14,7 @@ import { runningSimulators } from '../../support/simulator/running-simulators.ts
 const signal = new AbortController().signal;
 const SECRET = '11111111-2222-3333-4444-555555555555';
 const WIDE = documentedAccess(['Role, user and token']);
-const NARROW = documentedAccess(['Nothing beyond that']);
+const NARROW = documentedAccess(['Narrower paths']);
 
 /** A VM and a container, one that HA moves, and one with disks of its node. */
 const MIGRATIONS = [
@@ -24,12 +24,12 @@ const MIGRATIONS = [
   { vmid: 104, type: 'qemu', node: 'pve3', withLocalDisks: true },
 ] as const;
 
-const MAINTENANCE = ['A monthly reboot from Git', 'Guests that cannot move'];
+const MAINTENANCE = ['Rolling reboots', 'Guests that cannot move'];
 
 describe('the access that docs/guides/maintenance.md adds', () => {
   const simulators = runningSimulators();
 
-  for (const role of ['Role, user and token', 'Nothing beyond that']) {
+  for (const role of ['Role, user and token', 'Narrower paths']) {
     it(`is all that a reboot takes, and hides nothing that was given under "${role}"`, async () => {
       const access = documentedAccess([role, ...MAINTENANCE]);
       const simulator = await simulators.start(

@@ -13,7 +13,7 @@ export interface CslbVector {
     readonly excludeTypes: readonly GuestType[];
   };
   readonly expected: {
-    /** The shares it used in effect; not always those it was given (docs/guides/differences-from-pve-cslb.md). */
+    /** The shares it used in effect; not always those it was given (docs/guides/coming-from-pve-cslb.md). */
     readonly percentCpu: number;
     readonly percentMem: number;
     readonly nodeWeights: Readonly<Record<string, number>>;

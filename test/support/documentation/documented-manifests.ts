@@ -3,7 +3,7 @@ import { parseAllDocuments } from 'yaml';
 import { isRecord } from '../../../src/lib/is-record.ts';
 import { mergePatch } from './merge-patch.ts';
 
-/** A fenced block of YAML in one of the pages: what a reader would copy and apply. */
+/** A file in examples/, or a fenced YAML block in a page: what a reader would copy and apply. */
 export interface DocumentedManifest {
   /** `docs/guides/policy.md` */
   readonly page: string;
@@ -16,7 +16,9 @@ export interface DocumentedManifest {
 }
 
 const ROOT = new URL('../../../', import.meta.url);
-const PAGES = globSync(['README.md', 'docs/**/*.md', 'helm/*/README.md'], { cwd: ROOT }).toSorted();
+const PAGES = globSync(['README.md', 'docs/**/*.md', 'helm/*/README.md', 'examples/**/*.yaml'], {
+  cwd: ROOT,
+}).toSorted();
 
 /** Blocks of YAML that are no objects of Kubernetes, such as settings, are left out. */
 export const DOCUMENTED_MANIFESTS: readonly DocumentedManifest[] = PAGES.flatMap(manifestsOf).filter(
@@ -30,7 +32,8 @@ export function isChange(document: unknown): document is Readonly<Record<string,
 
 function manifestsOf(page: string): readonly DocumentedManifest[] {
   const text = readFileSync(new URL(page, ROOT), 'utf8');
-  const blocks = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(({ index, 1: block = '' }) => ({
+  const pattern = page.endsWith('.yaml') ? /(.+)/gs : /^```yaml\n(.*?)^```$/gms;
+  const blocks = [...text.matchAll(pattern)].map(({ index, 1: block = '' }) => ({
     place: `${page}, line ${text.slice(0, index).split('\n').length}`,
     shown: parseAllDocuments(block).map((document) => {
       if (document.errors.length > 0) throw new Error(`${page}: ${document.errors.join(', ')}`);

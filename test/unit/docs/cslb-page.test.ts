@@ -12,8 +12,7 @@ describe('docs/reference/cslb.md', () => {
     const named = [...page.matchAll(/(?<![\w-])--([a-z][a-z-]+)/g)].map(({ 1: name }) => name);
 
     expect(named).to.have.length.above(20);
-    // `cslb place` prints commands of Proxmox VE: qm migrate 100 pve2 --online.
-    expect([...known, 'help', 'verbose', 'online']).to.include.members(named);
+    expect([...known, 'help', 'verbose']).to.include.members(named);
   });
 
   it('has every kind of fact that `kubectl cslb why` tells', () => {

@@ -31,15 +31,13 @@ describe('CONTRIBUTING.md', () => {
 
 describe('the documentation', () => {
   for (const page of PAGES) {
-    it(`names only files that there are: ${page}`, () => {
-      // test/README.md leaves out `test/`, and shortens the longest folder.
-      const text = read(page).replaceAll('`policy/', '`test/unit/controllers/balance-policy/');
-      const paths = text.matchAll(
-        /`((?:bench|crds|docs|helm|scripts|simulator|src|test|unit|property|integration|e2e|chart|scenarios)\/[\w./-]+)`/g,
+    it(`names only existing files: ${page}`, () => {
+      const paths = read(page).matchAll(
+        /`((?:bench|crds|docs|helm|scripts|simulator|src|test|examples)\/[\w./-]+)`/g,
       );
       const missing = [...paths]
         .map(([, path = '']) => path)
-        .filter((path) => !existsSync(new URL(path, ROOT)) && !existsSync(new URL(`test/${path}`, ROOT)));
+        .filter((path) => !existsSync(new URL(path, ROOT)));
       expect(missing).to.deep.equal([]);
     });
   }

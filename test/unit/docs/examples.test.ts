@@ -1,27 +1,20 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { createScenario, parseScenario } from '../../../simulator/scenario/read-document.ts';
 import { API_VERSION } from '../../../src/api/resource.ts';
-import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
+import { plan } from '../../../src/commands/plan.ts';
 import { validate } from '../../../src/commands/validate.ts';
+import { readConnection } from '../../../src/controllers/pve-cluster/credentials.ts';
 import { isRecord } from '../../../src/lib/is-record.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
-import { CRD_FILES } from '../../support/crds/crd-files.ts';
-import { DOCUMENTED_MANIFESTS, isChange } from '../../support/documentation/documented-manifests.ts';
+import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';
+import { createFakeApiClient } from '../../support/kubernetes/fake-api-client.ts';
+import { credentialsSecret, storedCluster } from '../../support/policies/stored-cluster.ts';
 
 const objects = DOCUMENTED_MANIFESTS.flatMap((manifest) => manifest.objects).filter(isRecord);
 
-/** Paths of the settings that are no objects themselves. */
-function settingsOf(schema: StructuralSchema | undefined, path: string): readonly string[] {
-  if (!schema?.properties) return [path];
-  return Object.entries(schema.properties).flatMap(([key, property]) =>
-    settingsOf(property, path ? `${path}.${key}` : key),
-  );
-}
-
-function isGiven(value: unknown, path: string): boolean {
-  return (
-    path.split('.').reduce((inner, key) => (isRecord(inner) ? inner[key] : undefined), value) !== undefined
-  );
-}
+const EXAMPLES = fileURLToPath(new URL('../../../examples/', import.meta.url));
 
 describe('the examples of the documentation', () => {
   for (const { place, objects: documents } of DOCUMENTED_MANIFESTS) {
@@ -34,23 +27,37 @@ describe('the examples of the documentation', () => {
     });
   }
 
-  it('show in a whole policy what the other examples of the page change', () => {
-    for (const page of ['docs/guides/policy.md', 'docs/guides/placement.md', 'docs/guides/migrations.md']) {
-      const shown = DOCUMENTED_MANIFESTS.filter((each) => each.page === page).flatMap((each) => each.shown);
-      const [whole, ...changes] = shown;
-      expect(whole, page).to.include({ apiVersion: API_VERSION, kind: 'BalancePolicy' });
-      expect(changes, page).to.not.be.empty;
-      for (const change of changes) expect(isChange(change), JSON.stringify(change)).to.equal(true);
+  it('have Secrets that the operator accepts', async () => {
+    const secrets = objects.filter(({ kind }) => kind === 'Secret');
+    expect(secrets).to.not.be.empty;
+    for (const { type, stringData } of secrets) {
+      const client = createFakeApiClient();
+      const secret = { ...credentialsSecret('lab-pve', Object(stringData)), type };
+      client.put(secret);
+      const { credentials } = await readConnection(client, storedCluster(), new AbortController().signal);
+      expect(credentials.kind).to.equal('Token');
     }
   });
+});
 
-  for (const { kind, schema } of CRD_FILES.filter((crd) => crd.schema.properties?.spec)) {
-    it(`show every setting of a ${kind}`, () => {
-      const specs = objects.filter((each) => each.kind === kind).map(({ spec }) => spec);
-      const missing = settingsOf(schema.properties?.spec, '').filter(
-        (path) => !specs.some((spec) => isGiven(spec, path)),
-      );
-      expect(missing).to.deep.equal([]);
+describe('examples/', () => {
+  it('lists every example in its README', () => {
+    const readme = readFileSync(`${EXAMPLES}README.md`, 'utf8');
+    expect(readdirSync(EXAMPLES).filter((name) => !readme.includes(`(${name})`))).to.deep.equal([
+      'README.md',
+    ]);
+  });
+
+  it('has a valid simulator scenario', () => {
+    const scenario = createScenario(parseScenario(readFileSync(`${EXAMPLES}skewed.yaml`, 'utf8')));
+    expect(scenario.guests).to.not.be.empty;
+  });
+
+  for (const policy of ['minimal', 'approval', 'rules']) {
+    it(`has a snapshot for which ${policy}.yaml proposes migrations`, async () => {
+      const io = recordedIo({});
+      const args = ['--snapshot', `${EXAMPLES}snapshot.json`, '--policy', `${EXAMPLES}${policy}.yaml`];
+      expect(await plan.run([...args, '--exit-code'], io), io.written.stderr).to.equal(3);
     });
   }
 });

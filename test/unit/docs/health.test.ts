@@ -76,7 +76,7 @@ describe('the documented health checks', () => {
     });
   }
 
-  it('are shown for Argo CD as the script in the file that was tested', () => {
+  it('use the tested Argo CD script for every kind', () => {
     const config = DOCUMENTED_MANIFESTS.flatMap(({ objects }) => objects)
       .filter(isRecord)
       .find(

@@ -1,4 +1,5 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { parseAllDocuments } from 'yaml';
 import { BLOCK_REASONS } from '../../../src/api/block-reasons.ts';
@@ -11,7 +12,7 @@ function read(page: string): string {
   return readFileSync(new URL(page, ROOT), 'utf8');
 }
 
-/** As GitHub makes them of headings. */
+/** Returns the anchors that GitHub derives from a page's headings. */
 function anchorsOf(text: string): readonly string[] {
   return [...text.matchAll(/^#+ (.*)$/gm)].map(({ 1: heading = '' }) =>
     heading
@@ -19,6 +20,10 @@ function anchorsOf(text: string): readonly string[] {
       .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
       .replaceAll(' ', '-'),
   );
+}
+
+function linkedPages(page: string): readonly string[] {
+  return [...read(page).matchAll(/\]\(([\w./-]+\.md)/g)].map(({ 1: link = '' }) => join(dirname(page), link));
 }
 
 function deadLinksOf(page: string): readonly string[] {
@@ -36,7 +41,10 @@ function deadLinksOf(page: string): readonly string[] {
 }
 
 describe('the documentation', () => {
-  for (const page of ['README.md', 'CONTRIBUTING.md', 'test/README.md', ...PAGES]) {
+  for (const page of [
+    ...globSync(['*.md', '{examples,helm/*,simulator,test}/README.md'], { cwd: ROOT }),
+    ...PAGES,
+  ]) {
     it(`has no dead link: ${page}`, () => {
       expect(deadLinksOf(page)).to.deep.equal([]);
     });
@@ -53,10 +61,11 @@ describe('the documentation', () => {
     }
   });
 
-  it('can be found from the README', () => {
-    const readme = read('README.md');
-    const manual = PAGES.filter((page) => !page.includes('/decisions/') && !read(page).startsWith('Moved'));
-    expect(manual.filter((page) => !readme.includes(`(${page})`))).to.deep.equal([]);
+  it('is within two clicks of the README', () => {
+    const direct = linkedPages('README.md');
+    const reachable = new Set([...direct, ...direct.flatMap(linkedPages)]);
+    const orphans = PAGES.filter((page) => !reachable.has(page) && !read(page).startsWith('Moved'));
+    expect(orphans).to.deep.equal([]);
   });
 });
 

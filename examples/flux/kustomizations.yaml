@@ -1,0 +1,42 @@
+# Applies the operator first, then the clusters and policies.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: pve-cslb-operator, namespace: flux-system}
+spec:
+  interval: 10m
+  path: ./infrastructure/pve-cslb
+  prune: true
+  wait: true                         # until the HelmRelease is Ready
+  sourceRef: {kind: GitRepository, name: flux-system}
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: proxmox, namespace: flux-system}
+spec:
+  dependsOn:
+    - name: pve-cslb-operator
+  interval: 10m
+  path: ./apps/proxmox
+  prune: true
+  wait: true
+  timeout: 5m
+  sourceRef: {kind: GitRepository, name: flux-system}
+  # Optional: fail as soon as a cluster is unreachable, and do not wait for a blocked maintenance.
+  # These apply to plain manifests in apps/proxmox, not to the objects of a HelmRelease.
+  healthCheckExprs:
+    - apiVersion: pve-cslb.io/v1alpha1
+      kind: PveCluster
+      failed: has(status.conditions) && status.conditions.exists(c, c.type == 'Ready' && c.status == 'False')
+      current: >-
+        has(status.conditions) && status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+        && !status.conditions.exists(c, c.type == 'Reconciling')
+    - apiVersion: pve-cslb.io/v1alpha1
+      kind: BalancePolicy
+      failed: has(status.conditions) && status.conditions.exists(c, c.type == 'Ready' && c.status == 'False')
+      current: >-
+        has(status.conditions) && status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+        && !status.conditions.exists(c, c.type == 'Reconciling')
+    - apiVersion: pve-cslb.io/v1alpha1
+      kind: NodeMaintenance
+      failed: has(status.conditions) && status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')
+      current: has(status.conditions) && !status.conditions.exists(c, c.type == 'Reconciling')

@@ -1,0 +1,34 @@
+# Installs the operator. Put this file into infrastructure/pve-cslb.
+apiVersion: v1
+kind: Namespace
+metadata: {name: pve-cslb-system}
+---
+apiVersion: v1
+kind: Namespace
+metadata: {name: proxmox}
+---
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: OCIRepository
+metadata: {name: pve-cslb-operator, namespace: pve-cslb-system}
+spec:
+  interval: 1h
+  url: oci://registry.example/charts/pve-cslb-operator
+  ref: {semver: 0.x}
+  layerSelector:
+    mediaType: application/vnd.cncf.helm.chart.content.v1.tar+gzip
+    operation: copy
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: pve-cslb-operator, namespace: pve-cslb-system}
+spec:
+  interval: 1h
+  chartRef: {kind: OCIRepository, name: pve-cslb-operator}
+  install:
+    crds: Skip                       # the CRDs are templates, so they are still installed and upgraded
+  upgrade:
+    crds: Skip
+  driftDetection: {mode: enabled}
+  values:
+    image: {registry: registry.example, repository: pve-cslb-operator, tag: dev}
+    watchNamespaces: [proxmox]       # must exist; omit to watch all namespaces

@@ -1,0 +1,32 @@
+# Put this file into apps/proxmox with a Secret from ../secrets, or use plain manifests instead.
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: OCIRepository
+metadata: {name: pve-cslb-policies, namespace: proxmox}
+spec:
+  interval: 1h
+  url: oci://registry.example/charts/pve-cslb-policies
+  ref: {semver: 0.x}
+  layerSelector:
+    mediaType: application/vnd.cncf.helm.chart.content.v1.tar+gzip
+    operation: copy
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: lab, namespace: proxmox}
+spec:
+  interval: 1h
+  dependsOn:
+    - {name: pve-cslb-operator, namespace: pve-cslb-system}
+  chartRef: {kind: OCIRepository, name: pve-cslb-policies}
+  values:
+    clusters:
+      lab:
+        credentials: {existingSecret: lab-pve}
+        spec:
+          endpoints: [https://pve1.example:8006, https://pve2.example:8006]
+    policies:
+      lab:
+        spec:
+          clusterRef: {name: lab}
+          strategy: Optimize
+          mode: Approve

@@ -1,0 +1,26 @@
+import { expect } from 'chai';
+import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
+import { LARGEST_STATUS_BYTES } from '../../../src/controllers/status-record.ts';
+import { CRD_FILES } from '../../support/crds/crd-files.ts';
+import { fullest, withinSums } from '../../support/crds/fullest.ts';
+
+const KIB = 1024;
+
+describe('the largest possible status', () => {
+  for (const [kind, conditions] of Object.entries(CONDITION_MEANINGS)) {
+    const status = CRD_FILES.find((crd) => crd.kind === kind)?.schema.properties?.status;
+    if (!status) throw new Error(`${kind} has no status`);
+
+    const { history: _, ...largest } = Object(withinSums(status, fullest(status)));
+    const bytesLeft = LARGEST_STATUS_BYTES - Buffer.byteLength(JSON.stringify(largest));
+    const conditionsLeft = (status.properties?.conditions?.maxItems ?? 0) - Object.keys(conditions).length;
+
+    it(`of a ${kind} fits, with ${Math.floor(bytesLeft / KIB)} KiB left for the history`, () => {
+      expect(bytesLeft).to.be.at.least(0);
+    });
+
+    it(`of a ${kind} holds every condition, and ${conditionsLeft} more`, () => {
+      expect(conditionsLeft).to.be.at.least(0);
+    });
+  }
+});
