@@ -1,5 +1,5 @@
 import type { Cluster } from './cluster.ts';
-import { type BalanceSettings, type Plan, withoutMigrations } from './plan.ts';
+import { type BalanceSettings, type Plan, targetsOf, withoutMigrations } from './plan.ts';
 
 /**
  * Plans within `remainingDailyMigrations`. Rules, drains and relief are exempt, so they get a plan of their
@@ -20,12 +20,18 @@ export function planWithinDailyLimit(
       ? reliefOf(plan, firstOf)
       : planFor({ ...cluster, unsettledLoad: 'The load is evened out by a later plan' }, settings);
   if (exempt !== undefined && exempt.migrations.length > 0) {
-    return { ...exempt, balanced: plan.balanced && exempt.balanced };
+    const urgent = { ...exempt, balanced: plan.balanced && exempt.balanced };
+    return remaining === 0 ? withPostponed(urgent, plan) : urgent;
   }
-  return {
-    ...(remaining === 0 ? withoutMigrations(plan) : firstOf(remaining)),
-    countsTowardsDailyLimit: true,
-  };
+  const limited = remaining === 0 ? withoutMigrations(plan) : firstOf(remaining);
+  return { ...withPostponed(limited, plan), countsTowardsDailyLimit: true };
+}
+
+/** Records which guests the unlimited plan would migrate in addition. */
+function withPostponed(limited: Plan, unlimited: Plan): Plan {
+  const moved = targetsOf(limited.migrations);
+  const postponed = [...targetsOf(unlimited.migrations).keys()].filter((vmid) => !moved.has(vmid));
+  return postponed.length === 0 ? limited : { ...limited, postponed };
 }
 
 /** Returns the part of a Cslb plan that relieves overloaded nodes, which Cslb serves first. */

@@ -25,6 +25,9 @@ export interface ExplainedGuests {
   readonly guests: readonly ExplainedGuest[];
 }
 
+/** The parts of a plan that say what happens to each guest. */
+export type GuestDecisions = Pick<Plan, 'migrations' | 'skipped' | 'postponed'>;
+
 export interface ExplainedNode {
   readonly name: string;
   /** Why the node accepts no guests, as a phrase that follows its name. */
@@ -46,6 +49,7 @@ export interface ExplainedGuest {
    * A `BlockKind` (possibly one from a newer operator version), or one of these:
    *
    * - `NotNeeded`: the guest can move, but the plan does not need that or would gain nothing;
+   * - `DailyLimitReached`: the guest would migrate if `maxMigrationsPerDay` allowed it;
    * - `Stopped`: only a drain migrates stopped guests;
    * - `Planned`: the plan migrates the guest.
    */
@@ -77,7 +81,7 @@ export interface Obstacle {
  */
 export function explainGuests(
   cluster: Cluster,
-  plan: Pick<Plan, 'migrations' | 'skipped'>,
+  plan: GuestDecisions,
   settings: BalanceSettings,
 ): ExplainedGuests {
   return {
@@ -106,12 +110,13 @@ const ABSENT: Readonly<Record<AbsentNode['availability'], string>> = {
 /** Yields the guests of `explainGuests` one at a time, so that the caller can do other work in between. */
 export function* explainOneByOne(
   cluster: Cluster,
-  plan: Pick<Plan, 'migrations' | 'skipped'>,
+  plan: GuestDecisions,
   settings: BalanceSettings,
 ): Generator<ExplainedGuest, void, void> {
   const index = indexCluster(cluster, settings);
   const obstaclesOf = obstacleFinder(cluster, index, settings);
   const targets = targetsOf(plan.migrations);
+  const postponed = new Set(plan.postponed);
   const skips = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
   const all = [...cluster.guests, ...cluster.unreadable].sort((left, right) => left.vmid - right.vmid);
   for (const guest of all) {
@@ -135,7 +140,12 @@ export function* explainOneByOne(
       ...{ vmid, type, name, node, tags },
       ...(guest.memoryMaxBytes > 0 && { memory: formatBytes(guest.memoryMaxBytes) }),
       ...(kubernetesNode && { kubernetesNode: kubernetesNode.name }),
-      ...reasonOf(guest, targets.get(vmid), skips.get(vmid) ?? lateSkip(guest, index, settings)),
+      ...reasonOf(
+        guest,
+        targets.get(vmid),
+        skips.get(vmid) ?? lateSkip(guest, index, settings),
+        postponed.has(vmid),
+      ),
       ...(!template && examined(guest) === undefined && { unexamined: true }),
       rules: index.requiredRulesOf(vmid).map((rule) => rule.name),
       haRules: ha ? [...new Set(index.rulesOf(vmid).map((rule) => rule.name))] : [],
@@ -156,11 +166,18 @@ function reasonOf(
   { status }: Guest,
   target: string | undefined,
   skip: Pick<SkippedGuest, 'block' | 'reason'> | undefined,
+  isPostponed: boolean,
 ): Pick<ExplainedGuest, 'reason' | 'detail' | 'target'> {
   if (target !== undefined) return { reason: 'Planned', target };
   // `NoGain` is not reported, because the guests that have it change constantly with the load.
-  if (skip === undefined || skip.block === 'NoGain')
+  if (skip === undefined || skip.block === 'NoGain') {
+    if (isPostponed)
+      return {
+        reason: 'DailyLimitReached',
+        detail: 'its migration has to wait for the daily limit (maxMigrationsPerDay)',
+      };
     return { reason: status === 'stopped' ? 'Stopped' : 'NotNeeded' };
+  }
   // A target block names the currently best target, which changes often. The obstacles are more complete and
   // stable.
   return { reason: skip.block, ...(!isAboutTarget(skip.block) && { detail: skip.reason }) };

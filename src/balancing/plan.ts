@@ -245,6 +245,8 @@ export interface Plan {
   readonly unrelievedNodes?: readonly string[];
   /** Whether the migrations count towards `remainingDailyMigrations`. This is absent without that limit. */
   readonly countsTowardsDailyLimit?: boolean;
+  /** The VMIDs of the guests that only `remainingDailyMigrations` keeps out of this plan. */
+  readonly postponed?: readonly number[];
   /** The migrations in execution order. */
   readonly migrations: readonly PlannedMigration[];
   /** The imbalance expected after all migrations; equals `imbalance` when there are none. */

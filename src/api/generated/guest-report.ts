@@ -96,7 +96,7 @@ export interface ReportedGuest {
    */
   readonly kubernetesNode?: string;
   /**
-   * A reason as in `status.plan.blocked` of a BalancePolicy, or NotNeeded (migrating would gain nothing), Stopped (only drains move stopped guests), or Planned.
+   * A reason as in `status.plan.blocked` of a BalancePolicy, or NotNeeded (migrating would gain nothing), Stopped (only drains move stopped guests), DailyLimitReached, or Planned.
    */
   readonly reason: string;
   /**

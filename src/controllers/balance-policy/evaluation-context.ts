@@ -1,4 +1,4 @@
-import type { Plan } from '../../balancing/plan.ts';
+import type { GuestDecisions } from '../../balancing/explained-guests.ts';
 import type { MigrationContext } from '../../migrations/migration-context.ts';
 import type { MigrationMemory } from '../../migrations/migration-memory.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -34,7 +34,7 @@ export interface PolicyHost {
   /** Returns the command that approves the plan. */
   approveCommand(planId: string): string;
   /** Publishes why each guest moves or stays. */
-  reportGuests(live: LivePlan, plan: Pick<Plan, 'migrations' | 'skipped'>): void;
+  reportGuests(live: LivePlan, plan: GuestDecisions): void;
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */

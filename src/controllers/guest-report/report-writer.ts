@@ -4,8 +4,13 @@ import { API_VERSION, BALANCE_POLICY, POLICY_LABEL } from '../../api/resource.ts
 import { kindSchema } from '../../api/validation/crd-schema.ts';
 import { fitted } from '../../api/validation/fit.ts';
 import type { Cluster } from '../../balancing/cluster.ts';
-import { type ExplainedGuest, explainNodes, explainOneByOne } from '../../balancing/explained-guests.ts';
-import type { BalanceSettings, Plan } from '../../balancing/plan.ts';
+import {
+  type ExplainedGuest,
+  explainNodes,
+  explainOneByOne,
+  type GuestDecisions,
+} from '../../balancing/explained-guests.ts';
+import type { BalanceSettings } from '../../balancing/plan.ts';
 import { ApiError } from '../../kubernetes/api-error.ts';
 import type { NewKubernetesObject, ObjectMeta } from '../../kubernetes/kubernetes-object.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -27,7 +32,7 @@ export interface ReportWriter {
 
 export interface FoundGuests {
   readonly cluster: Cluster;
-  readonly plan: Pick<Plan, 'migrations' | 'skipped'>;
+  readonly plan: GuestDecisions;
   readonly settings: BalanceSettings;
 }
 

@@ -148,7 +148,7 @@ spec:
                   reason:
                     description: >-
                       A reason as in `status.plan.blocked` of a BalancePolicy, or NotNeeded (migrating would
-                      gain nothing), Stopped (only drains move stopped guests), or Planned.
+                      gain nothing), Stopped (only drains move stopped guests), DailyLimitReached, or Planned.
                     type: string
                     maxLength: 64
                   detail:

@@ -117,7 +117,7 @@ export async function evaluatePolicy(
   await storeEvaluation(cycle, found);
   memory.ended.clear();
   memory.knownApproval = proposal.approved ? planId : undefined;
-  host?.reportGuests(live, { migrations, skipped: proposal.found.skipped });
+  host?.reportGuests(live, { ...proposal.found, migrations });
   announce(cycle, proposal, before);
   const run = { planId, migrations, settings: live.settings, specDigest: specDigest(spec) };
   const { countsTowardsDailyLimit = false } = proposal.figures.plan ?? {};
