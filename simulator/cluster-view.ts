@@ -5,15 +5,20 @@ import { nodeLoad, settleLoadAverage } from './world/load.ts';
 import { type Node, uptimeSeconds } from './world/node.ts';
 import type { Task } from './world/task.ts';
 
-/** The present state of the simulated cluster. Every call first brings the cluster up to the present. */
+/**
+ * A read-only view of the simulated cluster. Every call first advances the simulation to the current time.
+ */
 export interface ClusterView {
   guests(): readonly GuestView[];
-  /** Undefined when there is no such guest. */
+  /** Returns the guest's node, or undefined if there is no such guest. */
   nodeOf(vmid: number): string | undefined;
   nodes(): readonly NodeView[];
-  /** In the order they started. */
+  /** Returns all tasks, oldest first. */
   tasks(): readonly TaskView[];
-  /** Things that never should have happened: overlapping migrations of one guest, a node out of memory. */
+  /**
+   * Returns the invariant violations so far, such as overlapping migrations of one guest or a node out of
+   * memory.
+   */
   violations(): readonly string[];
   /** Calls the listener with every new task, before the task does anything. */
   onTask(listener: (task: TaskView) => void): void;
@@ -60,13 +65,13 @@ function viewOfGuest(cluster: Cluster, guest: Guest) {
     node,
     status,
     lock,
-    /** Its state in HA's manager; undefined when HA does not manage it. */
+    /** The guest's HA state. Undefined if HA does not manage the guest. */
     haState: serviceOf(cluster, guest)?.state,
-    /** Busy share of its own CPUs. */
+    /** CPU usage, as a fraction of the guest's own CPUs. */
     cpu: (demandedCores(guest, elapsed) * granted) / guest.cpus,
-    /** As the guest sees it. */
+    /** Memory usage as seen inside the guest. */
     memoryBytes: guestMemoryBytes(guest, elapsed),
-    /** The memory it takes from its node. */
+    /** The memory that the guest uses on its node. */
     hostMemoryBytes: hostMemoryBytes(guest, elapsed),
   };
 }
@@ -78,15 +83,15 @@ function viewOfNode(cluster: Cluster, node: Node) {
   return {
     name,
     online,
-    /** Its state in HA's manager. */
+    /** The node's state in the HA manager. */
     haState,
     uptimeSeconds: online ? uptimeSeconds(node.bootTime, cluster.now()) : 0,
-    /** How often it has booted since the scenario's start. */
+    /** The number of boots since the scenario started. */
     boots,
     /** The release of the kernel that runs, such as `6.17.2-1-pve`. */
     kernel,
     cpus,
-    /** Busy share of the logical CPUs. */
+    /** CPU usage, as a fraction of the logical CPUs. */
     cpu: load.cpu,
     loadAverage,
     memoryUsedBytes: load.memoryUsedBytes,
@@ -116,7 +121,7 @@ function viewOfTask(task: Task) {
     /** Simulated time, milliseconds since the epoch. */
     startTime: startedAt,
     endTime: endedAt,
-    /** Undefined while it runs. */
+    /** Undefined while the task is running. */
     exitStatus,
     log: [...log] as readonly string[],
   };

@@ -24,7 +24,7 @@ export interface ControlParts {
   readonly accounts: Accounts;
   readonly tickets: Tickets;
   readonly faults: Faults;
-  /** Brings the cluster up to the present. */
+  /** Advances the simulation to the current time. */
   readonly settle: () => void;
   readonly setListening: (node: string, listening: boolean) => void;
 }
@@ -53,7 +53,7 @@ export function createControl(parts: ControlParts) {
   };
 }
 
-/** Looking up a node or a guest first brings the cluster up to the present. */
+/** The cluster, with node and guest lookups that first advance the simulation. */
 interface PresentCluster {
   readonly cluster: Cluster;
   readonly settle: () => void;
@@ -78,7 +78,7 @@ function createNodeControl(
       const node = nodeOf(name);
       node.installedKernels = [...node.installedKernels, release];
     },
-    /** Undefined: the majority of the nodes decides again. */
+    /** Overrides the quorum. With undefined, the nodes' votes decide again. */
     setQuorate(quorate: boolean | undefined): void {
       settle();
       cluster.forceQuorum(quorate);
@@ -87,11 +87,13 @@ function createNodeControl(
     setMaintenance(node: string, on: boolean): void {
       nodeOf(node).maintenanceMode = on;
     },
-    /** Delays every answer of the node. Other nodes stop waiting for it after 30 s and answer 596. */
+    /**
+     * Delays every response of the node. Requests forwarded by other nodes time out after 30 s with a 596.
+     */
     setSlow(node: string, delayMs: number): void {
       nodeOf(node).slowMs = delayMs;
     },
-    /** Makes its pvestatd hang: lists then show the last known figures of the node and its guests. */
+    /** Makes the node's pvestatd hang, so that lists show stale statistics for the node and its guests. */
     freezeStatistics(node: string, frozen: boolean): void {
       nodeOf(node).statisticsFrozen = frozen;
     },
@@ -103,9 +105,9 @@ function createNodeControl(
 function createGuestControl({ cluster, nodeOf, guestOf }: PresentCluster) {
   return {
     /**
-     * Makes the guest's next migration end with this exit status. `migration aborted` and `can't lock file ...` end it before
-     * it moves anything, `WARNINGS: n` after it succeeded, any other status while it copies. `reason` goes into the task's log.
-     * With `leaves` the guest does move. Only a later step fails, which leaves the guest in the state that `leaves` names.
+     * Makes the guest's next migration end with this exit status, and logs `reason` in its task. `migration
+     * aborted` and `can't lock file ...` occur before the transfer, `WARNINGS: n` after it, and any other
+     * status during it. If `leaves` is set, the guest moves and is then left in that state.
      */
     failNextMigration(
       vmid: number,
@@ -117,8 +119,8 @@ function createGuestControl({ cluster, nodeOf, guestOf }: PresentCluster) {
       cluster.plannedFailures.set(vmid, { exitStatus, reason, leaves });
     },
     /**
-     * Makes every start of a guest on the node fail, or only those of `vmid`. `reason` is the error of the start; when absent, it
-     * is that of a missing bridge. Running guests keep running.
+     * Makes guests fail to start on the node: all of them, or only `vmid`. `reason` is the error message, and
+     * defaults to a missing bridge. Running guests are not affected.
      */
     failStarts(node: string, { vmid, reason }: Partial<StartFault> = {}): void {
       const broken = nodeOf(node);
@@ -144,7 +146,7 @@ function createGuestControl({ cluster, nodeOf, guestOf }: PresentCluster) {
         backUp(cluster, task, guest, durationMs),
       ).upid;
     },
-    /** Busy cores, and bytes as the guest sees them. */
+    /** Sets a guest's load: `cpu` in busy cores, and `memory` in bytes as seen inside the guest. */
     setDemand(
       vmid: number,
       { cpu, memory }: { readonly cpu?: number | undefined; readonly memory?: number | undefined },
@@ -163,14 +165,14 @@ function createGuestControl({ cluster, nodeOf, guestOf }: PresentCluster) {
         merged.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
       );
     },
-    /** Puts the guest on another node at once and without a task, as if another client had moved it. */
+    /** Moves the guest immediately and without a task, as if another client had migrated it. */
     moveGuest(vmid: number, target: string): void {
       const guest = guestOf(vmid);
       moveGuest(cluster, guest, nodeOf(target).name);
       guest.startTime = cluster.now();
     },
     removeGuest: (vmid: number) => removeGuest(cluster, guestOf(vmid)),
-    /** Puts the guest into this state of HA. HA manages it from now on, if it did not before. */
+    /** Sets the guest's HA state, and adds the guest to HA if necessary. */
     setHaState(vmid: number, state: string): void {
       const guest = guestOf(vmid);
       if (guest.service) enter(cluster, guest.service, state);
@@ -225,20 +227,23 @@ function createClusterControl({ cluster, settle, nodeOf }: PresentCluster) {
 
 function createApiControl({ cluster, accounts, tickets, faults }: ControlParts) {
   return {
-    /** `user@realm!token` */
+    /** Revokes the token with the ID `user@realm!token`. */
     revokeToken: (id: string) => accounts.revoke(id),
     /** Makes every ticket issued so far invalid. */
     expireTickets: () => tickets.expireAll(),
     setUserEnabled: (user: string, enabled: boolean) => accounts.setEnabled(user, enabled),
     addFault: (fault: Fault) => faults.add(fault),
-    /** Cuts the connection of the next matching request instead of answering. Acts on the request unless told otherwise. */
+    /**
+     * Drops the connection of the next matching request instead of responding. By default the request is
+     * still executed.
+     */
     loseNextAnswer: (
       matches: RequestMatch,
       { afterActing = true }: { readonly afterActing?: boolean } = {},
     ) => faults.add({ matches, effect: { kind: afterActing ? 'loseAnswer' : 'loseRequest' } }),
-    /** Acts on the next matching request and never answers it. */
+    /** Executes the next matching request but never responds. */
     hangNextAnswer: (matches: RequestMatch) => faults.add({ matches, effect: { kind: 'hang' } }),
-    /** Cancels all faults of requests and failures of migrations that have not happened yet. */
+    /** Cancels all pending request faults and migration failures. */
     forgetFaults(): void {
       faults.clear();
       cluster.plannedFailures.clear();

@@ -2,7 +2,7 @@ import type { Control } from './control.ts';
 import type { Fault, FaultEffect } from './http/faults.ts';
 import type { FaultSpecification, ScenarioEvent } from './scenario/event-document.ts';
 
-/** Carries out a scenario's event. */
+/** Executes a scenario event. */
 export function applyEvent(control: Control, event: ScenarioEvent): void {
   applyToNodes(control, event);
   applyToGuests(control, event);

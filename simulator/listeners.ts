@@ -1,11 +1,13 @@
 import type { ApiServer } from './http/server.ts';
 import type { Node } from './world/node.ts';
 
-/** The ports of a cluster's nodes. A port is open while it is wanted and its node has power. */
+/**
+ * The listening ports of a cluster's nodes. A port is open while it is enabled and its node is powered on.
+ */
 export interface Listeners {
   /**
-   * Opens all ports, and resolves with them by node. The first node gets `port`, the others the ports after it. With 0 each
-   * gets any free one.
+   * Opens all ports and returns them by node name. The nodes get consecutive ports from `port`, or any free
+   * ports if it is 0.
    */
   open(port: number): Promise<ReadonlyMap<string, number>>;
   set(node: string, wanted: boolean): void;

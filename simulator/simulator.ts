@@ -21,26 +21,32 @@ import type { Cluster } from './world/cluster.ts';
 
 export interface SimulatorOptions {
   readonly scenario: ScenarioDocument;
-  /** The simulated time starts at its present and runs `scenario.speed` times faster. The system's clock when absent. */
+  /**
+   * The base clock, by default the system's. Simulated time starts at its current time and runs
+   * `scenario.speed` times faster.
+   */
   readonly clock?: Clock;
-  /** 127.0.0.1 when absent. */
+  /** The address to listen on. Defaults to 127.0.0.1. */
   readonly host?: string;
-  /** The first node's port; any free one when absent. With `listen: perNode` the others get the ports after it, or any free ones. */
+  /**
+   * The first node's port. With `listen: perNode`, the other nodes get the following ports. By default, any
+   * free ports are used.
+   */
   readonly port?: number;
-  /** Take it from an earlier simulator of the same cluster to keep its certificates. New ones are made when absent. */
+  /** The identity of an earlier simulator, to reuse its certificates. By default, new ones are generated. */
   readonly identity?: ClusterIdentity;
-  /** How long a 401 is held back, in simulated time; 3000 as in PVE when absent. */
+  /** How long a 401 is delayed, in simulated time. Defaults to 3000, as in PVE. */
   readonly unauthorizedDelayMs?: number;
   readonly logger?: Logger;
 }
 
 /** A simulated Proxmox VE cluster behind the real API's wire format. */
 export interface Simulator {
-  /** Of the first node. */
+  /** The URL of the first node. */
   readonly url: string;
   readonly host: string;
   readonly port: number;
-  /** By node name. Only the first node has one, unless the scenario has `listen: perNode`. */
+  /** The URLs by node name. Only the first node has one, unless the scenario has `listen: perNode`. */
   readonly urls: Readonly<Record<string, string>>;
   /** PEM of the cluster's root CA. */
   readonly caCertificate: string;
@@ -54,7 +60,7 @@ export interface Simulator {
   requests(): readonly RequestRecord[];
   /** Opens or closes the port of one node, or of all. The cluster keeps running behind closed ports. */
   setReachable(reachable: boolean, node?: string): Promise<void>;
-  /** Resolves when every port that `control` or an event wants open or closed is so. */
+  /** Resolves when all pending port changes from `control` or events have been applied. */
   settled(): Promise<void>;
   stop(): Promise<void>;
 }

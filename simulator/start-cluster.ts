@@ -4,7 +4,9 @@ import type { Scenario } from './scenario/scenario.ts';
 import { type Cluster, createCluster } from './world/cluster.ts';
 import { startStatistics } from './world/statistics.ts';
 
-/** A cluster that lives: whenever its timeline advances, its nodes report, HA acts and the judge looks. */
+/**
+ * Creates a cluster and starts its statistics, HA and invariant checks, which run as its timeline advances.
+ */
 export function startCluster(scenario: Scenario, start: number): Cluster {
   const cluster = createCluster(scenario, createHa(scenario), start);
   startStatistics(cluster);

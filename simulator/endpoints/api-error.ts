@@ -1,11 +1,11 @@
-/** An answer other than 200. `message` is the text of the body. Its first line is also the reason in the status line. */
+/** An error response. `message` is the body's text, and its first line is also the HTTP reason phrase. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly status: number;
   /** `Text` is plain text without a Content-Type, as in errors from below PVE's API layer. */
   readonly body: 'Json' | 'Text' | 'None';
   readonly errors: Readonly<Record<string, string>> | undefined;
-  /** How long the answer is delayed, in simulated time. */
+  /** How long the response is delayed, in simulated time. */
   readonly delayMs: number;
 
   constructor(
@@ -33,7 +33,7 @@ export function permissionError(path: string, anyOf: readonly string[]): ApiErro
   return new ApiError(403, `Permission check failed (${path}, ${anyOf.join('|')})\n`);
 }
 
-/** The answer when a method of PVE dies with `text` (docs/proxmox-api.md §3.3). */
+/** Returns the response of a PVE method that dies with `text` (docs/proxmox-api.md §3.3). */
 export function serverError(text: string): ApiError {
   return new ApiError(500, `${text}\n`);
 }

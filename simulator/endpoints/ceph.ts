@@ -88,7 +88,7 @@ function poolList(call: Call) {
   }));
 }
 
-/** The tree of ExtJS: one root, below it every node with its OSDs. */
+/** Returns the OSD tree in ExtJS format: a root that contains each node with its OSDs. */
 function osdTree(call: Call) {
   const { nodes, nameOf } = cephOf(call);
   const hosts = nodes.map(({ name, online }, index) => ({

@@ -48,7 +48,7 @@ function replication(call: Call) {
   return call.shuffle(jobs);
 }
 
-/** GET /cluster/config/nodes: the nodes of corosync.conf, with its texts. */
+/** GET /cluster/config/nodes: the nodes in corosync.conf. All values are strings. */
 function members({ cluster }: Call) {
   return [...cluster.nodes.values()].map(({ name, number, ip }) => ({
     node: name,
@@ -59,7 +59,7 @@ function members({ cluster }: Call) {
   }));
 }
 
-/** GET /cluster/config/qdevice: empty without one (docs/proxmox-api.md §14.6). */
+/** GET /cluster/config/qdevice: empty unless a QDevice is running (docs/proxmox-api.md §14.6). */
 function qdevice({ cluster }: Call) {
   if (cluster.corosync.qdevice !== 'running') return {};
   return {

@@ -63,7 +63,7 @@ function diskText(disk: DiskSpecification): string {
   return `${disk.volumeId}${media}${replicate},size=${sizeText(disk.sizeBytes)}`;
 }
 
-/** `32G`, `512M` */
+/** Formats a disk size, such as `32G` or `512M`. */
 function sizeText(bytes: number): string {
   const gib = bytes / 1024 ** 3;
   return Number.isInteger(gib) ? `${gib}G` : `${Math.ceil(bytes / MIB)}M`;
@@ -74,7 +74,7 @@ function macAddress(guest: Guest): string {
   return `BC:24:11:${digits.slice(0, 2)}:${digits.slice(2, 4)}:${digits.slice(4)}`;
 }
 
-/** That a VM shows its system. */
+/** Returns the SMBIOS system UUID of a VM. */
 export function systemUuid(vmid: number): string {
   return `5ac2fb4e-0000-4000-8000-${vmid.toString(16).padStart(12, '0')}`;
 }

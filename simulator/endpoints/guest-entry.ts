@@ -6,7 +6,10 @@ export function visibleGuests(call: Call): Guest[] {
   return [...call.cluster.guests.values()].filter((guest) => call.may(`/vms/${guest.vmid}`, 'VM.Audit'));
 }
 
-/** The guest with its last figures from pvestatd. Only its node is always up to date (docs/proxmox-api.md §4.3). */
+/**
+ * Returns a guest's list entry with its last statistics from pvestatd. Only `node` is always up to date
+ * (docs/proxmox-api.md §4.3).
+ */
 export function guestEntry(call: Call, guest: Guest) {
   const { cluster } = call;
   const identity = {
@@ -35,7 +38,7 @@ export function guestEntry(call: Call, guest: Guest) {
   };
 }
 
-// Both the node that measures and the node that answers need a release that knows this figure.
+// Both the guest's node and the responding node need a release that supports `memhost`.
 function reportsHostMemory(call: Call, node: string): boolean {
   return call.profile.features.has('pressure') && call.cluster.node(node).profile.features.has('pressure');
 }
@@ -45,7 +48,7 @@ export function diskBytes(guest: Guest): number {
   return guest.disks.find((disk) => disk.kind === 'disk')?.sizeBytes ?? 0;
 }
 
-/** 0 for VMs, because PVE cannot look into their disks. */
+/** Returns the used disk space. It is 0 for VMs, because PVE cannot see inside their disks. */
 export function usedDiskBytes(guest: Guest): number {
   return guest.type === 'lxc' && guest.status === 'running' ? Math.round(diskBytes(guest) / 5) : 0;
 }

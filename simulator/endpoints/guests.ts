@@ -39,7 +39,7 @@ function current(call: Call, type: GuestType) {
   };
 }
 
-/** The guest's present figures on its node. `full` adds what QEMU itself reports. */
+/** Returns the guest's live statistics. `full` adds the details that QEMU reports. */
 function describe(call: Call, guest: Guest, full: boolean) {
   const { granted, memoryPressure } = nodeLoad(call.cluster, call.node);
   const statistics = liveStatistics(call.cluster, guest, granted);
@@ -62,7 +62,7 @@ function describe(call: Call, guest: Guest, full: boolean) {
     template: guest.template ? 1 : undefined,
     ...lockAndTags(guest),
   };
-  // The pressure is the share of the CPU that guests want and do not get.
+  // CPU pressure is the fraction of the guests' demand that the node cannot serve.
   const pressures = pressuresOf(1 - granted, memoryPressure);
   const reportsPressure = call.profile.features.has('pressure');
   if (guest.type === 'lxc') {
@@ -101,7 +101,7 @@ function configured(guest: Guest) {
 
 const SWAP_BYTES = 512 * 1024 ** 2;
 
-/** Percentages of the time, from shares of it. */
+/** Converts fractions of stalled time to PVE's pressure fields, in percent. */
 export function pressuresOf(cpu: number, memory: number) {
   const percent = (share: number) => Math.round(share * 10_000) / 100;
   return {

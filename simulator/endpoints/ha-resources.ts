@@ -9,7 +9,10 @@ import { digestOf } from './digest.ts';
 import { NODE } from './parameters.ts';
 import { AUDIT, type Call, get, post, type Route } from './route.ts';
 
-/** The settings of a resource that are configured and that the release knows (docs/proxmox-api.md §4.11). */
+/**
+ * Returns a resource's configured settings, limited to those that the release supports (docs/proxmox-api.md
+ * §4.11).
+ */
 export function settingsOf({ profile: { features }, cluster: { ha } }: Call, resource: HaResource) {
   return {
     state: resource.state,
@@ -41,7 +44,7 @@ function list(call: Call) {
   return call.shuffle(entries.filter((each) => type === undefined || each.type === type));
 }
 
-/** The resource of a path, `vm:100` or `100`. */
+/** Returns the HA resource that the request's path names as `vm:100` or `100`. */
 function resourceOf(call: Call): HaGuest {
   const sid = call.parameters.text('sid') ?? '';
   const bare = call.cluster.guests.get(Number(sid));
@@ -50,7 +53,7 @@ function resourceOf(call: Call): HaGuest {
   throw serverError(`no such resource '${bare ? serviceId(bare) : sid}'`);
 }
 
-/** What `ha-manager migrate` and `relocate` do, without a task (§6.4). */
+/** Queues a move without starting a task, like `ha-manager migrate` and `relocate` (§6.4). */
 function move(call: Call) {
   const { cluster } = call;
   if (!cluster.quorate) throw serverError('cluster not ready - no quorum?');

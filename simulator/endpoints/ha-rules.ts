@@ -4,7 +4,7 @@ import { digestOf } from './digest.ts';
 import { TEXT } from './parameters.ts';
 import { AUDIT, type Call, get, type Route } from './route.ts';
 
-/** `pve1:2,pve3`; the priority 0 is not written. */
+/** Formats nodes with their priorities, such as `pve1:2,pve3`. Priority 0 is omitted. */
 function nodeList(nodes: ReadonlyMap<string, number>): string {
   return [...nodes].map(([node, priority]) => (priority === 0 ? node : `${node}:${priority}`)).join(',');
 }

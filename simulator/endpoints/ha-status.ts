@@ -6,7 +6,7 @@ import { digestOf } from './digest.ts';
 import { settingsOf } from './ha-resources.ts';
 import { AUDIT, type Call, get, type Route } from './route.ts';
 
-// HA's own processes report every few seconds; what they report is this old.
+// The age of the HA daemons' timestamps, which they update every few seconds.
 const REPORT_AGE_SECONDS = 3;
 
 function reportTime(cluster: Cluster, node: Node): number {
@@ -17,7 +17,10 @@ function masterOf(cluster: Cluster): Node | undefined {
   return cluster.ha.master === undefined ? undefined : cluster.node(cluster.ha.master);
 }
 
-/** GET /cluster/ha/status/manager_status: what manager and agents wrote down (docs/proxmox-api.md §4.11, §4.12). */
+/**
+ * GET /cluster/ha/status/manager_status: the raw state of the manager and the agents (docs/proxmox-api.md
+ * §4.11, §4.12).
+ */
 function managerStatus(call: Call) {
   const { cluster } = call;
   const quorum = { node: call.localNode.name, quorate: cluster.quorate ? '1' : '' };
@@ -46,7 +49,7 @@ function managerStatus(call: Call) {
   };
 }
 
-// The manager has no state of a resource that it ignores.
+// The manager keeps no state for an ignored resource.
 function isProcessed(guest: HaGuest): boolean {
   return guest.service.resource.state !== 'ignored';
 }
@@ -83,7 +86,7 @@ function isActive(cluster: Cluster, node: Node): boolean {
   );
 }
 
-/** GET /cluster/ha/status/current: the same for people to read. */
+/** GET /cluster/ha/status/current: the HA status in human-readable form. */
 function statusCurrent(call: Call) {
   const { cluster } = call;
   const quorum = {
@@ -158,7 +161,7 @@ function agentText(cluster: Cluster, node: Node): string {
   return isActive(cluster, node) ? 'active' : 'idle';
 }
 
-/** `Sat Nov 22 12:00:00 2025` */
+/** Formats a time like `Sat Nov 22 12:00:00 2025`. */
 function clockText(seconds: number): string {
   const [weekday = '', day = '', month = '', year = '', time = ''] = new Date(seconds * 1000)
     .toUTCString()

@@ -32,7 +32,10 @@ const PARAMETERS: Readonly<Record<GuestType, ParameterDeclarations>> = {
   },
 };
 
-/** POST .../migrate: what PVE checks before it starts a task, in its order (docs/proxmox-api.md §6.2, §6.3). */
+/**
+ * POST .../migrate: runs PVE's checks in the same order, then starts the task (docs/proxmox-api.md §6.2,
+ * §6.3).
+ */
 function migrate(call: Call, type: GuestType): string {
   const { cluster, parameters } = call;
   const targetName = parameters.text('target') ?? '';
@@ -65,7 +68,7 @@ export function checkLock(guest: Guest): void {
   if (guest.lock !== undefined) throw serverError(`${kindOf(guest)} is locked (${guest.lock})`);
 }
 
-// Only root@pam itself, logged in with a ticket; a token of it is not root@pam (§2.2).
+// These options require a root@pam ticket. An API token of root@pam is not enough (§2.2).
 function checkRootOnly(call: Call): void {
   if (call.caller.id === 'root@pam') return;
   const { parameters } = call;
@@ -75,7 +78,10 @@ function checkRootOnly(call: Call): void {
   if (used !== undefined) throw parameterError({ [used]: 'Only root may use this option.' });
 }
 
-/** Undefined: the disks stay on the storages they are on. */
+/**
+ * Checks the privileges for the target storage and returns it. Returns undefined if the disks keep their
+ * storages.
+ */
 function checkTargetStorage(call: Call, name: string): string | undefined {
   const storage = call.parameters.text(name);
   if (storage === undefined || storage === '1') return undefined;
@@ -119,7 +125,8 @@ function checkContainer(call: Call, guest: Guest): void {
 }
 
 /**
- * The requested limit holds up to the datacenter's limit. Only a caller with more privileges may exceed that (§6.2).
+ * Returns the requested bandwidth limit, capped at the datacenter's limit unless the caller is privileged to
+ * exceed it (§6.2).
  */
 function bandwidthLimit(call: Call, guest: Guest): number {
   const configured = call.cluster.options.migrationLimit();

@@ -15,7 +15,10 @@ function subscription(call: Call) {
   };
 }
 
-/** GET /nodes/{node}/replication: the state of the jobs of the node's guests. Every simulated sync succeeds at once. */
+/**
+ * GET /nodes/{node}/replication: the replication status of the node's guests. Every simulated sync succeeds
+ * immediately.
+ */
 function replication(call: Call) {
   const guest = call.parameters.number('guest');
   return jobs(call).filter(

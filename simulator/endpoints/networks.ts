@@ -5,7 +5,10 @@ import { AUDIT_NODE, type Call, get, type Route } from './route.ts';
 
 const TYPES = 'bridge,bond,eth,alias,vlan,OVSBridge,any_bridge,any_local_bridge,vnet'.split(',');
 
-/** GET /nodes/{node}/network: a bridge or VNet only for who may use or audit it (docs/proxmox-api.md §4.14). */
+/**
+ * GET /nodes/{node}/network: the bridges and VNets that the caller may use or audit (docs/proxmox-api.md
+ * §4.14).
+ */
 function list(call: Call) {
   const type = call.parameters.text('type') ?? 'bridge';
   const wanted = call.cluster
@@ -39,21 +42,23 @@ function allVnets({ cluster }: Call) {
     .map((network) => ({ vnet: network.name, type: 'vnet', zone: zoneOf(network) }));
 }
 
-/** GET /cluster/sdn/vnets: only those that the caller may audit. */
+/** GET /cluster/sdn/vnets: the VNets that the caller may audit. */
 function vnets(call: Call) {
   return allVnets(call).filter(({ zone, vnet }) =>
     call.may(`/sdn/zones/${zone}/${vnet}`, 'SDN.Audit', 'SDN.Allocate'),
   );
 }
 
-/** GET /cluster/sdn/zones: only those that the caller may audit. */
+/** GET /cluster/sdn/zones: the zones that the caller may audit. */
 function zones(call: Call) {
   return [...new Set(allVnets(call).map(({ zone }) => zone))]
     .filter((zone) => call.may(`/sdn/zones/${zone}`, 'SDN.Audit', 'SDN.Allocate'))
     .map((zone) => ({ zone, type: zone === 'isolated' ? 'simple' : 'vxlan' }));
 }
 
-/** GET /nodes/{node}/network/{iface}: one of the node's own, for who may audit the node. The SDN's are not among them. */
+/**
+ * GET /nodes/{node}/network/{iface}: one local interface, never an SDN VNet. Requires Sys.Audit on the node.
+ */
 function one(call: Call) {
   const name = call.parameters.text('iface');
   const network = call.cluster.networksOn(call.node.name).find((each) => each.name === name);

@@ -2,10 +2,13 @@ import type { Cluster } from '../world/cluster.ts';
 import { type Node, ROOT_DISK_BYTES } from '../world/node.ts';
 import type { Call } from './route.ts';
 
-/** The cluster forgets figures of pvestatd that are older than this (docs/proxmox-api.md §4.3). */
+/** The age at which the cluster discards statistics from pvestatd (docs/proxmox-api.md §4.3). */
 const EXPIRY_MS = 300_000;
 
-/** A node's entry in /nodes and /cluster/resources. Its figures are from pvestatd's last round and need Sys.Audit. */
+/**
+ * Returns a node's entry in /nodes and /cluster/resources. Its statistics come from pvestatd's last update
+ * and require Sys.Audit.
+ */
 export function nodeEntry(call: Call, node: Node): Readonly<Record<string, unknown>> {
   const { cluster } = call;
   const identity = { id: `node/${node.name}`, node: node.name, type: 'node' };
@@ -28,7 +31,7 @@ export function nodeEntry(call: Call, node: Node): Readonly<Record<string, unkno
   };
 }
 
-/** Whether the cluster still has the node's last figures about itself and its guests. */
+/** Whether the cluster has unexpired statistics for the node and its guests. */
 export function hasStatistics(cluster: Cluster, node: Node): boolean {
   return node.statistics !== undefined && cluster.now() - node.statistics.time <= EXPIRY_MS;
 }

@@ -93,12 +93,12 @@ function describe(filename: string, pem: string) {
   };
 }
 
-/** `/CN=x/O=y` */
+/** Formats a distinguished name as `/CN=x/O=y`. */
 function oneLine(name: string): string {
   return `/${name.split('\n').join('/')}`;
 }
 
-/** GET /nodes/{node}/capabilities/qemu/machines: each type in every version that a VM may have there. */
+/** GET /nodes/{node}/capabilities/qemu/machines: the machine types and versions that the node supports. */
 function machines(call: Call) {
   return machineVersions(call.node.profile).flatMap((version) =>
     ['i440fx', 'q35'].map((type) => ({ id: `pc-${type}-${version}`, type, version })),

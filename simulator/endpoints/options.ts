@@ -1,10 +1,11 @@
 import { isList } from '../scenario/values.ts';
 import { type Call, get, type Route } from './route.ts';
 
-// Parts of options are text, even when they look like numbers. Only these are numbers (docs/proxmox-api.md §4.13).
+// The only sub-options that PVE returns as numbers. Other numeric values are strings (docs/proxmox-api.md
+// §4.13).
 const FLAGS = ['ha-rebalance-on-start', 'ha-auto-rebalance', 'case-sensitive'];
 const LISTS = ['registered-tags', 'user-allow-list'];
-// Everybody may see these.
+// The options that are visible without Sys.Audit.
 const PUBLIC = ['console', 'tag-style', 'allowed-tags'];
 
 function options(call: Call) {

@@ -19,7 +19,7 @@ function versions({ node }: Call) {
       ...installed('pve-manager', profile.version, 'Proxmox Virtual Environment Management Tools'),
       ManagerVersion: `${profile.version}/${profile.repositoryId}`,
     },
-    // Its name begins like a kernel's, so it is listed twice.
+    // PVE lists this package twice, because its name starts like a kernel's.
     installed('proxmox-kernel-helper', `${major}.0.4`, 'Function for various kernel maintenance tasks.'),
     ...kernels,
     installed('proxmox-kernel-helper', `${major}.0.4`, 'Function for various kernel maintenance tasks.'),

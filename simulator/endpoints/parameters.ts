@@ -6,7 +6,7 @@ export type Parameter = {
   readonly optional?: boolean;
   /** Only releases with this feature know the parameter. */
   readonly feature?: Feature;
-  /** Another parameter that the request must then have too. */
+  /** Another parameter that is required if this one is given. */
   readonly requires?: string;
 } & (
   | { readonly type: 'string'; readonly format?: 'node' | 'cidr'; readonly values?: readonly string[] }
@@ -30,7 +30,7 @@ export interface Parameters {
 
 export const NODE: Parameter = { type: 'string', format: 'node' };
 export const VMID: Parameter = { type: 'integer', format: 'vmid', minimum: 100, maximum: 999_999_999 };
-/** Optional ones. */
+/** Declarations for common optional parameters. */
 export const TEXT: Parameter = { type: 'string', optional: true };
 export const FLAG: Parameter = { type: 'boolean', optional: true };
 export const COUNT: Parameter = { type: 'integer', minimum: 0, optional: true };

@@ -18,7 +18,7 @@ function list(call: Call) {
   return call.shuffle(visible.map(describe));
 }
 
-/** GET /pools/{poolid}: the older form, which does not know pools inside other pools. */
+/** GET /pools/{poolid}: the older form, which does not support nested pools. */
 function read(call: Call) {
   const pool = poolOf(call, call.parameters.text('poolid') ?? '');
   return { comment: pool.comment, members: members(call, pool) };
@@ -53,7 +53,7 @@ function members(call: Call, pool: PoolSpecification) {
   return [...guests, ...storages].filter((entry) => type === undefined || entry.type === type);
 }
 
-/** POST /pools: only one of two who create the same pool succeeds. */
+/** POST /pools: fails if the pool exists, so only one of two concurrent callers succeeds. */
 function create({ parameters, cluster: { pools } }: Call) {
   const name = parameters.text('poolid') ?? '';
   if (pools.has(name)) throw serverError(`create pool failed: pool '${name}' already exists`);

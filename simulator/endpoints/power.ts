@@ -15,14 +15,17 @@ import { type Call, post, type Route } from './route.ts';
 const QUEUE_MS = 1_000;
 const DEFAULT_TIMEOUT_SECONDS = 60;
 
-/** POST /nodes/{node}/status: no task tells of it (docs/proxmox-api.md §14.1). */
+/**
+ * POST /nodes/{node}/status: reboots or shuts down the node without returning a task (docs/proxmox-api.md
+ * §14.1).
+ */
 function commandNode({ cluster, node, parameters }: Call): null {
   judgePowerCommand(cluster, node);
   startPowerCycle(cluster, node, parameters.text('command') === 'reboot' ? 'reboot' : 'shutdown');
   return null;
 }
 
-/** POST /nodes/{node}/startall. Guests of HA, which it would ask HA to start, are left out here. */
+/** POST /nodes/{node}/startall. The simulator skips HA guests, whereas PVE would ask HA to start them. */
 function startAll(call: Call): string {
   const { cluster, node, caller, parameters } = call;
   const vms = parameters.text('vms');
@@ -66,7 +69,7 @@ function shutDown(call: Call, type: GuestType): string {
   return requestStop(cluster, guest, { timeoutMs: seconds * 1000, force }, caller.id).upid;
 }
 
-/** The task only changes what is wanted of the guest. HA's manager and agent act on it in their own rounds. */
+/** Starts a task that only sets the guest's requested HA state. The HA manager and agent act on it later. */
 function askHa({ cluster, node, caller }: Call, guest: Guest, what: 'start' | 'stop'): string {
   const { vmid, service } = guest;
   return cluster.tasks.start(

@@ -9,7 +9,10 @@ import { checkLock, checkQuorum } from './migrate.ts';
 import { NODE } from './parameters.ts';
 import { type Call, get, type Route } from './route.ts';
 
-/** GET .../qemu/{vmid}/migrate: keys with underscores, allowed nodes as empty objects (docs/proxmox-api.md §6.1). */
+/**
+ * GET .../qemu/{vmid}/migrate. Keys use underscores, and `not_allowed_nodes` has an empty object for each
+ * allowed node (docs/proxmox-api.md §6.1).
+ */
 function vmPreconditions(call: Call) {
   const { cluster } = call;
   checkQuorum(call);
@@ -45,7 +48,7 @@ function vmPreconditions(call: Call) {
   };
 }
 
-/** GET .../lxc/{vmid}/migrate: keys with dashes, storage not looked at (§6.3). */
+/** GET .../lxc/{vmid}/migrate. Keys use dashes, and storage is not checked (§6.3). */
 function containerPreconditions(call: Call) {
   checkQuorum(call);
   const guest = guestOf(call, 'lxc');
@@ -61,7 +64,7 @@ function containerPreconditions(call: Call) {
   };
 }
 
-// All but its own; those that are off as well.
+// Returns all nodes except the guest's own, including offline ones.
 function otherNodes(call: Call): string[] {
   return call.shuffle([...call.cluster.nodes.keys()].filter((name) => name !== call.node.name));
 }

@@ -31,7 +31,7 @@ function guests(call: Call) {
   });
 }
 
-/** Each pool with the sums of its guests' figures. */
+/** Returns each pool with the totals of its guests' statistics. */
 function pools(call: Call) {
   const byPool = Map.groupBy(call.cluster.guests.values(), (guest) => guest.pool);
   return [...call.cluster.pools.values()]
@@ -92,7 +92,7 @@ export function storageEntry(cluster: Cluster, node: Node, storage: StorageSpeci
   };
 }
 
-/** Every node has this one zone. Before 9.1 it is an `sdn` entry. */
+/** Returns each node's `localnetwork` zone. Before PVE 9.1 it is an `sdn` entry. */
 function networks(call: Call) {
   if (!call.may('/sdn/zones/localnetwork', 'SDN.Audit')) return [];
   return [...call.cluster.nodes.values()]

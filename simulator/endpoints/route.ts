@@ -11,22 +11,34 @@ import { NODE, type Parameter, type ParameterDeclarations, type Parameters, VMID
 /** One endpoint. */
 export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  /** Below `/api2/json`, with `{name}` for path parameters; `{node}` is the node that answers. */
+  /** The path below `/api2/json`, with `{name}` for path parameters. */
   readonly path: string;
   readonly parameters: ParameterDeclarations;
-  /** Only releases with this feature have the endpoint. Others answer 501. */
+  /** Only releases with this feature have the endpoint. Others return 501. */
   readonly feature?: Feature;
-  /** Checked first, with path parameters in place of `{name}`. Undefined: `handle` leaves out what the user may not see. */
+  /**
+   * The permission to check first, with path parameters substituted for `{name}`. If unset, `handle` does its
+   * own checks or filtering.
+   */
   readonly permission?: { readonly path: string; readonly anyOf: readonly string[] };
-  /** The node in the path answers. The request fails when that node is not reachable (docs/proxmox-api.md §1.12, §1.15). */
+  /**
+   * Whether the request is forwarded to the node in the path, and so fails if that node is unreachable
+   * (docs/proxmox-api.md §1.12, §1.15).
+   */
   readonly forwarded: boolean;
-  /** Returns the `data` of the answer, `Paged` or `Delayed`. JSON leaves out fields that are undefined. Throws `ApiError`. */
+  /**
+   * Returns the response's `data`, a `Paged` or a `Delayed`. Undefined fields are omitted from the JSON.
+   * Throws `ApiError`.
+   */
   handle(call: Call): unknown;
 }
 
 type RouteOptions = Partial<Pick<Route, 'parameters' | 'feature' | 'permission' | 'forwarded'>>;
 
-/** The parameters in the path need no declaration. The node in it answers, unless `forwarded` says otherwise. */
+/**
+ * Returns a route builder for an HTTP method. Path parameters are declared automatically, and paths below
+ * `/nodes/{node}` are forwarded by default.
+ */
 function routesOf(method: Route['method']) {
   return (path: string, handle: Route['handle'], { parameters, ...options }: RouteOptions = {}): Route => {
     const inPath = Array.from(path.matchAll(/\{(\w+)\}/g), ([, name = '']) => [name, kindOf(name)] as const);
@@ -45,11 +57,11 @@ export const post = routesOf('POST');
 export const put = routesOf('PUT');
 export const remove = routesOf('DELETE');
 
-/** Who may read the cluster's state. */
+/** The permission to read the cluster's state. */
 export const AUDIT = { path: '/', anyOf: ['Sys.Audit'] };
-/** Who may read the node's. */
+/** The permission to read a node's state. */
 export const AUDIT_NODE = { path: '/nodes/{node}', anyOf: ['Sys.Audit'] };
-/** Who may read the guest's. */
+/** The permission to read a guest's state. */
 export const AUDIT_GUEST = { path: '/vms/{vmid}', anyOf: ['VM.Audit'] };
 
 export interface Call {
@@ -58,13 +70,13 @@ export interface Call {
   readonly accounts: Accounts;
   readonly userConfig: UserConfig;
   readonly tickets: Tickets;
-  /** The release of the node that answers. */
+  /** The release of the node that handles the request. */
   readonly profile: Profile;
   readonly caller: Caller;
   readonly parameters: Parameters;
   /** The node whose server received the request. */
   readonly localNode: Node;
-  /** The node that answers: the one in the path for forwarded routes, otherwise `localNode`. */
+  /** The node that handles the request: the one in the path for forwarded routes, otherwise `localNode`. */
   readonly node: Node;
   readonly certificates: CertificateInformation;
   /** Puts a list into random order, because PVE's lists have no order either. */
@@ -86,7 +98,7 @@ export function isPaged(value: unknown): value is Paged {
   return typeof value === 'object' && value !== null && 'page' in value && 'total' in value;
 }
 
-/** An answer that arrives late, in simulated time, although the work is already done. */
+/** A response that is delayed in simulated time, although the request has been executed. */
 export interface Delayed {
   readonly delayMs: number;
   readonly data: unknown;

@@ -24,7 +24,7 @@ import { storageRoutes } from './storages.ts';
 import { taskRoutes } from './tasks.ts';
 import { userRoutes } from './users.ts';
 
-/** All simulated endpoints. Every other path answers 501. */
+/** All simulated endpoints. Every other path returns 501. */
 export const routes: readonly Route[] = [
   ...accessRoutes,
   ...userRoutes,

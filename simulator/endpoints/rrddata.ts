@@ -9,7 +9,10 @@ import { AUDIT_GUEST, AUDIT_NODE, type Call, get, type Route } from './route.ts'
 const MINUTE = 60;
 const HOUR = 60 * MINUTE;
 
-/** Seconds between two rows, and the number of rows (docs/proxmox-api.md §4.9). 9.x keeps finer figures than 8.4. */
+/**
+ * The step in seconds and the row count of each timeframe (docs/proxmox-api.md §4.9). PVE 9 has a finer
+ * resolution than 8.4.
+ */
 const FRAMES_9: Readonly<Record<string, readonly [number, number]>> = {
   hour: [MINUTE, 60],
   day: [MINUTE, 24 * 60],
@@ -36,8 +39,8 @@ function times(call: Call): number[] {
 }
 
 /**
- * Each row has the sample of the minute before it. Rows without a sample have only their time. Until the simulation began, a node that was
- * up had the load of its first sample.
+ * Returns a node's RRD rows. Each uses the previous minute's sample, or has only a time if there is none.
+ * Rows between the node's boot and the start of the simulation repeat the first sample.
  */
 function ofNode(call: Call) {
   const node = call.cluster.nodes.get(call.parameters.text('node') ?? '');

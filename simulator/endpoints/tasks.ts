@@ -38,7 +38,7 @@ function seesInCluster(call: Call, task: Task): boolean {
   );
 }
 
-/** A token sees its own tasks, a user also those of its tokens (§7.6). */
+/** Whether the caller owns the task. A user also owns the tasks of their tokens (§7.6). */
 function owns(call: Call, task: Task): boolean {
   return (
     task.user === call.caller.id ||
@@ -89,7 +89,7 @@ function outcomeOf(task: Task): string {
   return task.exitStatus.startsWith('WARNINGS:') ? 'warning' : 'error';
 }
 
-/** The task a path names; throws the 400 or 403 that PVE gives (§7.2). */
+/** Returns the task in the request's path. Throws the same 400 or 403 as PVE (§7.2). */
 function taskOf(call: Call, privilege: string): Task {
   const text = call.parameters.text('upid') ?? '';
   const parsed = parseUpid(text);

@@ -2,17 +2,17 @@ import type { MappingSpecification } from '../scenario/document.ts';
 import type { Cluster } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
 
-/** The devices of its node that a VM's configuration uses (docs/proxmox-api.md §6.1). */
+/** The host devices that a VM's configuration uses (docs/proxmox-api.md §6.1). */
 export interface LocalDevices {
-  /** Configuration keys or names of devices that keep the VM where it is. */
+  /** The configuration keys or names of devices that prevent a migration. */
   readonly blocking: readonly string[];
-  /** By configuration key. */
+  /** The resource mappings in use, by configuration key. */
   readonly mapped: ReadonlyMap<string, MappingSpecification>;
 }
 
 const PASSED_THROUGH = /^(usb|hostpci|serial|parallel|virtiofs)\d+$/;
 
-/** `running`: a VM that is off can move with mapped devices. */
+/** Returns a VM's host devices. Mapped devices do not block the migration of a stopped VM. */
 export function localDevices(cluster: Cluster, guest: Guest, running: boolean): LocalDevices {
   const blocking: string[] = [];
   const mapped = new Map<string, MappingSpecification>();

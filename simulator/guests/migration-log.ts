@@ -4,13 +4,13 @@ import { type Task, TaskFailure } from '../world/task.ts';
 /** Writes a migration task's log as PVE does, each line with the node's wall clock in front (docs/proxmox-api.md §6.6). */
 export interface MigrationLog {
   line(text: string): void;
-  /** A check refused the migration before it began. */
+  /** Logs that a check rejected the migration before it started. */
   aborted(reason: string): TaskFailure;
-  /** The migration broke off before the guest had moved. `cleanup` says what PVE does then. */
+  /** Logs a failure before the guest has moved. `cleanup` lists the log lines of PVE's cleanup. */
   brokenOff(reason: string, cleanup?: readonly string[]): TaskFailure;
-  /** The live phase of a VM failed, which goes on running where it was. */
+  /** Logs a failure in the live phase. The VM keeps running on the source. */
   liveFailure(reason: string): TaskFailure;
-  /** The guest has moved, and something that follows went wrong. */
+  /** Logs a failure after the guest has moved. */
   problems(reason: string, leavesLock?: boolean): TaskFailure;
   warn(text: string): void;
   finished(): void;
@@ -53,7 +53,7 @@ export function createMigrationLog(cluster: Cluster, task: Task): MigrationLog {
   return log;
 }
 
-/** `2025-11-22 11:59:18`; simulated nodes are in UTC. */
+/** Formats a time like `2025-11-22 11:59:18`. Simulated nodes use UTC. */
 function timestamp(time: number): string {
   return new Date(time).toISOString().slice(0, 19).replace('T', ' ');
 }
@@ -65,7 +65,7 @@ function formatDuration(milliseconds: number): string {
     .join(':');
 }
 
-/** `16.0 GiB`, as QEMU's progress lines have it. */
+/** Formats a size as in QEMU's progress lines, such as `16.0 GiB`. */
 export function formatSize(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   let value = bytes;

@@ -9,21 +9,21 @@ import type { MigrationLog } from './migration-log.ts';
 
 export interface MigrationOptions {
   readonly withLocalDisks: boolean;
-  /** Undefined: the storages the disks are on now. */
+  /** The storage to copy local disks to. If undefined, each disk keeps its storage. */
   readonly targetStorage?: string | undefined;
-  /** Bytes a second, 0 for none. */
+  /** The limit in bytes per second, or 0 for no limit. */
   readonly bandwidthLimit: number;
-  /** Containers: stop, move and start them. */
+  /** Whether a running container is stopped, moved and started again. */
   readonly restart: boolean;
-  /** Containers: how long the shutdown may take. */
+  /** How long a container's shutdown may take. */
   readonly shutdownTimeoutMs: number;
-  /** VMs: the firewall's connections go along. PVE checks only the source for support of this. */
+  /** Whether a VM's conntrack state is migrated too. PVE checks only that the source supports it. */
   readonly withConntrackState?: boolean;
-  /** Only root@pam and HA. */
+  /** Allows a stopped VM with local devices to migrate. Only root@pam and HA may set it. */
   readonly force?: boolean;
 }
 
-/** A guest that is to go to another node. */
+/** A request to migrate a guest. */
 export interface Migration {
   readonly cluster: Cluster;
   readonly guest: Guest;
@@ -31,7 +31,7 @@ export interface Migration {
   readonly options: MigrationOptions;
 }
 
-/** What the parts of the worker that moves a guest share. */
+/** The context shared by the phases of a migration task. */
 export interface MigrationWork extends Migration {
   readonly task: Task;
   readonly log: MigrationLog;
@@ -46,7 +46,7 @@ export function runningMigrations(cluster: Cluster, vmid: number): readonly Task
   return cluster.tasks.running().filter((task) => task.migration?.vmid === vmid);
 }
 
-/** One migration of a guest at a time: the second waits for the first one's lock file and gives up after 10 s. */
+/** Waits for the guest's migration lock file, and fails after 10 s. */
 export function* takeMigrationLock({ cluster, task, guest }: MigrationWork): Process {
   const earlier = () =>
     runningMigrations(cluster, guest.vmid).some(
@@ -63,13 +63,13 @@ export function* takeMigrationLock({ cluster, task, guest }: MigrationWork): Pro
   }
 }
 
-/** Fails the way ssh does when the target is not there. */
+/** Simulates the SSH connection to the target, which fails if the target is offline. */
 export function* connect({ cluster, log, target }: MigrationWork): Process {
   yield delay(cluster.timeline, target.online ? CONNECT_MS : CONNECT_TIMEOUT_MS);
   if (!target.online) throw log.aborted("Can't connect to destination address using public key");
 }
 
-/** Makes the task fail here if its failure was planned and belongs to this part of a migration. */
+/** Throws the guest's injected failure if it belongs to this phase of the migration. */
 export function failAsPlanned(
   { cluster, log, guest }: MigrationWork,
   part: 'preparation' | 'transfer' | 'end',
@@ -80,7 +80,7 @@ export function failAsPlanned(
   const { exitStatus, reason, leaves } = planned;
   if (part === 'end') {
     if (leaves === 'paused' || leaves === 'stopped') setStatus(cluster, guest, leaves);
-    // PVE does not look whether the guest still runs.
+    // PVE does not check whether the guest is still running.
     if (exitStatus === 'OK') return;
     throw failureAtEnd(log, guest, planned);
   }
@@ -112,8 +112,8 @@ function failureAtEnd(
 }
 
 /**
- * A thin pool accepts disks without having room for them. Once it is full, every guest on it fails, so this must
- * never happen.
+ * Fails the migration and records a violation if it overfills a storage. A thin pool accepts disks beyond its
+ * capacity, and every guest on it fails once it is full.
  */
 export function failWhenFull(
   { cluster, log, guest, target }: MigrationWork,
@@ -125,7 +125,7 @@ export function failWhenFull(
   throw log.brokenOff(`storage migration to storage '${storage}' failed - No space left on device`, cleanup);
 }
 
-/** Moves bytes over the migration network, as fast as links and limits let it. */
+/** Transfers bytes over the migration network, as fast as the links and the bandwidth limit allow. */
 export function* transferBytes({ cluster, guest, target, options }: MigrationWork, bytes: number): Process {
   if (bytes === 0) return;
   const limit = options.bandwidthLimit;
@@ -137,7 +137,10 @@ export function* transferBytes({ cluster, guest, target, options }: MigrationWor
   }
 }
 
-/** Killed processes and crashed nodes leave the lock behind; everything that ends in order removes it. */
+/**
+ * Whether a task that fails with this error removes the guest's lock. A killed process or a crashed node
+ * leaves the lock behind.
+ */
 export function removesLock(error: unknown): boolean {
   return !(error instanceof TaskFailure && (error.silent || error.leavesLock));
 }

@@ -4,7 +4,7 @@ import type { Guest } from '../world/guest.ts';
 import { hasMemoryFor } from '../world/load.ts';
 import type { Node } from '../world/node.ts';
 
-/** The messages of `qm start` when the node lacks hardware that the VM's configuration needs; undefined when it has all. */
+/** Returns the errors of `qm start` if the node lacks hardware that the VM needs, or else undefined. */
 export function missingHardware(cluster: Cluster, guest: Guest, node: Node): readonly string[] | undefined {
   const { config } = guest;
   if (vcpusOf(guest) > node.cpus) return [`MAX ${node.cpus} vcpus allowed per VM on this node`];
@@ -29,12 +29,12 @@ export function missingHardware(cluster: Cluster, guest: Guest, node: Node): rea
   return hasMemoryFor(cluster, node, full) ? undefined : ['hugepage allocation failed'];
 }
 
-/** Includes CPUs that are plugged in later. */
+/** Returns the VM's maximum number of vCPUs, including hot-pluggable ones. */
 function vcpusOf({ config, cpus }: Guest): number {
   return Number(config.sockets ?? 1) * Number(config.cores ?? cpus);
 }
 
-/** QEMU uses these settings only with `numa`. */
+/** Returns the host NUMA nodes that the VM is bound to. QEMU uses the binding only if `numa` is enabled. */
 function hostNumaNodes({ config }: Guest): readonly number[] {
   if (!Number(config.numa ?? 0)) return [];
   return Object.entries(config).flatMap(([key, value]) => {
@@ -43,7 +43,7 @@ function hostNumaNodes({ config }: Guest): readonly number[] {
   });
 }
 
-/** The first and last CPUs of the ranges to which its process is bound. */
+/** Returns the first and last CPU of each range in the VM's `affinity`. */
 function pinnedCpus({ config }: Guest): readonly number[] | undefined {
   return config.affinity === undefined ? undefined : String(config.affinity).split(/[,-]/).map(Number);
 }
@@ -54,7 +54,7 @@ function networksOf({ config }: Guest): readonly string[] {
   return [...new Set(devices.flatMap(([, value]) => /(?:^|,)bridge=([^,]+)/.exec(String(value))?.[1] ?? []))];
 }
 
-/** The error of `pve-bridge` when the node lacks one of the guest's networks; undefined when it has all. */
+/** Returns the error of `pve-bridge` if the node lacks one of the guest's networks, or else undefined. */
 export function networkFault(cluster: Cluster, guest: Guest, node: string): string | undefined {
   const there = cluster.networksOn(node);
   const missing = networksOf(guest).find((name) => there.every((network) => network.name !== name));

@@ -14,7 +14,10 @@ export type StartFailure = readonly string[];
 
 const START_MS = 3_000;
 
-/** `qmstart` and `vzstart`, as the API starts them: refuses what runs or is locked (docs/proxmox-api.md §14.3). */
+/**
+ * Starts a `qmstart` or `vzstart` task, which fails if the guest is running or locked (docs/proxmox-api.md
+ * §14.3).
+ */
 export function requestStart(cluster: Cluster, guest: Guest, user: string): Task {
   const node = cluster.node(guest.node);
   const type = guest.type === 'qemu' ? 'qmstart' : 'vzstart';
@@ -28,7 +31,7 @@ export function requestStart(cluster: Cluster, guest: Guest, user: string): Task
   });
 }
 
-/** The work of such a task: starts the guest on its node. */
+/** The body of a start task, which starts the guest on its node. */
 export function* runStartTask(cluster: Cluster, task: Task, guest: Guest): Process {
   yield delay(cluster.timeline, START_MS);
   const failure = startGuest(cluster, guest);
@@ -60,7 +63,10 @@ export function takeOver(cluster: Cluster, guest: Guest, node: string): void {
   moveGuest(cluster, guest, node);
 }
 
-/** The error if a guest that was taken from a dead node finds a device missing or in use. A mapping has one per node. */
+/**
+ * Returns an error if a guest recovered from a dead node needs a device that is missing or in use. A mapping
+ * has one device per node.
+ */
 function missingDevice(cluster: Cluster, guest: Guest): string | undefined {
   if (guest.takenFrom === undefined || guest.takenFrom.node === guest.node) return undefined;
   const devices = localDevices(cluster, guest, false);

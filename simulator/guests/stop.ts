@@ -43,12 +43,12 @@ function* stop(cluster: Cluster, task: Task, guest: Guest, { timeoutMs, force }:
   setStatus(cluster, guest, 'stopped');
 }
 
-/** Asks a guest to stop, and waits for it at most this long. */
+/** Asks a guest to shut down, and waits for at most `timeoutMs`. */
 export function* shutDown(cluster: Cluster, guest: Guest, timeoutMs: number): Process {
   const stopped = () => setStatus(cluster, guest, 'stopped');
   if (guest.shutdownMs > timeoutMs) {
     yield delay(cluster.timeline, timeoutMs);
-    // The request stays in force: the guest stops when it is ready, and stays stopped.
+    // The timeout does not cancel the shutdown: the guest stops later and stays stopped.
     cluster.timeline.after(guest.shutdownMs - timeoutMs, stopped);
     return;
   }

@@ -5,7 +5,10 @@ import { localDisks, missingVolume, unavailableStorages, volumeFault } from './v
 // Storages that can send a volume together with its snapshots.
 const SENDS_SNAPSHOTS = ['zfspool', 'dir', 'nfs', 'btrfs'];
 
-/** The checks of `qmigrate` before it moves anything. Throws the end of the task (docs/proxmox-api.md §6.6). */
+/**
+ * Runs the checks of `qmigrate` before the transfer. Throws a `TaskFailure` if one fails (docs/proxmox-api.md
+ * §6.6).
+ */
 export function checkVm(work: MigrationWork): void {
   const { cluster, guest, target, options, log } = work;
   const running = guest.status !== 'stopped';

@@ -86,7 +86,7 @@ function* moveLive(work: MigrationWork, diskBytes: number): Process {
     yield delay(cluster.timeline, START_TUNNEL_MS);
     log.line(`migration downtime limit: ${initialLimitMs(guest)} ms`);
     log.line(`starting online/live migration on unix:/run/qemu-server/${guest.vmid}.migrate`);
-    // From here on, a process that should end needs more time to clean up than it gets.
+    // From here on, an interrupted task is killed before it can clean up.
     task.slowToEnd = true;
     if (transfer.completed) failAsPlanned(work, 'transfer');
     while (!transfer.completed) {
@@ -139,7 +139,10 @@ function failWithoutTarget({ target, log }: MigrationWork): void {
   throw log.liveFailure('aborting');
 }
 
-/** Why the VM's process cannot start on the target. PVE checks none of this before (§6.2, §6.6). */
+/**
+ * Returns why the VM cannot start on the target, if it cannot. PVE checks none of this in advance (§6.2,
+ * §6.6).
+ */
 function failureOnTarget(cluster: Cluster, guest: Guest, target: Node): StartFailure | undefined {
   const source = cluster.node(guest.node);
   if (!runsMachine(target, guest.machine)) {

@@ -6,7 +6,7 @@ export function isShared(cluster: Cluster, storage: string): boolean {
   return cluster.scenario.storages.find((each) => each.name === storage)?.shared ?? false;
 }
 
-/** The guest's disks that are on storage of one node only. */
+/** Returns the guest's disks that are not on shared storage. */
 export function localDisks(cluster: Cluster, guest: Guest): readonly DiskSpecification[] {
   return guest.disks.filter((disk) => !isShared(cluster, disk.storage));
 }
@@ -17,7 +17,7 @@ function ownerOf({ volumeId }: DiskSpecification): number {
   return Number(/[/:-](?:vm|base|subvol|basevol)-(\d+)-/.exec(name)?.[1] ?? 0);
 }
 
-/** Why PVE refuses to copy the guest's disk to another node, running or not; undefined when it does not refuse. */
+/** Returns why PVE cannot copy this disk even for a stopped guest, or undefined if it can. */
 export function volumeFault(guest: Guest, disk: DiskSpecification): string | undefined {
   if (disk.kind === 'cdrom' || disk.kind === 'cloudinit') return undefined;
   const owner = ownerOf(disk);
@@ -38,7 +38,10 @@ export function bytesToCopy(cluster: Cluster, guest: Guest, target: string): num
     .reduce((sum, disk) => sum + disk.sizeBytes, 0);
 }
 
-/** Storages of the guest's disks and CD images that a node does not have, with those that are disabled. */
+/**
+ * Returns the storages that the guest's disks and CD images need but that are missing or disabled on the
+ * node.
+ */
 export function unavailableStorages(cluster: Cluster, guest: Guest, node: string): string[] {
   const there = new Set(
     cluster
@@ -50,7 +53,10 @@ export function unavailableStorages(cluster: Cluster, guest: Guest, node: string
   return [...new Set(needed)].filter((storage) => !there.has(storage));
 }
 
-/** The error if a guest that was taken from a dead node has no access to a disk. It can neither start nor migrate then. */
+/**
+ * Returns an error if a guest recovered from a dead node cannot access one of its disks. Such a guest can
+ * neither start nor migrate.
+ */
 export function missingVolume(cluster: Cluster, guest: Guest): string | undefined {
   const { takenFrom, node } = guest;
   if (takenFrom === undefined || takenFrom.node === node) return undefined;

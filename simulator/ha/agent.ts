@@ -16,10 +16,10 @@ const READ_AFTER_MS = 10_000;
 const SHUTDOWN_MS = 60_000;
 export const FIRST_LINE = 'task started by HA resource agent';
 
-/** One round of a node's HA agent: carries out what the manager decided for the services of the node (§6.4). */
+/** Runs one round of a node's HA agent (LRM), which executes the manager's decisions for that node (§6.4). */
 export function agentRound(cluster: Cluster, node: Node): void {
   if (!node.online || !cluster.quorate) return;
-  // It has stopped its guests, and starts none before the node has booted again.
+  // An agent that is shutting down starts no guest until the node has booted again.
   if (node.agentMode === 'restart' || node.agentMode === 'shutdown') return;
   for (const guest of activeGuests(cluster)) {
     if (guest.service.node === node.name) act(cluster, node, guest, guest.service);
@@ -72,7 +72,7 @@ function start(cluster: Cluster, guest: Guest, service: Service): void {
   });
 }
 
-/** A container is shut down first, and started by the agent of its target. */
+/** Moves a guest to its target. A container is shut down first, and the target's agent starts it again. */
 function move(cluster: Cluster, guest: Guest, service: Service): void {
   const { target } = service;
   if (target === undefined) return;
@@ -97,7 +97,7 @@ function runForAgent(cluster: Cluster, guest: Guest, type: string, body: (task: 
   );
 }
 
-// HA forces what it does: local disks go along.
+// HA always migrates with `force` and with local disks.
 function migrate(cluster: Cluster, guest: Guest, target: string): Task {
   const options = {
     withLocalDisks: true,

@@ -36,7 +36,7 @@ function membersOf({ name }: HaGroup, { guests }: Scenario): readonly string[] {
   return guests.filter(({ ha }) => ha?.group === name).map(serviceId);
 }
 
-/** One manager (CRM) decides, and an agent (LRM) on every node acts. */
+/** Starts the HA loops: one manager (CRM) that decides, and an agent (LRM) on every node that acts. */
 export function startHa(cluster: Cluster): void {
   repeat(cluster, MANAGER_ROUND_MS, () => managerRound(cluster));
   repeat(cluster, AGENT_ROUND_MS, () => {

@@ -11,9 +11,8 @@ const TIMEOUT_MS = 60_000;
 const IDLE = ['stopped', 'freeze', 'error', 'request_start'];
 
 /**
- * Ends the node's HA agent, because the node shuts down (docs/proxmox-api.md §14.2). The cluster's `shutdown_policy`
- * decides what happens to its guests. With `migrate` the agent, and so the node, waits until the last of them has
- * left.
+ * Stops the HA agent of a node that shuts down (docs/proxmox-api.md §14.2). The cluster's `shutdown_policy`
+ * decides what happens to its guests. With `migrate`, the shutdown waits until all of them have left.
  */
 export function* leaveHa(cluster: Cluster, node: Node, command: 'reboot' | 'shutdown'): Process {
   if (!node.maintenanceMode) node.agentMode = agentMode(cluster, command);
@@ -27,7 +26,7 @@ export function* leaveHa(cluster: Cluster, node: Node, command: 'reboot' | 'shut
         requestStop(cluster, guest, { timeoutMs: TIMEOUT_MS, force: true }, 'root@pam', FIRST_LINE),
       );
     yield* ended(cluster.timeline, tasks);
-    // The manager recovers them elsewhere once the node is gone.
+    // The manager recovers the guests on other nodes once this node is offline.
     if (node.agentMode === 'shutdown') return;
   }
   while (hasActiveServices(cluster, node)) yield delay(cluster.timeline, ROUND_MS);

@@ -10,7 +10,7 @@ import { rebalance } from './rebalance.ts';
 import { commandFor, queueMove } from './requests.ts';
 import { enter, haGuests, hasGivenUp, serviceOf } from './service.ts';
 
-/** PVE's default, as that of restarts. */
+/** PVE's default for `max_relocate`. */
 const MAX_RELOCATE = 1;
 
 /**
@@ -87,7 +87,7 @@ function wantsToRun(service: Service): boolean {
 }
 
 function decideStarted(cluster: Cluster, guest: Guest, service: Service): void {
-  // It was moved without HA.
+  // The guest may have been moved without HA.
   if (guest.node !== service.node) service.node = guest.node;
   if (!wantsToRun(service)) {
     enter(cluster, service, 'request_stop');
@@ -114,7 +114,10 @@ function decideStarted(cluster: Cluster, guest: Guest, service: Service): void {
   enter(cluster, service, commandFor(guest), { target: node });
 }
 
-/** Carries out requests, unless the target has gone or the guest is there already. */
+/**
+ * Starts a requested move, unless the target is unavailable or the guest is already there. Returns whether it
+ * started.
+ */
 function beginMove(cluster: Cluster, service: Service): boolean {
   const { request, node } = service;
   service.request = undefined;
@@ -127,7 +130,7 @@ function settleMove(cluster: Cluster, guest: Guest, service: Service): void {
   const { worker, node, target } = service;
   const next = wantsToRun(service) ? 'started' : 'request_stop';
   if (!worker) {
-    // The agent has not begun. If the target has gone since, the move is off.
+    // The agent has not started the move yet. Cancel it if the target has gone offline.
     if (target !== undefined && !cluster.node(target).online) enter(cluster, service, next);
     return;
   }
@@ -136,7 +139,7 @@ function settleMove(cluster: Cluster, guest: Guest, service: Service): void {
   enter(cluster, service, expected ? next : 'error', { node: guest.node });
 }
 
-/** Its node is certainly dead, so another one takes it over and starts it. */
+/** Recovers a service from a fenced node by assigning it to another node. */
 function recover(cluster: Cluster, guest: Guest, service: Service): void {
   const node = selectNode(cluster, guest);
   if (node === undefined) return;

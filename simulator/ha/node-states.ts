@@ -23,7 +23,7 @@ export function updateNodeStates(cluster: Cluster): void {
 
 function nextState(cluster: Cluster, node: Node): Node['haState'] {
   const elapsed = cluster.now() - node.haStateSince;
-  // An agent that ended in order has given up its lock, so its services are free at once.
+  // An agent that shut down cleanly has released its lock, so its services can be recovered immediately.
   const fencingMs = node.agentMode === 'shutdown' ? 0 : FENCING_MS;
   if (node.haState === 'fence') return elapsed >= fencingMs ? 'unknown' : 'fence';
   if (node.online) return isLeaving(node) ? 'maintenance' : 'online';

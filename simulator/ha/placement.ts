@@ -24,7 +24,7 @@ export function checkMove(cluster: Cluster, guest: Guest, target: string): MoveC
     ({ service }) => service?.node !== target && service?.target !== target,
   );
   const apart = partners(cluster, guest, 'apart')
-    // HA does not see a guest that is still on its way there.
+    // HA ignores a guest that is still migrating to the target.
     .filter(({ service }) => service?.node === target && (service.target ?? target) === target)
     .map((each): Blocking => ({ sid: serviceId(each), cause: 'resource-affinity' }));
   const misplaced = [guest, ...comigrated]
@@ -33,7 +33,8 @@ export function checkMove(cluster: Cluster, guest: Guest, target: string): MoveC
   return { comigrated, blocking: [...apart, ...misplaced] };
 }
 
-// Older releases carry the request out and move the guest back in the next round.
+// Whether node affinity forbids the move. Older releases execute it and move the guest back in the next
+// round.
 function refusesByNode(cluster: Cluster, guest: Guest, target: string): boolean {
   if (!cluster.node(guest.node).profile.features.has('haAutoRebalance')) return false;
   const { allowed, best } = nodeChoice(cluster, guest, availableNodes(cluster));
@@ -48,9 +49,9 @@ export function availableNodes(cluster: Cluster): string[] {
 }
 
 /**
- * Where HA wants the guest to be; undefined when there is no such node (docs/proxmox-api.md §10.2).
+ * Returns the node that HA selects for the guest, if any (docs/proxmox-api.md §10.2).
  *
- * @param failedNodes Where it could not be started: it goes to another one.
+ * @param failedNodes Nodes to avoid because the guest failed to start there.
  */
 export function selectNode(
   cluster: Cluster,
@@ -80,8 +81,7 @@ export function selectNode(
 }
 
 /**
- * The nodes on which a service counts for others. A service that does not run counts nowhere, and one that moves
- * counts on both nodes.
+ * Returns the nodes that a service occupies for placement: none if it is stopped, and both while it migrates.
  */
 function usedNodes({ service }: Guest, available: readonly string[]): readonly string[] {
   if (!service || service.state === 'stopped' || service.state === 'request_start') return [];
@@ -99,7 +99,7 @@ function countByNode(nodes: readonly string[]): ReadonlyMap<string, number> {
   return counts;
 }
 
-/** The one with most of its partners; undefined when none has any. */
+/** Returns the node with the most affinity partners, or undefined if no node has any. */
 function fullest(counts: ReadonlyMap<string, number>, nodes: readonly string[]): string | undefined {
   return leastOf(
     nodes.filter((node) => counts.has(node)),
@@ -117,7 +117,7 @@ function leastLoaded(
   return leastOf(nodes, (node) => counts.get(node) ?? 0);
 }
 
-/** The first by name where several are equal. */
+/** Returns the node with the lowest score. Ties are broken by name. */
 function leastOf(nodes: readonly string[], figure: (node: string) => number): string | undefined {
   return [...nodes].sort((left, right) => figure(left) - figure(right) || (left < right ? -1 : 1))[0];
 }

@@ -1,7 +1,7 @@
 import type { Cluster } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
 
-/** The weights of the mean and the highest CPU load, then of memory. */
+/** The weights of mean CPU load, highest CPU load, mean memory load and highest memory load. */
 const WEIGHTS = [1, 2, 5, 10];
 
 /**
@@ -16,7 +16,7 @@ export function recoveryScores(
   available: readonly string[],
   nodesOf: (service: Guest) => readonly string[],
 ): readonly number[] {
-  // The release that balances by itself also counts the guests that HA does not manage.
+  // Releases with automatic rebalancing also count the guests that HA does not manage.
   const countsAll = available.every((name) => cluster.node(name).profile.features.has('haAutoRebalance'));
   const nodes = available.map((name) => ({
     size: cluster.node(name),

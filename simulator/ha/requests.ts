@@ -4,14 +4,14 @@ import type { MoveRequest } from '../world/service.ts';
 import { availableNodes, checkMove } from './placement.ts';
 import { serviceOf } from './service.ts';
 
-/** What `ha-manager migrate` does: the manager reads it in its next round. */
+/** Submits a request like `ha-manager migrate`. The manager reads it in its next round. */
 export function requestMove({ ha }: Cluster, guest: Guest, target: string): void {
   ha.requests.push({ guest, target });
 }
 
 /**
- * Requests a move of the guest and of all that must come along. HA drops a request that it refuses, and only the
- * manager's log says so.
+ * Queues a move of the guest and its affinity partners. HA drops an invalid request, and reports that only in
+ * the manager's log.
  */
 export function queueMove(cluster: Cluster, guest: Guest, target: string): void {
   const service = serviceOf(cluster, guest);
@@ -23,7 +23,7 @@ export function queueMove(cluster: Cluster, guest: Guest, target: string): void 
   }
 }
 
-/** This stops containers. */
+/** Returns the HA command that moves a guest. Containers use `relocate`, which stops them. */
 export function commandFor({ type }: Guest): MoveRequest['command'] {
   return type === 'qemu' ? 'migrate' : 'relocate';
 }

@@ -1,16 +1,16 @@
 import type { HaRule, NodeAffinity, ResourceAffinity } from '../scenario/ha-document.ts';
 
-/** Guests that rules keep on one node, and the rules that do. */
+/** A group of guests with a positive affinity, and the rules that form it. */
 export interface GuestsTogether {
   readonly rules: readonly string[];
   readonly resources: ReadonlySet<string>;
 }
 
 /**
- * What HA finds wrong with its rules, by name. Such a rule has no effect (docs/proxmox-api.md §10.2). HA checks all
- * rules together, so a rule may fail because of another one that fails as well.
+ * Returns the errors of each invalid rule, by rule name. An invalid rule has no effect (docs/proxmox-api.md
+ * §10.2). HA checks all rules together, so a conflict with an invalid rule is still an error.
  *
- * @param nodeCount Of the cluster, whatever state they are in.
+ * @param nodeCount The number of nodes in the cluster, including offline ones.
  */
 export function findRuleErrors(
   rules: readonly HaRule[],
@@ -60,8 +60,8 @@ export function findRuleErrors(
 }
 
 /**
- * Joins positive rules that share guests, as HA does: each with the first one that it meets, in the order of their
- * lowest resource. A rule between two others joins only one of them.
+ * Merges positive rules that share guests, as HA does. Rules are sorted by their lowest resource, and each
+ * joins the first group that it overlaps. A rule that overlaps two groups does not merge them.
  */
 export function keptTogether(rules: readonly ResourceAffinity[]): readonly GuestsTogether[] {
   const lowest = ({ resources }: ResourceAffinity) => [...resources].sort()[0] ?? '';

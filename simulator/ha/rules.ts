@@ -10,13 +10,13 @@ export interface NodeChoice {
   readonly best: readonly string[];
 }
 
-/** The rules that the active manager knows: one of PVE 8 knows only groups. */
+/** Returns the rules that the active manager applies. A PVE 8 manager supports only groups. */
 function compiledRules({ ha, node }: Cluster): CompiledRules {
   const knowsRules = ha.master === undefined || node(ha.master).profile.features.has('haRules');
   return knowsRules ? ha.compiled.all : ha.compiled.groups;
 }
 
-/** @param available Nodes that HA may use at all. */
+/** Applies the guest's node affinity to the available nodes. */
 export function nodeChoice(cluster: Cluster, guest: Guest, available: readonly string[]): NodeChoice {
   const priorities = compiledRules(cluster).priorities.get(serviceId(guest));
   if (!priorities) return { allowed: available, best: available };
@@ -33,7 +33,7 @@ export function hasFailback({ ha }: Cluster, { service }: Guest): boolean {
   return group ? !group.nofailback : (service?.resource.failback ?? true);
 }
 
-/** HA guests that rules keep on the same node as this one, or off its node. */
+/** Returns the HA guests that have a positive (`together`) or negative (`apart`) affinity to this guest. */
 export function partners(cluster: Cluster, guest: Guest, relation: 'together' | 'apart'): Guest[] {
   const sids = compiledRules(cluster)[relation].get(serviceId(guest)) ?? new Set();
   return [...sids].sort().flatMap((sid) => {
@@ -42,7 +42,7 @@ export function partners(cluster: Cluster, guest: Guest, relation: 'together' | 
   });
 }
 
-/** The rule that replaces a group of PVE 8 once every node has rules. */
+/** Converts a PVE 8 group to the rule that replaces it once every node supports rules. */
 export function ruleOfGroup(group: HaGroup, resources: readonly string[]): HaRule {
   return {
     name: `ha-group-${group.name}`,
@@ -56,7 +56,7 @@ export function ruleOfGroup(group: HaGroup, resources: readonly string[]): HaRul
   };
 }
 
-/** The guest of `vm:100`; undefined when there is none or it is of the other type. */
+/** Returns the guest for a service ID such as `vm:100`, or undefined if no guest has that VMID and type. */
 export function guestOf(cluster: Cluster, sid: string): Guest | undefined {
   const guest = cluster.guests.get(Number(sid.split(':')[1]));
   return guest && serviceId(guest) === sid ? guest : undefined;

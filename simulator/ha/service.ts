@@ -2,7 +2,7 @@ import type { Cluster } from '../world/cluster.ts';
 import { type Guest, serviceId } from '../world/guest.ts';
 import type { Service } from '../world/service.ts';
 
-/** HA says nothing of nodes before it was first used (docs/proxmox-api.md §4.11, §4.12). */
+/** Whether HA is in use. Until it is, HA reports no node states (docs/proxmox-api.md §4.11, §4.12). */
 export function usesHa(cluster: Cluster): boolean {
   if ([...cluster.nodes.values()].some((node) => node.maintenanceMode)) return true;
   return [...cluster.guests.values()].some(isHaResource);
@@ -21,7 +21,7 @@ export function haGuests(cluster: Cluster): HaGuest[] {
     .sort((left, right) => (serviceId(left) < serviceId(right) ? -1 : 1));
 }
 
-/** Those that HA acts on. */
+/** Returns the HA resources that HA does not ignore. */
 export function activeGuests(cluster: Cluster): HaGuest[] {
   return haGuests(cluster).filter((guest) => isHaManaged(cluster, guest));
 }
@@ -53,7 +53,7 @@ export function enter(
 
 const MAX_RESTART = 1;
 
-/** Whether the agent has tried often enough to start it on its node. The manager then decides what happens next. */
+/** Whether the service has used up its restarts on this node. The manager then decides what happens next. */
 export function hasGivenUp({ failedStarts, resource }: Service): boolean {
   return failedStarts > (resource.maxRestart ?? MAX_RESTART);
 }

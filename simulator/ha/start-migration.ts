@@ -11,7 +11,7 @@ import { isHaManaged } from './service.ts';
 
 const QUEUE_MS = 1_000;
 
-/** Starts the worker that moves a guest, or that asks HA to; `user` is who called. */
+/** Starts a migration task as `user`. For an HA guest, the task only submits a request to HA. */
 export function startMigration(migration: Migration, user: string): Task {
   const { cluster, guest, target } = migration;
   if (runningMigrations(cluster, guest.vmid).length > 0)
@@ -43,8 +43,8 @@ function* requestFromHa(cluster: Cluster, task: Task, guest: Guest, target: Node
 }
 
 /**
- * What `ha-manager migrate` prints when it refuses. Before 9.0 it queues every request. It also accepts a target that
- * is off or in maintenance: the manager drops that request later, and only its own log says so.
+ * Returns the output of `ha-manager migrate` if it rejects the request. Before 9.0 it checks no rules. It
+ * accepts a target that is offline or in maintenance: the manager drops that request later, and only logs it.
  */
 function refusalOf(cluster: Cluster, guest: Guest, target: Node): readonly string[] {
   const sid = serviceId(guest);

@@ -14,7 +14,7 @@ export interface Answer {
 const JSON_TYPE = 'application/json;charset=UTF-8';
 const COMPRESSION_THRESHOLD_BYTES = 1024;
 
-/** How an answer wraps its data. `extjs` always has the status 200, and puts errors into the body. */
+/** The response envelope. `extjs` always uses status 200 and puts errors into the body. */
 export type Format = 'json' | 'extjs';
 
 export function success(result: unknown, format: Format): Answer {

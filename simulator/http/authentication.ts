@@ -15,7 +15,7 @@ const TOKEN = /^PVEAPIToken[= ]([^!\s]+@[^!@\s]+)!([^=\s]+)=(\S+)$/;
 /** A request, with everything that decides whether its credentials are valid. */
 export interface Attempt {
   readonly request: Pick<IncomingMessage, 'headers' | 'method'>;
-  /** Below `/api2/json`. */
+  /** The path below `/api2/json`. */
   readonly path: string;
   /** The release of the node that received the request. Releases word their errors differently. */
   readonly profile: Profile;

@@ -9,13 +9,13 @@ import { fillIn, type Match, matchRoute } from './router.ts';
 /** A request from an authenticated caller. */
 export interface ApiRequest {
   readonly method: string;
-  /** Below `/api2/json`. */
+  /** The path below `/api2/json`. */
   readonly path: string;
   readonly parameters: Readonly<Record<string, unknown>>;
   readonly caller: Caller;
 }
 
-/** What one node's server knows. All but `localNode` is the same for every node. */
+/** The dependencies of one node's server. Only `localNode` differs between nodes. */
 export interface DispatchContext
   extends Pick<
     Call,
@@ -24,7 +24,7 @@ export interface DispatchContext
   readonly random: () => number;
 }
 
-/** What a method returned, and how long the answer is delayed, in simulated time. */
+/** A method's result and the response delay, in simulated time. */
 export interface Dispatched {
   readonly result: unknown;
   readonly delayMs: number;
@@ -34,8 +34,8 @@ export interface Dispatched {
 const FORWARD_TIMEOUT_MS = 30_000;
 
 /**
- * Runs the method that a request asks for. Checks in PVE's order whether the method exists, whether the caller may use it,
- * whether the node that must answer is reachable, and whether the parameters are valid. Throws `ApiError`.
+ * Runs the requested API method. Like PVE, it checks in order that the method exists, the caller is
+ * authorized, the handling node is reachable and the parameters are valid. Throws `ApiError`.
  */
 export function dispatch(context: DispatchContext, request: ApiRequest): Dispatched {
   const { permissions, localNode } = context;
@@ -48,7 +48,7 @@ export function dispatch(context: DispatchContext, request: ApiRequest): Dispatc
     if (!may(path, ...route.permission.anyOf)) throw permissionError(path, route.permission.anyOf);
   }
   const node = answeringNode(context, route, pathParameters.node);
-  // The node that answers may have an older release, which lacks the method.
+  // The handling node may run an older release that lacks the method.
   findRoute(request, node);
   const result = route.handle({
     ...context,

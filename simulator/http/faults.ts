@@ -1,9 +1,9 @@
-/** Makes requests go wrong. */
+/** A fault to inject into matching requests. */
 export interface Fault {
   readonly matches: RequestMatch;
-  /** How many requests it affects; 1 when absent. */
+  /** How many requests the fault affects. Defaults to 1. */
   readonly times?: number;
-  /** The share of matching requests that it affects, at random; all of them when absent. */
+  /** The probability that a matching request is affected. Defaults to 1. */
   readonly share?: number;
   readonly effect: FaultEffect;
 }
@@ -15,31 +15,32 @@ export interface RequestMatch {
 }
 
 export type FaultEffect =
-  /** Acts, then cuts the connection instead of answering. */
+  /** Executes the request, then drops the connection. */
   | { readonly kind: 'loseAnswer' }
-  /** Cuts the connection without acting. */
+  /** Drops the connection without executing the request. */
   | { readonly kind: 'loseRequest' }
-  /** Acts, then never answers. */
+  /** Executes the request but never responds. */
   | { readonly kind: 'hang' }
-  /** Waits, in simulated time, before it acts and answers. */
+  /** Delays the request, in simulated time. */
   | { readonly kind: 'slow'; readonly delayMs: number }
-  /** Acts, then spoils the answer. */
+  /** Executes the request, then corrupts the response. */
   | { readonly kind: Malformation }
-  /** Gives this answer without acting. */
+  /** Returns this response without executing the request. */
   | {
       readonly kind: 'answer';
       readonly status: number;
       readonly reason: string;
       readonly contentType?: string;
-      /** Undefined: the answer has no body. */
+      /** The response body, if any. */
       readonly body: string | undefined;
     };
 
 /**
- * - `html`: the page of a proxy;
- * - `truncated`: JSON that stops in the middle;
- * - `nullData`: `data` is null;
- * - `stringNumbers`: every number is a string;
+ * The ways to corrupt a response:
+ * - `html`: a proxy's login page.
+ * - `truncated`: JSON that stops in the middle.
+ * - `nullData`: `data` is null.
+ * - `stringNumbers`: every number is a string.
  * - `endless`: a list that never ends.
  */
 export type Malformation = 'html' | 'truncated' | 'nullData' | 'stringNumbers' | 'endless';
@@ -51,7 +52,7 @@ export interface Faults {
   clear(): void;
 }
 
-/** @param random From 0 to below 1. */
+/** Creates an empty set of faults. `random` returns a number in [0, 1). */
 export function createFaults(random: () => number): Faults {
   const faults: { readonly fault: Fault; left: number }[] = [];
   return {

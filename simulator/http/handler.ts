@@ -19,9 +19,9 @@ export interface HandlerOptions {
   readonly faults: Faults;
   readonly requests: RequestLog;
   readonly logger: Logger;
-  /** Brings the cluster up to the present. */
+  /** Advances the simulation to the current time. */
   readonly settle: () => void;
-  /** How long a 401 is held back, in simulated time. */
+  /** How long a 401 is delayed, in simulated time. */
   readonly unauthorizedDelayMs: number;
 }
 
@@ -30,12 +30,12 @@ interface Handler extends HandlerOptions {
   readonly stopped: AbortSignal;
 }
 
-/** What the client gets: an answer, a cut connection, silence, or a body that never ends. */
+/** What the client gets: a response, a dropped connection, no response, or a body that never ends. */
 type Reply = Answer | 'cut' | 'silence' | 'endless';
 
 const REQUESTS_PER_CONNECTION = 100;
 
-/** Answers the requests that one node's server receives. Faults may spoil or prevent an answer. */
+/** Creates the request handler of one node. Injected faults may corrupt or suppress a response. */
 export function createHandler(options: HandlerOptions, stopped: AbortSignal) {
   const handler: Handler = { ...options, stopped };
   const { context, clock, logger, requests, settle } = options;
@@ -66,7 +66,7 @@ export function createHandler(options: HandlerOptions, stopped: AbortSignal) {
 
 async function replyTo(handler: Handler, request: IncomingMessage, record: RequestRecord): Promise<Reply> {
   const { context, clock, faults, stopped } = handler;
-  // A node that is off does not answer.
+  // An offline node does not respond.
   if (!context.localNode.online) return 'cut';
   const effect = faults.take(record.method, record.path);
   if (effect?.kind === 'loseRequest') return 'cut';
@@ -79,7 +79,7 @@ async function replyTo(handler: Handler, request: IncomingMessage, record: Reque
   return effect ? spoiled(answer, effect) : answer;
 }
 
-/** Applies a fault to the answer of a request that was carried out. */
+/** Applies a fault to the response of an executed request. */
 function spoiled(answer: Answer, effect: Exclude<FaultEffect, { kind: 'loseRequest' | 'answer' }>): Reply {
   switch (effect.kind) {
     case 'slow':

@@ -4,18 +4,18 @@ export interface RequestRecord {
   readonly method: string;
   /** The node whose port received the request. */
   readonly node: string;
-  /** Below `/api2/json`, without query. */
+  /** The path below `/api2/json`, without the query. */
   readonly path: string;
   readonly query: string;
-  /** Undefined when the request got no answer. */
+  /** The HTTP status. Undefined if the request got no response. */
   status: number | undefined;
-  /** `user@realm!token` */
+  /** The authenticated caller, such as `user@realm!token`. */
   user: string | undefined;
 }
 
 export interface RequestLog {
   begin(time: number, node: string, method: string, target: string): RequestRecord;
-  /** Oldest first. Only the newest requests are kept. */
+  /** Returns the most recent requests, oldest first. */
   all(): readonly RequestRecord[];
 }
 

@@ -5,7 +5,7 @@ import type { Format } from './answer.ts';
 const METHODS = ['GET', 'POST', 'PUT', 'DELETE'];
 const LONGEST_BODY_BYTES = 512 * 1024;
 
-/** Refuses requests that PVE refuses before it checks credentials (docs/proxmox-api.md §1.2, §1.3). */
+/** Rejects the requests that PVE rejects before authentication (docs/proxmox-api.md §1.2, §1.3). */
 export function checkHead(request: IncomingMessage): void {
   const method = request.method ?? '';
   if (!METHODS.includes(method))
@@ -53,7 +53,7 @@ export async function readParameters(
   return { ...fromQuery, ...(isForm ? collect(new URLSearchParams(body)) : parseJson(body)) };
 }
 
-// A repeated name makes a list. The check of the parameters refuses lists.
+// A repeated name becomes a list, which parameter validation then rejects.
 function collect(parameters: URLSearchParams): Record<string, unknown> {
   return Object.fromEntries(
     [...new Set(parameters.keys())].map((name) => {

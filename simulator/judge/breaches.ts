@@ -1,7 +1,7 @@
 import type { JudgedRule } from '../scenario/document.ts';
 import type { GuestMove } from '../world/task.ts';
 
-/** How badly a rule is broken; 0 when it is kept. A migrating guest counts as being on both nodes. */
+/** Counts the violations of a rule. A migrating guest counts as being on both nodes. */
 export function breaches(
   rule: JudgedRule,
   nodeOf: (vmid: number) => string | undefined,
@@ -16,7 +16,7 @@ export function breaches(
     case 'apart':
       return crowds(places).reduce((sum, count) => sum + count - 1, 0);
     case 'spread': {
-      // A guest on its way is surely on neither node.
+      // Assume the worst case: a migrating guest counts towards the highest count but not the lowest.
       const on = (node: string, guests: typeof places) => guests.filter((nodes) => nodes.has(node)).length;
       const settled = places.filter((nodes) => nodes.size === 1);
       const highest = Math.max(...rule.nodes.map((node) => on(node, places)));

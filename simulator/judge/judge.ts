@@ -6,8 +6,8 @@ import type { GuestMove } from '../world/task.ts';
 import { breaches } from './breaches.ts';
 
 /**
- * Checks the cluster after every change, and reports everything that a scenario forbids. It shares no code with the planner,
- * so it cannot share the planner's mistakes.
+ * Starts the test oracle that a scenario's `judge` field configures. It checks the cluster after every change
+ * and records violations. It shares no code with the planner, so it cannot share the planner's bugs.
  */
 export function startJudge(cluster: Cluster, { rules, drained, memoryReserve }: Judgement): void {
   // A rule may be broken at the start. After that it must not get worse.
@@ -39,7 +39,10 @@ function runningMoves(cluster: Cluster): readonly GuestMove[] {
     .flatMap(({ type, migration }) => (migration && type !== 'hamigrate' ? [migration] : []));
 }
 
-/** Judges only nodes that receive guests. No migration is to blame when a node's own guests grow. */
+/**
+ * Checks the memory of a node that receives guests. Other nodes are skipped, because migrations do not cause
+ * their growth.
+ */
 function judgeMemory(cluster: Cluster, node: Node, underWay: readonly GuestMove[], reserve: number): void {
   const arriving = underWay
     .filter(({ target }) => target === node.name)

@@ -5,7 +5,10 @@ import { haveQuorum } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
 
-/** Reports the risks of shutting this node down now. Only in scenarios with a judge. */
+/**
+ * Records a violation for each reason why shutting down this node is unsafe. Does nothing unless the scenario
+ * has `judge`.
+ */
 export function judgePowerCommand(cluster: Cluster, node: Node): void {
   const { judge } = cluster.scenario;
   if (!judge) return;

@@ -11,18 +11,18 @@ import { requestStartAll, requestStopAll } from './startup.ts';
 
 export type PowerCommand = 'reboot' | 'shutdown';
 
-/** The API answers this long before anything happens. */
+/** The delay between the API's response and the start of the shutdown. */
 const ANSWER_FIRST_MS = 2_000;
 const STOP_SERVICES_MS = 10_000;
 
-/** The node loses power. Its guests and tasks end at once, and the tasks write no last line into their logs. */
+/** Cuts the node's power. Its guests and tasks end immediately, and the tasks log no final line. */
 export function turnOff(cluster: Cluster, node: Node): void {
   node.powerCycle?.stop();
   node.powerCycle = undefined;
   losePower(cluster, node);
 }
 
-/** The node boots at once. */
+/** Boots the node immediately. */
 export function turnOn(cluster: Cluster, node: Node): void {
   node.powerCycle?.stop();
   node.powerCycle = undefined;
@@ -43,7 +43,7 @@ export function startPowerCycle(cluster: Cluster, node: Node, what: PowerCommand
 function* cyclePower(cluster: Cluster, node: Node, what: PowerCommand): Process {
   const { timeline } = cluster;
   yield delay(timeline, ANSWER_FIRST_MS);
-  // Backups would hold their guests.
+  // Interrupt backups first, because their locks would keep guests from stopping.
   for (const task of cluster.tasks.running()) {
     if (task.node === node.name && task.type === 'vzdump') cluster.tasks.interrupt(task);
   }

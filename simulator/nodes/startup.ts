@@ -35,13 +35,16 @@ function* stopAll(cluster: Cluster, node: Node, task: Task): Process {
 
 export interface StartAll {
   readonly user: string;
-  /** Whether `onboot` does not matter. */
+  /** Whether guests without `onboot` are started too. */
   readonly force: boolean;
-  /** Only these; all where undefined. */
+  /** The guests to start, or undefined for all. */
   readonly vmids: readonly number[] | undefined;
 }
 
-/** `startall`: starts the guests with `onboot` in their startup order once there is quorum, but for those of HA (§14.2, §14.3). */
+/**
+ * `startall`: waits for quorum, then starts the guests with `onboot` in their startup order, except HA guests
+ * (§14.2, §14.3).
+ */
 export function requestStartAll(
   cluster: Cluster,
   node: Node,

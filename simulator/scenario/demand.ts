@@ -2,7 +2,7 @@
 export interface Demand {
   /** `steps`: a value holds until the next point. `ramp`: straight lines between the points. */
   readonly shape: 'steps' | 'ramp';
-  /** At least one, in ascending order. The first value also holds before its time, the last value from its time on. */
+  /** At least one point, sorted by time. The first and last values extend beyond their times. */
   readonly points: readonly { readonly atMs: number; readonly value: number }[];
 }
 
@@ -11,7 +11,7 @@ export function constantDemand(value: number): Demand {
 }
 
 export function demandAt({ shape, points }: Demand, elapsedMs: number): number {
-  // A recorded load has hundreds of points, so this is a binary search for the first one that is still to come.
+  // Find the first future point by binary search, because a recorded load has hundreds of points.
   let low = 0;
   let high = points.length;
   while (low < high) {

@@ -7,7 +7,7 @@ import { ANY_TEXT, FLAG, KERNEL, NAME, OPTIONS, RELEASE, SIZE, TEXT, TIME, VMID 
 const ACL = list(
   record(
     { path: value({ type: 'string', pattern: '^/' }), privileges: list(TEXT) },
-    /** Whether it also holds below `path`. */
+    /** Whether the entry also applies below `path`. */
     { propagate: or(FLAG, true) },
   ),
 );
@@ -20,7 +20,7 @@ const TOKEN = record(
   {
     /** Privilege separation: the token has only privileges that its user has as well. */
     privsep: or(FLAG, true),
-    /** How long after the start it expires; never when absent. */
+    /** When the token expires, relative to the scenario's start. By default it never does. */
     expires: TIME,
     acl: or(ACL, []),
   },
@@ -49,7 +49,7 @@ const NODE = record(
     memory: SIZE,
   },
   {
-    /** Its release, when it differs from the cluster's. */
+    /** The node's PVE release, if it differs from the cluster's. */
     version: RELEASE,
     /** The IP address that the node reports. The default is an address that no real host has. */
     ip: TEXT,
@@ -68,23 +68,26 @@ const NODE = record(
       ),
       {},
     ),
-    /** What ZFS takes for its cache while nothing else needs it. It counts as memory in use. */
+    /** The size of the ZFS ARC while memory is available. It counts as used memory. */
     zfsCache: or(SIZE, 0),
-    /** With more memory in use, the node reclaims and swaps, and its guests wait for memory; never when absent. */
+    /** The memory usage above which the node reports memory pressure. By default it never does. */
     thrashesAbove: SIZE,
-    /** What the node has swapped out and keeps paging in, so that its history shows a high I/O wait. */
+    /** The amount of swap in active use, which causes a high I/O wait in the node's history. */
     swapping: or(SIZE, 0),
-    /** Whether it can allocate hugepages of 1 GiB, if its CPU has them. */
+    /** Whether the node can allocate 1 GiB hugepages, provided that its CPU supports them. */
     gigabytePages: or(FLAG, true),
-    /** The share of VM memory that KSM merges when the node's memory is more than 80 % full. */
+    /** The fraction of VM memory that KSM merges when the node's memory is more than 80 % full. */
     ksmShare: or(value({ type: 'number', minimum: 0, maximum: 0.9 }), 0),
     uptime: or(TIME, '500h'),
     maintenance: or(FLAG, false),
-    /** How long it is off when it reboots. */
+    /** How long the node is offline during a reboot. */
     bootTime: or(TIME, '2m'),
     /** A newer kernel that is installed. It runs after the next boot. */
     newKernel: KERNEL,
-    /** Every boot starts the kernel that runs now, whatever is installed (`proxmox-boot-tool kernel pin`). */
+    /**
+     * Whether the running kernel is pinned, so that newer ones are not booted (`proxmox-boot-tool kernel
+     * pin`).
+     */
     pinnedKernel: or(FLAG, false),
   },
 );
@@ -94,13 +97,13 @@ const STORAGE = derived(
     { name: TEXT, type: TEXT, content: TEXT },
     {
       shared: or(FLAG, false),
-      /** Only these nodes have it. */
+      /** The nodes that have the storage. Defaults to all. */
       nodes: list(NAME, 1),
       disabled: or(FLAG, false),
       size: or(SIZE, '1000Gi'),
-      /** A quarter when absent. */
+      /** The used space. Defaults to a quarter of `size`. */
       used: SIZE,
-      /** Its snippet files, each on all nodes or on some. When absent, guests find any snippet on it. */
+      /** The storage's snippet files, optionally limited to some nodes. By default every snippet exists. */
       snippets: list(record({ name: TEXT }, { nodes: list(NAME, 1) })),
     },
   ),
@@ -113,11 +116,11 @@ const NETWORK = record(
   {
     /** A `bridge` is configured on each node. A `vnet` belongs to the SDN, in a zone with the same nodes. */
     type: or(value({ enum: ['bridge', 'vnet'] }), 'bridge'),
-    /** Whether it ends at each node: a bridge without ports, or a VNet of a simple zone. */
+    /** Whether the network is local to each node: a bridge without ports, or a VNet in a simple zone. */
     isolated: or(FLAG, false),
     /** The nodes' address on a bridge. `{n}` becomes the node's number, as in `10.10.{n}.1/24`. */
     cidr: TEXT,
-    /** Only these nodes have it. */
+    /** The nodes that have the network. Defaults to all. */
     nodes: list(NAME, 1),
   },
 );
@@ -149,31 +152,31 @@ const MAPPING = record(
   {
     name: TEXT,
     type: value({ enum: ['pci', 'usb', 'dir'] }),
-    /** The nodes that have it. */
+    /** The nodes that have the device. */
     nodes: list(NAME),
   },
-  /** Whether a running VM that uses it can migrate. */
+  /** Whether a running VM that uses the mapping can migrate. */
   { liveMigration: or(FLAG, false) },
 );
 
 const REPLICAS = value({ type: 'integer', minimum: 1, maximum: 7 });
-/** A node keeps one replica of each object at most. With fewer than `minSize` replicas it cannot be written. */
+/** A Ceph pool. Each node holds at most one replica of an object, and writes need `minSize` replicas. */
 const CEPH_POOL = record({ name: TEXT, size: REPLICAS, minSize: REPLICAS }, {});
 
 /** Ceph on the cluster's own nodes. Every one of them has two OSDs. */
 const CEPH = record(
   {},
   {
-    /** Only these nodes; all when absent. */
+    /** The nodes that run Ceph. Defaults to all. */
     nodes: list(NAME, 1),
-    /** Those of the nodes that have a monitor; all when absent. */
+    /** The Ceph nodes that run a monitor. Defaults to all. */
     monitors: list(NAME, 1),
-    /** Those of the nodes that have a metadata server for the one CephFS. */
+    /** The Ceph nodes that run a metadata server for the single CephFS. */
     metadataServers: list(NAME),
-    /** Follows the node's name in the names of its CRUSH bucket, monitor and metadata server. */
+    /** A suffix added to the node's name to name its CRUSH bucket, monitor and metadata server. */
     nameSuffix: TEXT,
     pools: or(list(CEPH_POOL), [{ name: 'ceph-vm', size: 3, minSize: 2 }]),
-    /** How long after the return of a node all replicas are up to date again. */
+    /** How long Ceph takes to recover after a node comes back. */
     recovery: or(TIME, '1m'),
   },
 );
@@ -181,31 +184,34 @@ const CEPH = record(
 const JUDGED_RULE = record(
   {
     name: TEXT,
-    /** `spread`: none of `nodes` may have two guests more than another. `on`: each guest must be on one of `nodes`. */
+    /**
+     * `spread`: guest counts on `nodes` may differ by at most one. `on`: each guest must be on one of
+     * `nodes`.
+     */
     type: value({ enum: ['apart', 'spread', 'together', 'on'] }),
     guests: list(VMID, 1),
   },
   { nodes: or(list(NAME), []) },
 );
 
-/** What every migration must respect, also those that the operator did not start. */
+/** Invariants for all migrations, including those that the operator did not start. */
 const JUDGE = record(
   {},
   {
-    /** A rule that is kept must stay kept. A broken rule must not get worse. */
+    /** Placement rules. A satisfied rule must stay satisfied, and a violated one must not get worse. */
     rules: or(list(JUDGED_RULE), []),
     /** Nodes to which no guest may go. */
     drained: or(list(NAME), []),
-    /** Share of each target's memory that must stay free, 0 to 1. */
+    /** The fraction of each target's memory that must stay free. */
     memoryReserve: or(value({ type: 'number', minimum: 0, maximum: 1 }), 0),
-    /** Guests that may be shut down, alone or with their node. No others may. */
+    /** The only guests that may be shut down, individually or with their node. */
     mayStop: or(list(VMID), []),
   },
 );
 
 /**
- * A scenario as people write it in YAML (docs/reference/simulator.md). This is its only description: JSON Schema, types and defaults
- * come from here. `references.ts` checks what a schema cannot.
+ * The definition of a scenario file (docs/reference/simulator.md). Its JSON Schema, types and defaults are
+ * all derived from here. `references.ts` checks what a schema cannot.
  */
 export const SCENARIO = record(
   { users: list(USER, 1), nodes: list(NODE, 1) },
@@ -215,9 +221,9 @@ export const SCENARIO = record(
         {},
         {
           name: or(NAME, 'simulated'),
-          /** The release of all nodes without one of their own. */
+          /** The default PVE release of the nodes. */
           version: or(RELEASE, '9.1'),
-          /** A host outside of the cluster that votes as well. */
+          /** Whether the cluster has a QDevice, an external host that takes part in the quorum. */
           qdevice: or(FLAG, false),
         },
       ),
@@ -227,9 +233,9 @@ export const SCENARIO = record(
     listen: or(value({ enum: ['one', 'perNode'] }), 'one'),
     /** How many times faster than real time the simulated time runs. */
     speed: or(value({ type: 'number', exclusiveMinimum: 0, maximum: 100_000 }), 1),
-    /** Same seed, same cluster. */
+    /** The random seed. The same seed produces the same cluster. */
     seed: or(value({ type: 'integer', minimum: 0, maximum: 2 ** 32 - 1 }), 1),
-    /** A second, on each node's migration link. Its migrations share them. */
+    /** The bandwidth of each node's migration link in bytes per second, shared by its migrations. */
     migrationBandwidth: or(SIZE, '1Gi'),
     /** Finished tasks kept per node. */
     taskRetention: or(value({ type: 'integer', minimum: 1 }), 1000),
@@ -253,14 +259,14 @@ export const SCENARIO = record(
     ),
     backupJobs: or(list(BACKUP_JOB), []),
     ha: or(HA, {}),
-    /** No node has Ceph when absent. */
+    /** The Ceph setup. By default no node runs Ceph. */
     ceph: CEPH,
     options: or(OPTIONS, {}),
     /** Filled in by `guests.ts`, since their defaults depend on storages and options. */
     guests: or(unfilled(list(GUEST)), []),
     guestGroups: or(unfilled(list(GUEST_GROUP)), []),
     events: or(list(EVENT), []),
-    /** Whether targets have room is only checked when this is present. */
+    /** The invariants to check. The free memory of migration targets is checked only if this is set. */
     judge: JUDGE,
   },
 );

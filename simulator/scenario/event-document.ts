@@ -1,12 +1,12 @@
 import { type Filled, or, record, value, type Written } from './kinds.ts';
 import { ANY_TEXT, FLAG, KERNEL, NAME, OPTIONS, SIZE, TEXT, TIME, VMID } from './values.ts';
 
-/** Makes the next matching requests go wrong: as many as `times` says, or one when absent. */
+/** Injects a fault into the next `times` matching requests. */
 const FAULT = record(
   {
     /** A regular expression for the path below `/api2/json`. */
     path: value({ type: 'string', minLength: 1, format: 'regex' }),
-    /** `http/faults.ts` says what each does. */
+    /** The effects are described in `http/faults.ts`. */
     effect: value({
       enum: [
         'loseAnswer',
@@ -25,9 +25,9 @@ const FAULT = record(
   {
     method: value({ enum: ['GET', 'POST', 'PUT', 'DELETE'] }),
     times: or(value({ type: 'integer', minimum: 1 }), 1),
-    /** For `slow`: how long the answer is delayed, in simulated time. */
+    /** The delay of the `slow` effect, in simulated time. */
     delay: or(TIME, '5s'),
-    /** For `answer`. */
+    /** The HTTP status that the `answer` effect returns. */
     status: or(value({ type: 'integer', minimum: 200, maximum: 599 }), 500),
     reason: or(TEXT, 'simulated failure'),
     body: or(ANY_TEXT, ''),
@@ -50,13 +50,13 @@ const FIELDS = record(
     cephWarning: value({ type: 'string', pattern: '^([A-Z][A-Z0-9_]*|none)$' }),
     quorum: FLAG,
     maintenance: SWITCHED,
-    /** Delays every answer of the node. Other nodes stop waiting for it after 30 s. `0s` ends the delay. */
+    /** Delays every response of the node. Forwarded requests time out after 30 s. `0s` removes the delay. */
     slowNode: record({ node: NAME, delay: TIME }, {}),
-    /** The node stops reporting new figures about itself and its guests. */
+    /** Stops the node from updating the statistics of itself and its guests. */
     freezeStatistics: SWITCHED,
-    /** Guests do not start on the node: one, or all of them. */
+    /** Makes one guest or all guests fail to start on the node. */
     failStarts: record({ node: NAME }, { vmid: VMID, reason: TEXT }),
-    /** Every guest starts on the node again. */
+    /** Lets all guests start on the node again. */
     allowStarts: NAME,
     failNextMigration: record(
       { vmid: VMID, exitStatus: TEXT },
@@ -74,9 +74,9 @@ const FIELDS = record(
       { vmid: VMID },
       { cpu: value({ type: 'number', minimum: 0, maximum: 8192 }), memory: SIZE },
     ),
-    /** Puts the guest into this state of HA's manager. */
+    /** Sets the guest's HA state. */
     haServiceState: record({ vmid: VMID, state: TEXT }, {}),
-    /** 9.2: HA is disarmed, its resources frozen or ignored; `off` arms it again. */
+    /** Disarms HA and freezes or ignores its resources (PVE 9.2). `off` arms it again. */
     disarmHa: value({ enum: ['freeze', 'ignore', 'off'] }),
     /** Changes some datacenter options. */
     options: OPTIONS,

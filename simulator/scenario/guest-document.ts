@@ -6,7 +6,7 @@ import { FLAG, NAME, SIZE, type Size, TEXT, TIME, VMID } from './values.ts';
 const CPUS = value({ type: 'number', exclusiveMinimum: 0, maximum: 8192 });
 const BUSY_CORES = value({ type: 'number', minimum: 0, maximum: 8192 });
 
-/** One value, or points in time. */
+/** Defines a demand field, which is either a constant or a time series. */
 function demand<W extends Size>(amount: Kind<W, number>) {
   const points = list(record({ at: TIME, value: { ...amount, unit: '' as const } }, {}), 1);
   const steps = record({ steps: points }, {});
@@ -26,9 +26,9 @@ const DISK = record(
   { storage: TEXT, size: SIZE },
   {
     kind: or(value({ enum: ['disk', 'cdrom', 'cloudinit', 'efi', 'tpm', 'unused'] }), 'disk'),
-    /** Its key in the configuration (`scsi0`, `mp1`); the next free one of its kind when absent. */
+    /** The disk's configuration key (`scsi0`, `mp1`). Defaults to the next free one for its kind. */
     slot: value({ type: 'string', pattern: '^[a-z]+[0-9]*$' }),
-    /** The volume's name on the storage (`iso/drivers.iso`); made of the VMID when absent. */
+    /** The volume's name on the storage (`iso/drivers.iso`). By default it is derived from the VMID. */
     volume: TEXT,
     /** The guest's snapshots that include the disk. */
     snapshots: or(list(TEXT), []),
@@ -48,11 +48,13 @@ const TRAITS = {
   uptime: or(TIME, '200h'),
   /** Makes HA manage the guest. */
   ha: HA_RESOURCE,
-  /** The state of its HA service at the start. Also makes HA manage the guest when `ha` is absent. */
+  /** The guest's initial HA state. Setting it makes HA manage the guest even without `ha`. */
   haState: TEXT,
   /** `cpu` in the configuration of a VM; x86-64-v2-AES when absent. */
   cpuType: TEXT,
-  /** Further lines of its configuration: `hostpci0: "0000:41:00"`, `usb0: "mapping=key"`, `mp1: "/srv,mp=/srv"`. */
+  /**
+   * Additional configuration lines: `hostpci0: "0000:41:00"`, `usb0: "mapping=key"`, `mp1: "/srv,mp=/srv"`.
+   */
   config: or(
     kind(
       { type: 'object', additionalProperties: { type: ['string', 'number'] } },
@@ -62,7 +64,7 @@ const TRAITS = {
   ),
   /** Memory that a VM rewrites faster than any migration copies it, so that it is only copied during the pause. */
   hotMemory: SIZE,
-  /** How long it takes to shut down. */
+  /** How long the guest takes to shut down. */
   shutdown: or(TIME, '5s'),
 };
 
@@ -79,7 +81,7 @@ export const GUEST = record(
 );
 export type GuestDocument = Written<typeof GUEST>;
 
-/** One value for all members of a group, or the lowest and the highest. */
+/** One value for all members of a group, or a minimum and a maximum. */
 export type Range<T> = T | readonly [T, T];
 
 function range<T extends Size>({ schema }: Kind<T, number>) {
@@ -87,14 +89,14 @@ function range<T extends Size>({ schema }: Kind<T, number>) {
   return kind({ anyOf: [schema, both] }, (written: Range<T>) => written);
 }
 
-/** Each member becomes a guest of its own. */
+/** A template that expands to `count` guests. */
 export const GUEST_GROUP = record(
   {
     count: value({ type: 'integer', minimum: 1, maximum: 100_000 }),
     /** The members' VMIDs count up from here. */
     firstVmid: VMID,
     type: TYPE,
-    /** Several nodes take turns. */
+    /** The members' node. With a list, they are assigned round-robin. */
     node: kind(
       { anyOf: [NAME.schema, list(NAME, 1).schema] },
       (written: string | readonly string[]) => written,

@@ -55,7 +55,7 @@ function guestOf(document: GuestDocument, options: OptionsDocument) {
     memoryDemand: demand.memory ?? constantDemand(Math.round(memoryBytes / 2)),
     tags: storedTags(guest.tags, options),
     disks: volumesOf(guest.disks ?? [], type, vmid),
-    /** Undefined: HA does not manage it. */
+    /** The HA configuration. Undefined if HA does not manage the guest. */
     ha: ha ?? (haState === undefined ? undefined : resourceInState(haState)),
     haState: haState ?? (ha?.state === 'stopped' ? 'stopped' : 'started'),
     config: { ...(cpuType === undefined ? {} : { cpu: cpuType }), ...guest.config },
@@ -66,7 +66,7 @@ function prefixOf({ type }: Pick<GuestDocument, 'type'>): string {
   return type === 'qemu' ? 'vm' : 'ct';
 }
 
-/** The configuration of a guest of which only the state of its HA service is known. */
+/** Returns a default HA configuration that matches a service state. */
 export function resourceInState(state: string): HaResource {
   return HA_RESOURCE.fill({ state: state === 'ignored' || state === 'stopped' ? state : 'started' });
 }

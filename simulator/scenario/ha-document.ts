@@ -3,7 +3,7 @@ import { FLAG, TEXT } from './values.ts';
 
 const COUNT = value({ type: 'integer', minimum: 0, maximum: 10 });
 const AFFINITY = value({ enum: ['positive', 'negative'] });
-/** `vm:100`, `ct:200` */
+/** Service IDs, such as `vm:100` or `ct:200`. */
 const RESOURCES = list(value({ type: 'string', pattern: '^(vm|ct):[0-9]+$' }), 1);
 
 const NODE = value({ type: 'string', pattern: '^[a-zA-Z0-9-]+(:[0-9]+)?$' });
@@ -17,13 +17,13 @@ const NODES = kind(list(NODE, 1).schema, (nodes: readonly string[]): ReadonlyMap
 export const HA_RESOURCE = record(
   {},
   {
-    /** started when absent. */
+    /** The requested state. HA treats a missing one as `started`. */
     state: value({ enum: ['started', 'stopped', 'enabled', 'disabled', 'ignored'] }),
-    /** 8.4 */
+    /** The HA group (PVE 8.4). */
     group: TEXT,
-    /** 9.x */
+    /** Whether the guest returns to a higher-priority node (PVE 9). */
     failback: FLAG,
-    /** 9.2 */
+    /** Whether HA may move the guest to balance load (PVE 9.2). */
     autoRebalance: FLAG,
     maxRestart: COUNT,
     maxRelocate: COUNT,
@@ -59,9 +59,9 @@ export type HaRule = NodeAffinity | ResourceAffinity;
 export const HA = record(
   {},
   {
-    /** Only in force while a node of the cluster has 8.4. */
+    /** HA groups, which apply only while at least one node runs PVE 8.4. */
     groups: or(list(GROUP), []),
-    /** Only in force when all nodes have 9.x. */
+    /** HA rules, which require PVE 9. */
     rules: or(
       list(
         kind(

@@ -1,12 +1,12 @@
 /**
- * A kind of value in a scenario. It holds all that is known of such values: the JSON Schema of what people may write, and how
- * it is filled in. The types of both follow from it.
+ * The type of a scenario field: the JSON Schema of its input, and a function that converts the input and
+ * fills in defaults. The TypeScript types of input and output are inferred from it.
  */
 export interface Kind<Written, Filled, Unit extends string = string> {
   readonly schema: object;
-  /** Gets only what fits the schema. */
+  /** Converts a value that has passed schema validation. */
   readonly fill: (written: Written) => Filled;
-  /** Ends the name of a field that is filled in: from `memory: 64Gi` comes `memoryBytes`. */
+  /** The suffix of the converted field's name: `memory: 64Gi` becomes `memoryBytes`. */
   readonly unit: Unit;
 }
 
@@ -30,7 +30,7 @@ type ValueOf<Schema> = Schema extends { readonly enum: readonly (infer Choice)[]
         ? boolean
         : number;
 
-/** A value that stays as it is written. */
+/** Defines a value that needs no conversion. */
 export function value<const Schema extends object>(
   schema: Schema,
 ): Kind<ValueOf<Schema>, ValueOf<Schema>, ''> {
@@ -41,7 +41,7 @@ export function list<W, F>(items: Kind<W, F>, minItems = 0): Kind<readonly W[], 
   return kind({ type: 'array', items: items.schema, minItems }, (written) => written.map(items.fill));
 }
 
-/** An optional field that is filled in from `otherwise` when it is missing. */
+/** Gives an optional field a default value. */
 export function or<K extends AnyKind>(
   field: K,
   otherwise: Written<K>,
@@ -49,18 +49,18 @@ export function or<K extends AnyKind>(
   return { ...field, otherwise };
 }
 
-/** The same kind, but left as it is written. */
+/** Keeps a type's schema but skips its conversion. */
 export function unfilled<W>(base: Kind<W, unknown>): Kind<W, W, ''> {
   return kind(base.schema, (written) => written);
 }
 
-/** The same kind, with what follows from its fields once they are filled in. */
+/** Extends a type with values derived from its converted fields. */
 export function derived<W, F, D>(base: Kind<W, F, ''>, derive: (filled: F) => D): Kind<W, D, ''> {
   return kind(base.schema, (written) => derive(base.fill(written)));
 }
 
 type Named<Name extends PropertyKey, K extends AnyKind> = `${Name & string}${K['unit']}`;
-/** As one object type, which editors and error messages show in full. */
+/** Flattens an intersection, so that editors and error messages show all its fields. */
 type Joined<T> = { readonly [Name in keyof T]: T[Name] } & {};
 type WrittenRecord<Required extends Fields, Optional extends Fields> = {
   readonly [Name in keyof Required]: Written<Required[Name]>;

@@ -29,7 +29,7 @@ export type Release = '8.4' | '9.1' | '9.2';
 
 /** Something that newer releases have and older ones lack. */
 export type Feature =
-  /** HA rules and `failback` of resources instead of groups; refused HA moves fail (§4.11, §6.4). */
+  /** HA rules and per-resource `failback` replace groups, and rejected HA moves fail (§4.11, §6.4). */
   | 'haRules'
   /** GET .../lxc/{vmid}/migrate (§6.3). */
   | 'containerPreconditions'
@@ -43,7 +43,10 @@ export type Feature =
   | 'networkResources'
   /** The same error text for every invalid ticket or token (§2.7). */
   | 'plainUnauthorized'
-  /** HA can balance by itself and can be disarmed, and it refuses moves against node affinity (§10.1, §10.2). */
+  /**
+   * HA can rebalance automatically, can be disarmed, and rejects moves that violate node affinity (§10.1,
+   * §10.2).
+   */
   | 'haAutoRebalance'
   /** `cpuinfo.vendor` and `family` (§4.5). */
   | 'cpuVendor';

@@ -3,7 +3,10 @@ import type { Judgement } from './document.ts';
 import type { EventDocument } from './event-document.ts';
 import type { Scenario } from './scenario.ts';
 
-/** Throws `InvalidInput` when a scenario names a node, guest or other object that it does not have, or has twice. */
+/**
+ * Throws `InvalidInput` if a scenario refers to an undefined node, guest or other object, or defines one
+ * twice.
+ */
 export function checkReferences(scenario: Scenario, events: readonly EventDocument[]): void {
   const nodes = new Set<string>();
   for (const node of scenario.nodes) {

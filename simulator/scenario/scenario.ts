@@ -13,7 +13,7 @@ export interface NodeSpecification extends Omit<FilledNode, 'version'> {
 /** A scenario with every default filled in, sizes in bytes, times in milliseconds. */
 export interface Scenario extends Omit<FilledScenario, 'nodes' | 'guests'> {
   readonly nodes: readonly NodeSpecification[];
-  /** Those of groups as well. */
+  /** All guests, including the members of `guestGroups`. */
   readonly guests: readonly GuestSpecification[];
 }
 

@@ -8,9 +8,9 @@ export const TEXT = value({ type: 'string', minLength: 1, maxLength: 256 });
 export const ANY_TEXT = value({ type: 'string' });
 export const FLAG = value({ type: 'boolean' });
 export const VMID = value({ type: 'integer', minimum: 100, maximum: 999_999_999 });
-/** `6.17.4-1-pve` */
+/** A kernel release, such as `6.17.4-1-pve`. */
 export const KERNEL = value({ type: 'string', pattern: '^[0-9]+(\\.[0-9]+){2}-[0-9]+-pve$' });
-/** `9.1` */
+/** A PVE release, such as `9.1`. */
 export const RELEASE = kind({ enum: PROFILES.map((profile) => profile.release) }, profileOf);
 
 /** Bytes, or a quantity such as `64Gi`. */
@@ -21,7 +21,7 @@ export const SIZE: Kind<Size, number, 'Bytes'> = {
   unit: 'Bytes',
 };
 
-/** `90s`, `1h30m` */
+/** A duration, such as `90s` or `1h30m`. */
 export const TIME: Kind<string, number, 'Ms'> = {
   schema: { type: 'string', pattern: '^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$|^0$' },
   fill: (duration) => parseDuration(duration) ?? 0,

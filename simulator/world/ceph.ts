@@ -9,9 +9,9 @@ export interface Ceph {
   readonly metadataServers: readonly Node[];
   /** The name of a node's CRUSH bucket, monitor and metadata server. */
   nameOf(node: Pick<Node, 'name'>): string;
-  /** A health check that warns for reasons of its own. */
+  /** The name of an injected health warning, if any. */
   warning: string | undefined;
-  /** Nodes that are off, with their OSDs and monitors. */
+  /** Returns the offline nodes, whose OSDs and monitors are down. */
   down(): readonly Node[];
   /** Whether replicas are missing or out of date. */
   isDegraded(): boolean;
@@ -36,7 +36,7 @@ export function createCeph(
   };
 }
 
-/** Pools of which some objects have too few replicas to be written when this many nodes are off. */
+/** Returns the pools that fall below `minSize` if this many nodes are offline. */
 export function blockedPools({ pools }: Ceph, nodesDown: number): readonly CephPoolSpecification[] {
   return nodesDown === 0 ? [] : pools.filter(({ size, minSize }) => size - nodesDown < minSize);
 }

@@ -11,16 +11,16 @@ import { createReplication, type Replication } from './replication.ts';
 import { createTasks, type Tasks } from './tasks.ts';
 import { createTimeline, type Timeline } from './timeline.ts';
 
-/** The complete state of a simulated cluster. It knows nothing of HTTP or of who asks. */
+/** The complete state of a simulated cluster, independent of HTTP and authentication. */
 export interface Cluster {
   readonly scenario: Scenario;
   readonly timeline: Timeline;
   readonly nodes: ReadonlyMap<string, Node>;
   readonly guests: Map<number, Guest>;
-  /** The same guests by node, because to search all of them takes too long. */
+  /** An index of the guests by node, for fast lookups. */
   readonly guestsByNode: ReadonlyMap<string, Set<Guest>>;
   readonly tasks: Tasks;
-  /** By name. */
+  /** The resource pools, by name. */
   readonly pools: Map<string, PoolSpecification>;
   readonly network: Network;
   readonly ha: Ha;
@@ -31,11 +31,11 @@ export interface Cluster {
   readonly arrivals: Map<number, Arrival>;
   /** How the next migration of a guest will fail, by VMID. */
   readonly plannedFailures: Map<number, PlannedFailure>;
-  /** Sentences about things that happened although they never should. */
+  /** One message for each invariant violation so far. */
   readonly violations: readonly string[];
   readonly corosync: Corosync;
   readonly quorate: boolean;
-  /** Overrides whether the cluster has quorum. Undefined: the majority of the nodes decides again. */
+  /** Overrides the quorum. With undefined, the nodes' votes decide again. */
   forceQuorum(quorate: boolean | undefined): void;
   now(): number;
   /** Milliseconds since the scenario's start. */
@@ -66,7 +66,10 @@ export interface Arrival {
 export interface PlannedFailure {
   readonly exitStatus: string;
   readonly reason: string;
-  /** Undefined: it fails before the guest has moved. */
+  /**
+   * The state in which the moved guest is left. If undefined, the exit status decides when the migration
+   * fails.
+   */
   readonly leaves?: MigrationRemnants | undefined;
 }
 
@@ -139,8 +142,8 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
 }
 
 /**
- * Whether this many nodes have more than half of all votes. Every node has one. With an even number of nodes, a QDevice
- * settles a draw. Otherwise it has so many votes that a single node with it has quorum.
+ * Whether this many online nodes have a majority of the votes. Each node has one vote. A QDevice has one vote
+ * if the node count is even, and otherwise one fewer than the node count.
  */
 export function haveQuorum(
   online: number,

@@ -3,7 +3,7 @@ import type { Guest } from './guest.ts';
 import { settleLoadAverage } from './load.ts';
 import { machineOf } from './machine.ts';
 
-// Each of these changes the load of a node, and first brings its load averages up to now.
+// These functions change a node's load, so each one updates the node's load averages first.
 
 export function moveGuest(cluster: Cluster, guest: Guest, target: string): void {
   cluster.replication.reverse(guest.vmid, guest.node, target);

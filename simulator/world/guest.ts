@@ -11,22 +11,26 @@ export interface Guest
   status: 'running' | 'stopped' | 'paused';
   lock: string | undefined;
   config: Readonly<Record<string, string | number>>;
-  /** Undefined when HA does not manage it. */
+  /** The HA service. Undefined if HA does not manage the guest. */
   service: Service | undefined;
-  /** Set once it was taken from a dead node, which keeps its local disks and devices, with its replicas at that time. */
+  /**
+   * Set if the guest was recovered from a dead node. Names that node, which still has the local disks and
+   * devices, and the replication targets at that time.
+   */
   takenFrom?: { readonly node: string; readonly replicas: readonly string[] } | undefined;
   cpuDemand: Demand;
   memoryDemand: Demand;
-  /** The start of its present process; meaningless while it is stopped. */
+  /** When the guest's current process started. Meaningless while the guest is stopped. */
   startTime: number;
-  /** The start of its RRD history, which belongs to the VMID and so survives migrations. */
+  /** The start of the guest's RRD history, which belongs to the VMID and so survives migrations. */
   readonly historyStartTime: number;
   pid: number;
   /**
-   * Only for VMs: `pc-q35-10.1+pve0`. It comes from the node where the VM started, and stays the same when the VM migrates.
+   * A VM's machine type, such as `pc-q35-10.1+pve0`. It is set when the VM starts and does not change in a
+   * migration.
    */
   machine: string;
-  /** The last figures that pvestatd reported to the cluster. */
+  /** The last statistics that pvestatd reported to the cluster. */
   statistics: GuestStatistics | undefined;
 }
 
@@ -36,7 +40,7 @@ export interface GuestStatistics {
   readonly startTime: number;
   readonly status: 'running' | 'stopped' | 'paused';
   readonly uptimeSeconds: number;
-  /** Share of the guest's own CPUs. */
+  /** CPU usage, as a fraction of the guest's own CPUs. */
   readonly cpu: number;
   readonly memoryBytes: number;
   readonly hostMemoryBytes: number;
@@ -76,7 +80,7 @@ export function guestMemoryBytes(guest: Guest, elapsedMs: number): number {
   return Math.round(Math.min(guest.memoryBytes, demandAt(guest.memoryDemand, elapsedMs)));
 }
 
-// QEMU's own needs: a fixed part and page tables and caches that grow with the guest.
+// QEMU's memory overhead: a fixed amount, plus page tables and caches that grow with the guest.
 const QEMU_BYTES = 64 * 1024 ** 2;
 const QEMU_SHARE = 0.01;
 
@@ -100,12 +104,12 @@ export function countersOf(guest: Guest, uptime: number): Counters {
   };
 }
 
-/** `vm:100` or `ct:200`, HA's name of the guest. */
+/** Returns the guest's HA service ID, such as `vm:100` or `ct:200`. */
 export function serviceId({ type, vmid }: Pick<Guest, 'type' | 'vmid'>): string {
   return `${type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
 }
 
-/** The type of its virtual CPU; undefined for containers. On ARM the default is the node's own CPU. */
+/** Returns a VM's CPU type, or undefined for a container. On ARM the default is `host`. */
 export function cpuTypeOf(guest: Guest, { architecture }: Pick<Node, 'architecture'>): string | undefined {
   if (guest.type === 'lxc') return undefined;
   return String(guest.config.cpu ?? (architecture === 'aarch64' ? 'host' : 'x86-64-v2-AES'))
@@ -113,7 +117,7 @@ export function cpuTypeOf(guest: Guest, { architecture }: Pick<Node, 'architectu
     .split(',')[0];
 }
 
-/** `VM` or `CT`, as Proxmox's messages call it. */
+/** Returns `VM` or `CT`, as used in Proxmox's messages. */
 export function kindOf(guest: Guest): 'VM' | 'CT' {
   return guest.type === 'qemu' ? 'VM' : 'CT';
 }

@@ -1,18 +1,20 @@
 import type { HaGroup, HaRule } from '../scenario/ha-document.ts';
 import type { Guest } from './guest.ts';
 
-/** The state of a cluster's HA: what its one manager (CRM) knows, besides that of each guest's service. */
+/** The cluster-wide state of the HA manager (CRM). Each guest's state is in its `Service`. */
 export interface Ha {
-  /** Groups disappear once every node has a release with rules. Until then both are in force. */
+  /**
+   * Whether rules have replaced groups, which happens once every node supports rules. Until then both apply.
+   */
   readonly groupsMigrated: boolean;
   readonly groups: readonly HaGroup[];
   /** The configured rules, including those made from groups. */
   readonly rules: readonly HaRule[];
-  /** What HA finds wrong with them, by name. */
+  /** The errors of invalid rules, by rule name. */
   readonly ruleErrors: ReadonlyMap<string, readonly string[]>;
-  /** The compiled rules, for a manager that knows all of them and for one of PVE 8. */
+  /** The compiled rules: `all` for a PVE 9 manager, and `groups` for a PVE 8 manager. */
   readonly compiled: { readonly all: CompiledRules; readonly groups: CompiledRules };
-  /** The node whose manager decides; undefined until one does. */
+  /** The node that runs the active manager, if any. */
   master: string | undefined;
   /** Moves requested since the manager's last round. */
   readonly requests: { readonly guest: Guest; readonly target: string }[];
@@ -25,8 +27,8 @@ export interface Ha {
 export interface CompiledRules {
   /** For resources with a node affinity: the priority of each node. Nodes that are missing are forbidden. */
   readonly priorities: ReadonlyMap<string, ReadonlyMap<string, number>>;
-  /** Resources that must be on its node. */
+  /** For each resource, the resources that must share its node. */
   readonly together: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Resources that must be on other nodes. */
+  /** For each resource, the resources that must be on other nodes. */
   readonly apart: ReadonlyMap<string, ReadonlySet<string>>;
 }

@@ -4,21 +4,24 @@ import type { Node } from './node.ts';
 
 /** The present load of a node. */
 export interface NodeLoad {
-  /** How many cores the guests and the node itself want. More than the node has when they compete for CPU. */
+  /** The cores demanded by the guests and the node itself. Under contention this exceeds the node's CPUs. */
   readonly demandedCores: number;
-  /** Busy share of the node's logical CPUs. */
+  /** CPU usage, as a fraction of the node's logical CPUs. */
   readonly cpu: number;
   /** How much of its CPU demand each guest gets, 0 to 1. */
   readonly granted: number;
-  /** Without the savings of KSM. When this is more than the node has, the node is out of memory. */
+  /** The memory demand before KSM savings. If it exceeds the node's memory, the node is out of memory. */
   readonly memoryNeedBytes: number;
-  /** The share of the time in which something waits for memory, 0 to 1. */
+  /** The fraction of time in which some process waits for memory. */
   readonly memoryPressure: number;
   readonly ksmSharedBytes: number;
-  /** With ZFS cache. */
+  /** The used memory, including the ZFS cache. */
   readonly memoryUsedBytes: number;
   readonly zfsCacheBytes: number;
-  /** Less than total − used, because caches count as neither (docs/proxmox-api.md §4.5). */
+  /**
+   * The free memory. It is less than total − used, because caches count as neither (docs/proxmox-api.md
+   * §4.5).
+   */
   readonly memoryFreeBytes: number;
 }
 
@@ -70,7 +73,10 @@ export function hasMemoryFor(cluster: Cluster, node: Node, guest: Guest): boolea
 
 const WINDOWS_MS = [60_000, 300_000, 900_000] as const;
 
-/** Brings the load averages up to now. Call it before every change of the load, because it assumes a constant load. */
+/**
+ * Updates the load averages. Call it before every load change, because it assumes a constant load since the
+ * last call.
+ */
 export function settleLoadAverage(cluster: Cluster, node: Node): void {
   const elapsed = cluster.now() - node.loadTime;
   if (elapsed <= 0) return;

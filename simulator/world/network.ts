@@ -12,28 +12,28 @@ export interface TransferRequest {
   readonly source: string;
   readonly target: string;
   readonly bytes: number;
-  /** Bytes a second, 0 for none. */
+  /** The bandwidth limit in bytes per second, or 0 for no limit. */
   readonly limit: number;
 }
 
 export interface Transfer {
   readonly request: TransferRequest;
   readonly completed: boolean;
-  /** Bytes a second at present. */
+  /** The current rate in bytes per second. */
   readonly rate: number;
   doneBytes(): number;
   /** Ends when all bytes have arrived. */
   readonly completion: Wait;
-  /** Ends the transfer and loses what has arrived. Does nothing when it is complete. */
+  /** Aborts the transfer and discards its progress. Does nothing if it is complete. */
   cancel(): void;
 }
 
 interface Running extends Transfer {
   rate: number;
   completed: boolean;
-  /** Counts what has arrived at the present rate, before the rate changes. */
+  /** Records the bytes transferred so far. Call it before changing the rate. */
   settle(): void;
-  /** Sets the time of its completion by the new rate. */
+  /** Reschedules the transfer's completion for the current rate. */
   schedule(): void;
 }
 
@@ -69,7 +69,7 @@ export function createNetwork(timeline: Timeline, linkBandwidth: number): Networ
   };
 }
 
-/** @param onEnd Called when the transfer is complete or cancelled. */
+/** Creates a transfer that calls `onEnd` when it completes or is cancelled. */
 function createTransfer(timeline: Timeline, request: TransferRequest, onEnd: () => void): Running {
   const waiting = new Set<() => void>();
   let done = 0;

@@ -3,57 +3,60 @@ import type { RunningProcess } from './process.ts';
 
 /** A node in its present state. */
 export interface Node extends NodeSpecification {
-  /** From 1, in the scenario's order. */
+  /** The node's position in the scenario, starting at 1. */
   readonly number: number;
   readonly ip: string;
   online: boolean;
   /** Whether maintenance was requested. HA's manager acts on it in its next round. */
   maintenanceMode: boolean;
-  /** Its state in HA's manager. */
+  /** The node's state in the HA manager. */
   haState: 'online' | 'maintenance' | 'unknown' | 'fence';
   /** When `haState` last changed. */
   haStateSince: number;
-  /** What its HA agent last wrote about itself. Requested maintenance counts besides. */
+  /**
+   * The mode that the node's HA agent last reported. Requested maintenance is tracked separately, in
+   * `maintenanceMode`.
+   */
   agentMode: 'active' | 'maintenance' | 'restart' | 'shutdown';
-  /** How long each of its answers is delayed. */
+  /** The delay added to each of the node's responses. */
   slowMs: number;
-  /** Its pvestatd hangs. */
+  /** Whether the node's pvestatd hangs. */
   statisticsFrozen: boolean;
   startFaults: readonly StartFault[];
   /** One sample a minute for the last hour, oldest first. */
   readonly history: NodeSample[];
   bootTime: number;
-  /** How often it has booted since the scenario's start. */
+  /** The number of boots since the scenario started. */
   boots: number;
-  /** From the request to shut down or reboot until it has ended. */
+  /** The shutdown or reboot in progress, if any. */
   powerCycle: RunningProcess | undefined;
-  /** It does not come back from its next reboot. */
+  /** Whether the node stays offline after its next reboot. */
   failsToBoot: boolean;
   /** The release of the kernel that runs. */
   kernel: string;
   installedKernels: readonly string[];
-  /** When it went offline; meaningless while it is online. */
+  /** When the node went offline. Meaningless while it is online. */
   offlineSince: number;
-  /** Over 1, 5 and 15 minutes, as of `loadTime`. */
+  /** The 1, 5 and 15 minute load averages, as of `loadTime`. */
   loadAverage: readonly [number, number, number];
   loadTime: number;
-  /** The last figures that pvestatd reported to the cluster. */
+  /** The last statistics that pvestatd reported to the cluster. */
   statistics: NodeStatistics | undefined;
   lastPid: number;
 }
 
 /** A fault of a node that prevents guests from starting there. */
 export interface StartFault {
-  /** Undefined: no guest starts. */
+  /** The affected guest, or undefined for all guests. */
   readonly vmid: number | undefined;
-  /** The error that a start ends with; undefined: the node has no such bridge. */
+  /** The error message of the failed start. Defaults to a missing bridge. */
   readonly reason: string | undefined;
 }
 
 export interface NodeStatistics {
   readonly time: number;
   readonly uptimeSeconds: number;
-  /** Share of all logical CPUs. */
+  /** CPU usage, as a fraction of all logical CPUs. */
   readonly cpu: number;
   readonly memoryUsedBytes: number;
   readonly rootUsedBytes: number;
@@ -64,9 +67,9 @@ export interface NodeSample {
   readonly time: number;
   readonly loadAverage: number;
   readonly cpu: number;
-  /** The share of the wanted CPU time that guests did not get. */
+  /** The fraction of demanded CPU time that guests did not get. */
   readonly cpuPressure: number;
-  /** As that of `NodeLoad`. */
+  /** See `NodeLoad.memoryPressure`. */
   readonly memoryPressure: number;
   readonly memoryUsedBytes: number;
   readonly zfsCacheBytes: number;
@@ -117,7 +120,7 @@ export function nextPid(node: Node): number {
   return node.lastPid;
 }
 
-/** The kernel that the node's boot loader starts next: the newest one that is installed, unless it is told to keep one. */
+/** Returns the kernel for the next boot: the newest installed one, unless the running kernel is pinned. */
 export function nextKernel({ kernel, installedKernels, pinnedKernel }: Node): string {
   return pinnedKernel ? kernel : (newestFirst(installedKernels)[0] ?? kernel);
 }

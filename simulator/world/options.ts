@@ -3,9 +3,9 @@ import { isList, type OptionsDocument } from '../scenario/values.ts';
 /** The datacenter's options. */
 export interface Options {
   all(): OptionsDocument;
-  /** One part of an option that has several, such as `ha` of `crs`; undefined when it is not set. */
+  /** Returns a sub-option, such as `ha` in `crs`, or undefined if it is not set. */
   part(option: string, name: string): string | undefined;
-  /** How many bytes a second `bwlimit` allows a migration; 0 means no limit. */
+  /** Returns the migration limit from `bwlimit` in bytes per second, or 0 for no limit. */
   migrationLimit(): number;
   /** Replaces the options that `changes` names. */
   change(changes: OptionsDocument): void;

@@ -11,7 +11,7 @@ export interface Replication {
 
 export interface ReplicationJob {
   readonly guest: number;
-  /** Counts the jobs of one guest, from 0. */
+  /** The job's number within its guest, starting at 0. */
   readonly number: number;
   readonly target: string;
   readonly schedule: string;

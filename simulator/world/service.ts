@@ -1,23 +1,23 @@
 import type { HaResource } from '../scenario/ha-document.ts';
 import type { Task } from './task.ts';
 
-/** What HA's manager knows of a guest (docs/proxmox-api.md §4.11). */
+/** The HA manager's state for one guest (docs/proxmox-api.md §4.11). */
 export interface Service {
   resource: HaResource;
   state: string;
-  /** Where the manager has it; follows the guest once a move has ended. */
+  /** The node that the manager has recorded for the guest. It is updated when a move ends. */
   node: string;
-  /** While it moves. */
+  /** The target of the move in progress, if any. */
   target: string | undefined;
-  /** Waits for the manager's next round. */
+  /** A requested move that waits for the manager's next round. */
   request: MoveRequest | undefined;
-  /** Where maintenance took it from; it goes back there. */
+  /** The node that the guest left for maintenance, and to which it will return. */
   maintenanceNode: string | undefined;
   /** The agent's newest task in the present state. */
   worker: Task | undefined;
-  /** Starts that failed on its node since it last ran. */
+  /** The number of failed starts on the current node since the guest last ran. */
   failedStarts: number;
-  /** Where it was given up since it last ran; the manager tries other nodes. */
+  /** The nodes where the guest has used up its restarts since it last ran. The manager avoids them. */
   failedNodes: readonly string[];
   /** When `state` last changed. */
   since: number;

@@ -13,9 +13,8 @@ import { type Node, ROOT_USED_BYTES, uptimeSeconds } from './node.ts';
 const ROUND_MS = 10_000;
 
 /**
- * Simulates pvestatd. Every 10 s each node reports figures about itself and its guests to the cluster. Until the next report
- * the cluster knows only these, even when the node is gone (docs/proxmox-api.md §4.3). The nodes report at different
- * moments.
+ * Simulates pvestatd. Every 10 s, at staggered times, each node reports statistics for itself and its guests.
+ * The cluster serves the last report even after the node goes offline (docs/proxmox-api.md §4.3).
  */
 export function startStatistics(cluster: Cluster): void {
   const nodes = [...cluster.nodes.values()];
@@ -73,7 +72,9 @@ function recordHistory(cluster: Cluster, node: Node, load: NodeLoad): void {
   if (history.length > HISTORY_LENGTH) history.shift();
 }
 
-/** The guest's present figures on its node. `granted` is the share of its CPU demand that the node can serve. */
+/**
+ * Returns the guest's live statistics. `granted` is the fraction of its CPU demand that the node can serve.
+ */
 export function liveStatistics(cluster: Cluster, guest: Guest, granted: number): GuestStatistics {
   const elapsed = cluster.elapsedMs();
   const uptime = guest.status === 'stopped' ? 0 : uptimeSeconds(guest.startTime, cluster.now());

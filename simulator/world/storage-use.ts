@@ -3,8 +3,8 @@ import type { Cluster } from './cluster.ts';
 import type { Guest } from './guest.ts';
 
 /**
- * How many bytes a node's storage must hold: what it held at the start, less the disks that left, plus those that arrived or
- * are arriving. When this is more than its size, the storage runs full.
+ * Returns the bytes used on a node's storage: the initial usage, minus disks that left, plus disks that
+ * arrived or are arriving. The result may exceed the storage's size.
  */
 export function usedBytesOn(cluster: Cluster, storage: StorageSpecification, node: string): number {
   if (storage.shared) return storage.usedBytes;
@@ -21,7 +21,7 @@ export function usedBytesOn(cluster: Cluster, storage: StorageSpecification, nod
   return Math.max(0, storage.usedBytes + bytesOf(now) - bytesOf(before));
 }
 
-/** The first storage on the node that the guest's disks would overfill; undefined when there is room. */
+/** Returns the first storage on the node that the guest's disks would overfill, if any. */
 export function overfullStorage(cluster: Cluster, guest: Guest, node: string): string | undefined {
   const needed = new Set(guest.disks.map(({ storage }) => storage));
   return cluster

@@ -5,19 +5,19 @@ import type { Upid } from './upid.ts';
 export interface Task extends Upid {
   readonly upid: string;
   readonly startedAt: number;
-  /** For tasks that move a guest. */
+  /** The move, if the task migrates a guest. */
   readonly migration: GuestMove | undefined;
   readonly log: string[];
   endedAt: number | undefined;
   exitStatus: string | undefined;
   process: RunningProcess | undefined;
-  /** When it is told to end, it takes too long and is killed (docs/proxmox-api.md §6.7). */
+  /** Whether the task reacts too slowly to an interrupt, and so gets killed (docs/proxmox-api.md §6.7). */
   slowToEnd: boolean;
-  /** It is stopped, and has time to clean up. */
+  /** Whether the task was interrupted and had time to clean up. */
   endsInOrder: boolean;
 }
 
-/** A guest's way from one node to another. */
+/** A guest's move from one node to another. */
 export interface GuestMove {
   readonly vmid: number;
   readonly source: string;

@@ -22,9 +22,11 @@ export interface Tasks {
   onStart(listener: (task: Task) => void): void;
   all(): readonly Task[];
   running(): readonly Task[];
-  /** Ends a running task at once with the failure's exit status. */
+  /** Ends a running task immediately with the failure's exit status. */
   kill(task: Task, failure: TaskFailure): void;
-  /** Asks a running task to end. A task that takes too long is killed. Returns how many milliseconds the end takes. */
+  /**
+   * Interrupts a running task, and kills it if it reacts too slowly. Returns the milliseconds until it ends.
+   */
   interrupt(task: Task): number;
 }
 
@@ -88,7 +90,7 @@ export function createTasks(timeline: Timeline, retentionPerNode: number): Tasks
 }
 
 function createTask({ node, type, id, user, migration }: TaskRequest, now: number): Task {
-  // No PID is given twice on a node, so no two tasks share a UPID.
+  // A node never reuses a PID, so UPIDs are unique.
   node.lastPid += 1 + (node.lastPid % 7);
   const identity = {
     node: node.name,

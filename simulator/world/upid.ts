@@ -2,7 +2,7 @@
 export interface Upid {
   readonly node: string;
   readonly pid: number;
-  /** The start of its process, in hundredths of a second since the node booted. */
+  /** When the task's process started, in hundredths of a second since the node booted. */
   readonly pstart: number;
   /** Seconds since the epoch. */
   readonly startTime: number;
@@ -19,7 +19,7 @@ export function formatUpid(upid: Upid): string {
   return `UPID:${upid.node}:${numbers}:${upid.type}:${upid.id}:${upid.user}:`;
 }
 
-/** Undefined when `text` is no UPID. */
+/** Parses a UPID. Returns undefined if `text` is malformed. */
 export function parseUpid(text: string): Upid | undefined {
   const match = PATTERN.exec(text);
   if (!match) return undefined;
