@@ -1,6 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { API_VERSION } from '../../src/api/resource.ts';
 import { isRecord } from '../../src/lib/is-record.ts';
@@ -50,6 +51,21 @@ describe('the examples of the documentation, on an API server', () => {
       expect(stdout.trim().split('\n')).to.have.lengthOf(objects.length);
     });
   }
+
+  it('are stored when the files in examples/ are applied one after the other', async () => {
+    const scope = `--namespace=${await createTestNamespace('examples')}`;
+    const files = [...EXAMPLES.keys()]
+      .filter((page) => /^examples\/[\w-]+\.yaml$/.test(page))
+      .map((page) => `--filename=${fileURLToPath(new URL(`../../${page}`, import.meta.url))}`);
+    await kubectl(['apply', scope, ...files]);
+    const stored = await kubectl(['delete', 'pve,bpol,nmaint', '--all', scope, '--output=name']);
+    expect(stored.trim().split('\n')).to.include.members([
+      'pvecluster.pve-cslb.io/lab',
+      'balancepolicy.pve-cslb.io/lab',
+      'nodemaintenance.pve-cslb.io/disk',
+      'nodemaintenance.pve-cslb.io/kernel',
+    ]);
+  });
 
   it('can be put into a policy by the command of docs/guides/policy.md, where they show only a change', async () => {
     const page = readFileSync(new URL('../../docs/guides/policy.md', import.meta.url), 'utf8');
