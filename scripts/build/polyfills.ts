@@ -37,3 +37,7 @@ provide(process, 'threadCpuUsage', process.cpuUsage);
 // undici marks its Headers objects as uncloneable, and the program never clones one. The call is optional
 // because an unsupported Node has to get as far as the version check.
 provide(process.getBuiltinModule?.('node:worker_threads') ?? {}, 'markAsUncloneable', () => undefined);
+
+// Concurrent requests share one AbortSignal. Node 20 prints a leak warning at its eleventh listener, whereas
+// later versions have no limit for signals.
+if (process.versions.node.startsWith('20.')) process.getBuiltinModule?.('node:events').setMaxListeners(0);
