@@ -1,11 +1,11 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Metafile, type Plugin } from 'esbuild';
 import { parse } from 'yaml';
 import { bundlePage, type PageAssets } from '../../src/commands/ui/page-assets.ts';
-import { thirdPartyLicenses } from './third-party-licenses.ts';
+import { writePackageLists } from './bundled-packages.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -15,7 +15,7 @@ const KUBERNETES_CLIENT = '@kubernetes/client-node';
 const REQUIRE = `import{createRequire}from'node:module';const require=createRequire(import.meta.url);`;
 
 /**
- * Bundles `src/main.ts` with its packages into a folder: `cslb.mjs`, the chunks that each subcommand loads, and the licenses of the
+ * Bundles `src/main.ts` with its packages into a folder: `cslb.mjs`, the chunks that each subcommand loads, and the licenses and the SBOM of the
  * packages. The program reads no other file of the project.
  */
 export async function bundleProgram(folder: string): Promise<Metafile> {
@@ -50,10 +50,7 @@ export async function bundleProgram(folder: string): Promise<Metafile> {
     metafile: true,
     logLevel: 'warning',
   });
-  writeFileSync(
-    join(folder, 'THIRD-PARTY-LICENSES.txt'),
-    thirdPartyLicenses(ROOT, [metafile, page.metafile]),
-  );
+  writePackageLists(ROOT, [metafile, page.metafile], folder);
   return metafile;
 }
 

@@ -76,7 +76,7 @@ describe('the image', () => {
       'pve-cslb',
     ]);
     const others = readdirSync(locate('app')).filter((name) => !name.endsWith('.mjs'));
-    expect(others).to.have.members(['LICENSE', 'NODE-LICENSE', 'THIRD-PARTY-LICENSES.txt']);
+    expect(others).to.have.members(['LICENSE', 'NODE-LICENSE', 'THIRD-PARTY-LICENSES.txt', 'cslb.cdx.json']);
     // buildah adds a folder `run` when it runs something.
     expect(readdirSync(image.root).filter((name) => name !== 'run')).to.have.members([
       'app',

@@ -49,6 +49,18 @@ describe('the built program', () => {
     expect(loadedWith('src/commands/operator.ts').filter(isClient)).to.not.have.length(0);
   });
 
+  it('lists the bundled packages, including indirect ones, in a CycloneDX file', () => {
+    const { bomFormat, components } = JSON.parse(readFileSync(join(folder, 'cslb.cdx.json'), 'utf8'));
+    const manifest = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'));
+    const { esbuild, ...direct } = manifest.devDependencies;
+    const purls: readonly string[] = components.map(({ purl }: { purl: string }) => decodeURIComponent(purl));
+    expect(bomFormat).to.equal('CycloneDX');
+    expect(purls).to.include.members(
+      Object.entries(direct).map(([name, version]) => `pkg:npm/${name}@${version}`),
+    );
+    expect(purls.join()).to.include('pkg:npm/sonic-boom@').and.not.include(`esbuild@${esbuild}`);
+  });
+
   it('has none of the models that the Kubernetes client generates', () => {
     const models = loadedWith('src/commands/operator.ts').filter((source) =>
       source.includes(`${CLIENT}dist/gen/models/`),
