@@ -1,7 +1,5 @@
-import { createHash } from 'node:crypto';
-import { join } from 'node:path';
 import type { PolicyStore } from '../controllers/balance-policy/policy.ts';
-import { messageOf } from '../lib/errors.ts';
+import { invalidInput, messageOf } from '../lib/errors.ts';
 import { someOf } from '../lib/listing.ts';
 import { silentLogger } from '../lib/logger.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
@@ -13,18 +11,17 @@ import {
   readBalanceOptions,
 } from './balance/balance-options.ts';
 import { createBalanceProgress } from './balance/balance-progress.ts';
-import { balanceReport, balanceResult } from './balance/balance-result.ts';
+import { balanceReport, balanceResult, skippedReport } from './balance/balance-result.ts';
 import { createBalanceScreen } from './balance/balance-screen.ts';
 import { balanceSpec } from './balance/balance-spec.ts';
-import { takeFileLock } from './balance/file-lock.ts';
-import { makeFolderOf, recordFile } from './balance/record-file.ts';
+import type { RunLock } from './balance/cluster-lock.ts';
 import { runBalance } from './balance/run-balance.ts';
 import { createRunRecord } from './balance/run-record.ts';
+import { openRunState, type StateLocation, stateLocation } from './balance/run-state.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
 import { readPolicyFile } from './files/policy-file.ts';
-import { stateDirectory } from './files/state-directory.ts';
 import { describeOptions, mergeOptions, outputForm } from './option-table.ts';
 import { canRedraw } from './terminal/live-screen.ts';
 import { styleFor } from './terminal/style.ts';
@@ -63,35 +60,45 @@ Examples:
   async run(args, io) {
     const options = await readBalanceOptions(args, io);
     outputForm(options.run.output, ['text', 'json']);
-    const { policy: file } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
+    const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
+    const location = stateLocation(options.run.state, mountPoint);
     const policy = file === undefined ? undefined : await readPolicyFile(file, io);
     const spec = balanceSpec(options, policy?.spec);
     const isDryRun = spec.mode === 'DryRun';
+    // Typing the command counts as an approval, but a timer's run does not.
+    if (location.kind === 'Shared' && policy?.spec.mode === 'Approve' && !isDryRun) {
+      throw invalidInput(`${file}: mode Approve needs the Kubernetes operator: use DryRun or Automatic.`);
+    }
     const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
       const { identity } = cluster.probe;
-      const file = options.run.state ?? join(stateDirectory(io.env), `balance-${fileNameOf(identity)}.json`);
-      if (!isDryRun) await makeFolderOf(file);
-      const lock = isDryRun ? undefined : takeFileLock(file);
-      if (!isDryRun && lock === undefined) {
-        newsOf(options, io).write('Another run of cslb is under way on this cluster.\n');
-        return 1;
-      }
+      const state = await openRunState(location, { identity, isDryRun }, io.env);
+      if (state === undefined) return reportLocked(location, options, io);
       try {
-        const store = recordFile(file, isDryRun);
-        const record = await createRunRecord({ store, spec, identity });
-        return await balanceOnce(cluster, options, record, io);
+        const record = await createRunRecord({ store: state.store, spec, identity });
+        return await balanceOnce(cluster, options, record, state.lock, io);
       } finally {
-        lock?.release();
+        await state.lock.release();
       }
     };
     return await withLiveCluster(options.connection, io, balanceNow, isDryRun ? 'Look' : 'Migrate');
   },
 };
 
+/** Reports that another run holds the lock. With a timer on every node, that is normal and not a failure. */
+function reportLocked({ kind }: StateLocation, options: BalanceOptions, io: CommandIo): ExitCode {
+  const message = 'Another run of cslb is under way on this cluster.';
+  newsOf(options, io).write(`${message}\n`);
+  if (kind === 'Local') return 1;
+  if (options.run.output === 'json')
+    io.stdout.write(`${JSON.stringify(skippedReport(message), undefined, 2)}\n`);
+  return 0;
+}
+
 async function balanceOnce(
   cluster: LiveCluster,
   options: BalanceOptions,
   record: PolicyStore,
+  lock: RunLock,
   io: CommandIo,
 ): Promise<ExitCode> {
   const logger = io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
@@ -102,7 +109,7 @@ async function balanceOnce(
   const warnings = screen?.stderr ?? io.stderr;
   const output = { news, steps: screen ? undefined : news, warnings };
   const progress = createBalanceProgress(output, logger);
-  const signal = io.stopSignal();
+  const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
   let isSettling = false;
   let nearMisses: readonly string[] = [];
   try {
@@ -118,6 +125,7 @@ async function balanceOnce(
       clock: io.clock,
       logger,
       signal,
+      leadership: lock,
       wait: options.run['no-wait'] !== true,
       onTrouble: (message) => warnings.write(`cslb: ${message} Tries again.\n`),
       onNearMisses(entries) {
@@ -165,11 +173,4 @@ function hasTable({ run }: BalanceOptions, io: CommandIo): boolean {
 function newsOf({ run }: BalanceOptions, io: CommandIo): TextSink {
   if (run.quiet) return { write: () => undefined };
   return run.output === 'json' ? io.stderr : io.stdout;
-}
-
-/** Returns a file name for a cluster identity, such as `lab-0a1b2c3d`. */
-function fileNameOf(identity: string): string {
-  const [name = ''] = identity.split('/');
-  const digest = createHash('sha256').update(identity).digest('hex').slice(0, 8);
-  return `${name.replace(/[^\w-]/g, '_')}-${digest}`;
 }

@@ -50,6 +50,10 @@ export const BALANCE_OPTIONS = {
     value: 'FILE',
     help: 'YAML or JSON with a BalancePolicy: its spec holds, except for what other options say',
   },
+  'shared-state': {
+    value: 'DIR',
+    help: '/etc/pve on a node: share the state and the lock with all nodes. If another run holds the lock, exit with 0',
+  },
   strategy: {
     value: 'NAME',
     ...oneOf('Cslb', 'Optimize'),

@@ -59,6 +59,11 @@ export function balanceReport(
   };
 }
 
+/** The output of `--output json` for a run that left the work to another node. */
+export function skippedReport(message: string): object {
+  return { good: true, message, dryRun: false, found: null, plan: null, migrations: [] };
+}
+
 function reportOf({ vmid, type, name, source, target }: MigrationEntry): object {
   return { vmid, type, name, source, target };
 }

@@ -9,7 +9,7 @@ import { whyStopped } from '../../controllers/why-stopped.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
-import { NO_OTHERS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
+import { type Leadership, NO_OTHERS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createMigrationMemory } from '../../migrations/migration-memory.ts';
 import { untilStatistics } from '../../migrations/outcome/settled-statistics.ts';
 import { carryOnRun } from '../../migrations/run/carry-on-run.ts';
@@ -26,6 +26,8 @@ export interface BalanceRun
   > {
   /** Whether to stay until all migrations have ended. */
   readonly wait: boolean;
+  /** The run's lock, if that can expire. It is checked before each migration request. */
+  readonly leadership?: Leadership;
   /** Called once for each new failure that does not end the run. */
   readonly onTrouble: (message: string) => void;
   /** Called before each plan with the exclusions that match nothing but resemble something that exists. */
@@ -94,7 +96,7 @@ export function standaloneCycle(
       const { policy } = record;
       return whyStopped(policy, begun, { identity, specDigest: specDigest(policy.spec) }, clock.now());
     },
-    leadership: SOLE_LEADERSHIP,
+    leadership: run.leadership ?? SOLE_LEADERSHIP,
     planner: {
       async makePlan(cluster, settings, ...rest) {
         refuseMisspelled(cluster, settings.exclusions);
