@@ -133,22 +133,29 @@ jobs:
         with:
           # The file contains the Node 24 that package-lock.json pins. With this one, the build fails where that is missing.
           node-version: 22
-      - run: npm run build:executable
-      - name: Run it, and write its checksum
+      - name: Build the single executable and its Debian package
+        run: npm run build:deb
+      - name: Run both, and write their checksums
         run: |
           cd release
-          for file in cslb-*; do
-            ./"$file" --version
+          ./cslb-linux-* --version
+          sudo dpkg --install cslb_*.deb
+          /usr/bin/cslb --version
+          for file in cslb-* cslb_*.deb; do
             sha256sum "$file" > "$file.sha256"
           done
       - name: Add the licenses of what is inside, Node's too
         run: cat LICENSE dist/THIRD-PARTY-LICENSES.txt node_modules/node-linux-*/LICENSE > release/LICENSES.txt
+      - name: Add the SBOM of the bundled packages
+        run: cp dist/cslb.cdx.json release/
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
-          subject-path: release/cslb-*
+          subject-path: |
+            release/cslb-*
+            release/cslb_*.deb
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
-          name: ${{ matrix.runner }}
+          name: release-${{ matrix.runner }}
           path: release/
 
   announce:
@@ -166,6 +173,8 @@ jobs:
           node-version: 24
       - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with:
+          # The image job uploads a build record, which is not a zip file and would fail the download.
+          pattern: release-*
           path: release
           merge-multiple: true
       - name: Create the release with its section of the changelog

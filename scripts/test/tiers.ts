@@ -14,6 +14,7 @@ export const EXTENDED_FILES: readonly string[] = [
   'test/image/commands.test.ts',
   'test/image/image.test.ts',
   'test/image/operator.test.ts',
+  'test/integration/packaging/debian-package.test.ts',
   'test/integration/packaging/executable.test.ts',
   'test/integration/third-party/python-clients.test.ts',
 

@@ -1,4 +1,5 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
+import { matchesGlob } from 'node:path';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 
@@ -125,11 +126,19 @@ describe('the workflows', () => {
     }
   });
 
-  it('attach single executable files with their checksums', () => {
+  it('attach single executable files and Debian packages with their checksums', () => {
     const { executables, announce } = workflow('release').jobs;
     const commands = (job?: Job) => job?.steps?.map(({ run = '' }) => run).join('\n');
-    expect(commands(executables)).to.include('npm run build:executable').and.include('sha256sum');
+    expect(commands(executables)).to.include('npm run build:deb').and.include('sha256sum');
     expect(commands(announce)).to.match(/gh release create .* release\/\*$/m);
+  });
+
+  it("download the release's files, but not Docker's build record", () => {
+    const inputs = (action: string) =>
+      steps(workflow('release')).find(({ uses }) => uses?.startsWith(`actions/${action}@`))?.with;
+    const pattern = String(inputs('download-artifact')?.pattern ?? '*');
+    expect(matchesGlob(String(inputs('upload-artifact')?.name), pattern)).to.equal(true);
+    expect(matchesGlob('pve-cslb~pve-cslb-operator~A1B2C3.dockerbuild', pattern)).to.equal(false);
   });
 
   it('put the Node into them that a checksum pins, with its license', () => {

@@ -1,0 +1,147 @@
+import { spawnSync } from 'node:child_process';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { expect } from 'chai';
+import { buildDebianPackage } from '../../../scripts/build/debian-package.ts';
+import { buildExecutable } from '../../../scripts/build/executable.ts';
+import { builtMain } from '../../support/commands/built-program.ts';
+import { runCommand } from '../../support/processes/run-command.ts';
+import { nodeLab } from '../../support/proxmox-node/node-lab.ts';
+
+const CONFIG = 'etc/cslb/cslb.yaml';
+const UNITS = 'usr/lib/systemd/system';
+/** The libraries that the test's root claims to have, in the versions of Debian 12 (Proxmox VE 8). */
+const LIBRARIES = { libc6: '2.36', 'libgcc-s1': '12.2.0', 'libstdc++6': '12.2.0' };
+
+async function run(command: string, ...args: readonly string[]): Promise<string> {
+  const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', LC_ALL: 'C' };
+  const { code, stdout, stderr } = await runCommand(command, args, env);
+  expect(code, `${command}: ${stdout}${stderr}`).to.equal(0);
+  return stdout + stderr;
+}
+
+describe('the Debian package, installed by dpkg into a root of its own', () => {
+  const on = nodeLab('pve2');
+  let folder: string | undefined;
+  let candidate: string;
+  let release: string;
+  let root: string;
+
+  const read = (path: string) => readFileSync(join(root, path), 'utf8');
+  function write(path: string, text: string): void {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+  const dpkg = (...args: readonly string[]) =>
+    run(
+      'dpkg',
+      `--root=${root}`,
+      '--log=/dev/null',
+      '--force-not-root',
+      '--force-script-chrootless',
+      ...args,
+    );
+  const timer = async (verb: string) =>
+    (await runCommand('systemctl', [`--root=${root}`, verb, 'cslb.timer'], process.env)).stdout.trim();
+
+  before(async function () {
+    if (['dpkg-deb', 'systemd-analyze'].some((tool) => spawnSync(tool, ['--version']).status !== 0)) {
+      process.stdout.write("  Skipped: install Debian's packages dpkg and systemd.\n");
+      this.skip();
+    }
+    folder = mkdtempSync(join(tmpdir(), 'cslb-debian-'));
+    const options = {
+      executable: join(folder, 'cslb'),
+      program: dirname(await builtMain()),
+      compression: 'none',
+    } as const;
+    buildExecutable(options.program, options.executable);
+    candidate = buildDebianPackage({ ...options, version: '1.0.0-rc.1' });
+    release = buildDebianPackage({ ...options, version: '1.0.0' });
+  });
+  after(() => folder && rmSync(folder, { recursive: true }));
+
+  beforeEach(async () => {
+    root = join(on.folder, 'root');
+    const installed = Object.entries(LIBRARIES).map(
+      ([name, version]) =>
+        `Package: ${name}\nStatus: install ok installed\nVersion: ${version}\nArchitecture: all\nMaintainer: test\nDescription: test\n`,
+    );
+    write('var/lib/dpkg/status', installed.join('\n'));
+    for (const name of Object.keys(LIBRARIES)) write(`var/lib/dpkg/info/${name}.list`, '');
+    expect(await dpkg('--install', candidate)).to.include('cslb.timer is disabled');
+  });
+
+  it('has the commands, their completions and the licenses, and leaves the timer disabled', async () => {
+    expect(await run(join(root, 'usr/bin/cslb'), '--version')).to.match(/^cslb \d/);
+    expect(await run(join(root, 'usr/bin/pve-cslb'), '--help')).to.match(/^Usage: cslb balance/);
+    expect(await run(join(root, 'usr/bin/kubectl-cslb'), '--help')).to.match(/^kubectl cslb /);
+    for (const file of [
+      'bash-completion/completions/pve-cslb',
+      'zsh/vendor-completions/_cslb',
+      'fish/vendor_completions.d/cslb.fish',
+    ]) {
+      expect(read(`usr/share/${file}`)).to.include('shared-state');
+    }
+    expect(read('usr/share/doc/cslb/copyright')).to.include('Node.js is licensed').and.include('\ngot ');
+    expect(await dpkg('--verify', 'cslb')).to.equal('');
+    expect(await timer('is-enabled')).to.equal('disabled');
+  });
+
+  it('has units that systemd-analyze accepts without a warning', async () => {
+    write(`${UNITS}/sysinit.target`, '[Unit]\nDescription=The default dependency of every unit\n');
+    expect(await run('systemd-analyze', 'verify', `--root=${root}`, 'cslb.service', 'cslb.timer')).to.equal(
+      '',
+    );
+  });
+
+  it("plans through pvesh with the service's command and the packaged files", async () => {
+    const inRoot = (text: string) => text.replace(/(?<=^| )\/(etc|usr)\//g, `${root}/$1/`);
+    const [, line = ''] = /^ExecStart=(.*)$/m.exec(read(`${UNITS}/cslb.service`)) ?? [];
+    const [command = '', ...args] = inRoot(line).split(' ');
+    write(CONFIG, inRoot(read(CONFIG)));
+    write('etc/pve/.members', '{}');
+    cpSync(join(root, 'usr/share/cslb/policy.yaml'), join(root, 'etc/pve/cslb-policy.yaml'));
+
+    const result = await runCommand(command, args, on.node.env);
+    expect(result).to.include({ stderr: '', code: 0 });
+    expect(result.stdout).to.include('Plan, imbalance');
+    expect(on.node.units()).to.deep.equal([]);
+  });
+
+  for (const state of ['enable', 'disable']) {
+    it(`keeps an edited configuration and the ${state}d timer in an upgrade`, async () => {
+      appendFileSync(join(root, CONFIG), 'max_migrations: 2\n');
+      await timer(state);
+      await dpkg('--refuse-downgrade', '--install', release);
+      expect(await dpkg('--status', 'cslb')).to.include('Version: 1.0.0\n');
+      expect(read(CONFIG)).to.include('max_migrations: 2');
+      expect(await timer('is-enabled')).to.equal(`${state}d`);
+    });
+  }
+
+  it("keeps its configuration when removed, and only the cluster's files when purged", async () => {
+    const shared = ['etc/pve/cslb-policy.yaml', 'etc/pve/priv/cslb/balance-lab.json'];
+    for (const file of shared) write(file, '{}');
+    await timer('enable');
+    await dpkg('--remove', 'cslb');
+    expect([CONFIG, 'usr/bin/cslb'].filter((file) => existsSync(join(root, file)))).to.deep.equal([CONFIG]);
+
+    await dpkg('--purge', 'cslb');
+    const left = readdirSync(root, { recursive: true, withFileTypes: true })
+      .filter((entry) => !entry.isDirectory())
+      .map(({ parentPath, name }) => relative(root, join(parentPath, name)));
+    expect(left.filter((file) => !file.startsWith('var/lib/dpkg/'))).to.have.members(shared);
+  });
+});
