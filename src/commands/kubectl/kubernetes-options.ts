@@ -64,6 +64,7 @@ export async function withKubernetes<T>(
     ...(context === undefined ? {} : { context }),
     env: io.env,
     usesProxyOfEnvironment: true,
+    usesKuberc: true,
     warn: (message) => io.stderr.write(`cslb: warning: ${printable(message)}\n`),
   });
   const options: ApiClientOptions = {

@@ -6,6 +6,7 @@ import { isatty } from 'node:tty';
 import { bufferFromFileOrString } from '@kubernetes/client-node';
 import { type Fields, fieldsIn, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
 import type { ConnectionTerms, KubeCluster } from './kubeconfig.ts';
+import { allowedPlugin } from './kuberc.ts';
 
 /** The credentials for the API server. The certificate and the key are PEM-encoded. */
 export interface Login {
@@ -23,12 +24,13 @@ type PluginLogin = Login & { readonly expiresAt: number };
  */
 export async function runCredentialPlugin(
   exec: Fields,
-  { user, cluster, env }: ConnectionTerms,
+  { user, cluster, env, usesKuberc }: ConnectionTerms,
 ): Promise<PluginLogin> {
   const { apiVersion, interactiveMode, provideClusterInfo } = exec;
   const name = textOf(exec.command) ?? '';
   // A command without a slash is looked up on the PATH.
   const command = name.includes('/') ? resolve(dirname(user.file ?? ''), name) : name;
+  const program = usesKuberc ? allowedPlugin(command, env) : command;
   const hasTerminal = isatty(0);
   if (interactiveMode === 'Always' && !hasTerminal) {
     throw new Error(`the credential plugin ${command} has to ask, but standard input is no terminal`);
@@ -36,7 +38,7 @@ export async function runCredentialPlugin(
   const interactive = interactiveMode !== 'Never' && hasTerminal;
   const spec = { ...(provideClusterInfo === true && { cluster: clusterInfo(cluster) }), interactive };
   const given = listOf(exec.env).map(fieldsOf);
-  const child = spawn(command, listOf(exec.args).map(String), {
+  const child = spawn(program, listOf(exec.args).map(String), {
     env: {
       ...env,
       ...Object.fromEntries(given.map((entry) => [String(entry.name), textOf(entry.value) ?? ''])),

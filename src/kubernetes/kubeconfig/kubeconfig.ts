@@ -20,6 +20,8 @@ export interface ConnectionTerms {
   readonly user: KubeUser;
   readonly namespace: string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Whether kuberc restricts the credential plugins. */
+  readonly usesKuberc?: boolean | undefined;
   proxyFor(url: URL): string | undefined;
   /** Reports a problem that does not prevent the connection. */
   warn(message: string): void;

@@ -18,6 +18,8 @@ export interface KubeConfigSource {
   readonly env?: Environment;
   /** Whether to honour `HTTPS_PROXY` and `NO_PROXY`, as kubectl does. */
   readonly usesProxyOfEnvironment?: boolean;
+  /** Whether to honour the credential plugin policy in kuberc, as kubectl does. */
+  readonly usesKuberc?: boolean;
   /** Reports a problem that does not prevent the connection. */
   readonly warn?: (message: string) => void;
 }
@@ -45,6 +47,7 @@ export function loadKubeConfig(
       user,
       namespace,
       env,
+      usesKuberc: source.usesKuberc,
       proxyFor: (url) => (source.usesProxyOfEnvironment ? proxyInEnvironment(url, env) : undefined),
       warn: source.warn ?? (() => undefined),
     });

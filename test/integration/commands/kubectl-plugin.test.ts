@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { startPolicyServer } from '../../support/kubernetes/policy-server.ts';
 import { demoPolicy } from '../../support/policies/demo-policy.ts';
+import { runCommand } from '../../support/processes/run-command.ts';
 
 const CREDENTIAL = {
   kind: 'ExecCredential',
@@ -35,10 +36,21 @@ describe('kubectl-cslb', () => {
         JSON.stringify({ ...config, users: [{ name: 'admin', user: { exec: LOGIN } }] }),
       );
       // As kubectl does: it gives the KUBECONFIG on, and runs the program by its path.
-      const env = { ...process.env, KUBECONFIG: kubeconfig };
+      const env = { ...process.env, KUBECONFIG: kubeconfig, KUBERC: 'off' };
       const { stdout, stderr } = await promisify(execFile)(process.execPath, [program, 'status'], { env });
       expect(stdout).to.include('BalancePolicy lab in namespace proxmox');
       expect(stderr, 'what a credential plugin says').to.equal('Log in with your browser.\n');
+
+      const kuberc = join(folder, 'kuberc');
+      writeFileSync(
+        kuberc,
+        'apiVersion: kubectl.config.k8s.io/v1beta1\nkind: Preference\ncredentialPluginPolicy: DenyAll',
+      );
+      const denied = await runCommand(process.execPath, [program, 'status'], { ...env, KUBERC: kuberc });
+      expect(denied.code).to.equal(2);
+      expect(denied.stderr)
+        .to.include('does not allow the credential plugin sh')
+        .and.not.include('Log in with');
     } finally {
       await server.close();
       rmSync(folder, { recursive: true });

@@ -1,0 +1,77 @@
+import { accessSync, constants, readFileSync, statSync } from 'node:fs';
+import { delimiter, isAbsolute, join } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import { messageOf } from '../../lib/errors.ts';
+import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const API_VERSION = 'kubectl.config.k8s.io/v1beta1';
+
+/**
+ * Checks a credential plugin against `credentialPluginPolicy` in kuberc, kubectl's preferences file.
+ * @returns The command to run. With an allowlist this is the checked path, so that a PATH set in the
+ *   kubeconfig cannot select another program.
+ * @throws Error if the policy forbids the plugin, is invalid or cannot be read
+ */
+export function allowedPlugin(command: string, env: Environment): string {
+  const file = env.KUBERC || (env.HOME && join(env.HOME, '.kube', 'kuberc'));
+  if (!file || file === 'off' || env.KUBECTL_KUBERC?.toLowerCase() === 'false') return command;
+  try {
+    return applyPolicy(readPreferences(file, Boolean(env.KUBERC)), command, env);
+  } catch (error) {
+    throw new Error(`${file} does not allow the credential plugin ${command}: ${messageOf(error)}`, {
+      cause: error,
+    });
+  }
+}
+
+function readPreferences(file: string, mustExist: boolean): Fields {
+  if (!mustExist && statSync(file, { throwIfNoEntry: false }) === undefined) return {};
+  const text = readFileSync(file, 'utf8');
+  // Mistakes in a file without a policy concern only kubectl.
+  if (!text.includes('credentialPlugin')) return {};
+  const preferences = parseAllDocuments(text)
+    .filter(({ errors }) => errors.length === 0)
+    .map((document) => fieldsOf(document.toJS()))
+    .find(({ apiVersion, kind }) => apiVersion === API_VERSION && kind === 'Preference');
+  if (preferences === undefined) throw new Error(`make the file a valid Preference of ${API_VERSION}`);
+  return preferences;
+}
+
+function applyPolicy(preferences: Fields, command: string, env: Environment): string {
+  const { credentialPluginPolicy: policy, credentialPluginAllowlist: allowlist } = preferences;
+  if (policy === 'Allowlist') return findInAllowlist(listOf(allowlist).map(fieldsOf), command, env);
+  if (policy === 'DenyAll')
+    throw new Error('change credentialPluginPolicy from DenyAll, or use another --context');
+  if (allowlist) throw new Error('credentialPluginAllowlist needs `credentialPluginPolicy: Allowlist`');
+  if (['', 'AllowAll'].includes(String(policy ?? ''))) return command;
+  throw new Error('set credentialPluginPolicy to AllowAll, DenyAll or Allowlist');
+}
+
+function findInAllowlist(entries: readonly Fields[], command: string, env: Environment): string {
+  const path = lookPath(command, env);
+  if (path === undefined) throw new Error('install the plugin on your PATH, so that it can be checked');
+  // Kubernetes 1.36 renamed `name` to `command`.
+  const allowed = entries.flatMap((entry) => textOf(entry.command) ?? textOf(entry.name) ?? []);
+  if (allowed.some((entry) => lookPath(entry, env) === path)) return path;
+  throw new Error(`if you trust ${path}, add it to credentialPluginAllowlist`);
+}
+
+/** Returns a command's path. Like kubectl, it resolves no symbolic links and runs nothing from a relative PATH entry. */
+function lookPath(command: string, { PATH = '' }: Environment): string | undefined {
+  if (command.includes('/')) return command;
+  return PATH.split(delimiter)
+    .filter(isAbsolute)
+    .map((directory) => join(directory, command))
+    .find(isExecutable);
+}
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
