@@ -1,7 +1,7 @@
 # The cluster of `npm run demo`: six equal nodes, two of which carry twice as much as the others.
 #
 # Its virtual machines differ in how well they were sized: `analytics` and `mail` have several times the memory they use, the
-# others use most of theirs. CSLB moves the guest first that uses the smallest share of what it has.
+# others use most of theirs.
 cluster:
   name: lab
 # Twenty simulated seconds pass in one real second.

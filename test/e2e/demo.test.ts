@@ -32,7 +32,7 @@ describe('npm run demo, to its end,', function () {
     expect(output).to.match(/^pvecluster\.pve-cslb\.io\/lab +True +\d/m);
     const history = output.match(/^ *\d+ {2}(qemu|lxc)\/\d+ .* Succeeded$/gm) ?? [];
     expect(history.length).to.be.within(6, 12);
-    expect(history.join('\n')).to.include('qemu/').and.to.include('lxc/');
+    expect(history.join('\n')).to.include('qemu/').and.not.include('lxc/');
     expect(output).to.match(new RegExp(`^Balanced after ${history.length} migrations in \\d+ s\\.$`, 'm'));
     expect(output).to.match(/^ +\d+\.\d s {2}pve5: Rebooting$/m);
     expect(output).to.match(/^kernel +lab +Reboot +6\/6 +True +Complete +\d+m/m);

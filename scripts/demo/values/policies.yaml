@@ -18,6 +18,7 @@ policies:
     spec:
       clusterRef: { name: lab }
       mode: Automatic
+      strategy: Optimize
       interval: 10s # the shortest there is, because the demo's cluster lives twenty times faster than real ones
       tolerance: 20%
       weights: { cpu: 40, memory: 60 }

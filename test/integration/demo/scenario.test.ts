@@ -8,8 +8,8 @@ import { parseScenario } from '../../../simulator/scenario/read-document.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { API_VERSION } from '../../../src/api/resource.ts';
 import { validatePolicy } from '../../../src/api/validation/validate-manifest.ts';
-import { planCslb } from '../../../src/balancing/cslb.ts';
 import type { BalanceSettings, Plan } from '../../../src/balancing/plan.ts';
+import { makePlan } from '../../../src/balancing/planner.ts';
 import { balanceSettings } from '../../../src/controllers/balance-policy/settings.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import { createProxmoxClient } from '../../../src/proxmox/client/client.ts';
@@ -73,7 +73,7 @@ async function balance(
   const plans: Plan[] = [];
   while (plans.length < MOST_RUNS) {
     const { cluster } = await proxmox.readInventory(signal);
-    const plan = planCslb(cluster, settings);
+    const plan = makePlan(cluster, settings);
     plans.push(plan);
     if (plan.migrations.length === 0) break;
     for (const migration of plan.migrations) {
@@ -84,7 +84,8 @@ async function balance(
       );
       expect(answer.kind).to.equal('Accepted');
     }
-    await clock.advance(secondsBetween * 1_000);
+    do await clock.advance(secondsBetween * 1_000);
+    while (simulator.cluster.guests().some(({ lock }) => lock !== undefined));
     expect(simulator.cluster.tasks().every(({ exitStatus }) => exitStatus === 'OK')).to.equal(true);
   }
   return plans;
@@ -93,14 +94,16 @@ async function balance(
 describe("the demo's scenario", () => {
   // The operator's interval of 10 s, faster and much slower, in the time of the cluster.
   for (const seconds of [180, 200, 220, 400, 900]) {
-    it(`is badly skewed and balanced after 6 to 12 migrations of both types, judged every ${seconds} s`, () =>
+    it(`is badly skewed and balanced after 6 to 12 live migrations, judged every ${seconds} s`, () =>
       inWorld(async (world) => {
         const plans = await balance(world, seconds);
         const migrations = plans.flatMap((plan) => plan.migrations);
+        expect(world.settings.strategy).to.equal('Optimize');
         expect(plans[0]?.imbalance.value).to.be.greaterThan(0.5);
         expect(plans.at(-1)).to.have.property('balanced', true);
         expect(migrations.length).to.be.within(6, 12);
-        expect(new Set(migrations.map(({ type }) => type))).to.have.keys('qemu', 'lxc');
+        // Optimize restarts no container if moving VMs is enough.
+        expect(new Set(migrations.map(({ type }) => type))).to.have.keys('qemu');
         expect(world.simulator.cluster.violations()).to.deep.equal([]);
       }));
   }
