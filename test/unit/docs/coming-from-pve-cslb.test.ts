@@ -7,8 +7,8 @@ import { CONNECTION_OPTIONS } from '../../../src/commands/connection/connection-
 import { type Option, variablesOf } from '../../../src/commands/option-table.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 
-/** A value of each option that is not the default. `policy` stands for all fields. */
-const VALUES: Readonly<Record<Exclude<keyof typeof BALANCE_OPTIONS, 'policy'>, string>> = {
+/** A non-default value of each option that changes one field of the spec. */
+const VALUES: Readonly<Record<Exclude<keyof typeof BALANCE_OPTIONS, 'policy' | 'shared-state'>, string>> = {
   'dry-run': '',
   'max-migrations': '3',
   tolerance: '0.1',
