@@ -45,10 +45,10 @@ const TYPES = { value: 'TYPE', ...oneOf('qemu', 'lxc'), many: true } as const;
  * two variables that its README misspells.
  */
 export const BALANCE_OPTIONS = {
-  'dry-run': { short: 'd', help: 'say what would be migrated, and migrate nothing' },
+  'dry-run': { short: 'd', help: 'print the plan without migrating' },
   policy: {
     value: 'FILE',
-    help: 'YAML or JSON with a BalancePolicy: its spec holds, except for what other options say',
+    help: 'YAML or JSON with a BalancePolicy: other options override its spec',
   },
   'shared-state': {
     value: 'DIR',
@@ -64,23 +64,23 @@ export const BALANCE_OPTIONS = {
     short: 'm',
     form: wholeNumber(1, 1_000),
     variables: ['CSLB_MAX_MIGRATIONS', 'CLSB_MAX_MIGRATIONS'],
-    help: 'the most migrations of one run; default 5',
+    help: 'the maximum number of migrations per run; default 5',
   },
   tolerance: {
-    value: 'SHARE',
+    value: 'FRACTION',
     form: FRACTION,
     help: 'how uneven the load may be, from 0 to 1 or as a percentage; default 0.2',
   },
   'percent-cpu': {
-    value: 'SHARE',
+    value: 'FRACTION',
     form: FRACTION,
-    help: 'how much the CPU counts, from 0 to 1; default 0.4',
+    help: 'the weight of CPU load, from 0 to 1; default 0.4',
   },
   'percent-mem': {
-    value: 'SHARE',
+    value: 'FRACTION',
     form: FRACTION,
     variables: ['CSLB_PERCENT_MEM', 'CLSB_PERCENT_MEM'],
-    help: 'how much memory counts, from 0 to 1; default 0.6. One of the two is enough, since they add up to 1',
+    help: 'the weight of memory load, from 0 to 1; default 0.6. One of the two is enough, since they add up to 1',
   },
   containers: {
     value: 'NAME',
@@ -99,7 +99,7 @@ export const BALANCE_OPTIONS = {
     value: 'NODE',
     many: true,
     variables: ['CSLB_EXCLUDE_NODES'],
-    help: 'leave this node alone; a name or a pattern such as pve-test*',
+    help: 'migrate nothing to or from this node; a name or a pattern such as pve-test*',
   },
   'exclude-vmid': {
     ...VMIDS,
@@ -125,15 +125,15 @@ export const RUN_OPTIONS = {
   },
   wait: {
     excludes: ['no-wait'],
-    help: 'stay until all migrations have ended, which is the default; on a terminal with a live table',
+    help: 'wait until all migrations have ended (the default); shows a live table on a terminal',
   },
-  'no-wait': { help: 'begin what may run at once, and leave the rest to the next run' },
+  'no-wait': { help: 'start the migrations that can start now, and leave the rest to the next run' },
   state: {
     value: 'FILE',
-    help: 'remembers the migrations under way; default: a file for each cluster in ~/.local/state/cslb',
+    help: 'the file with cooldowns and migrations in flight; default: a file for each cluster in ~/.local/state/cslb',
   },
   output: { value: 'FORM', choices: ['text', 'json'], short: 'o', help: 'text (the default) or json' },
-  quiet: { short: 'q', help: 'print only what went wrong' },
+  quiet: { short: 'q', help: 'print only warnings and errors' },
   'no-color': { help: 'no colours on a terminal; the variable NO_COLOR does the same' },
 } as const;
 

@@ -69,7 +69,7 @@ export function createBalanceProgress({ news, steps, warnings }: ProgressOutput,
     },
     overdue(entry) {
       const task = entry.upid ?? 'its task was not found yet';
-      say(warnings, `${describeMigration(entry)} takes longer than it should; it is left alone (${task})`);
+      say(warnings, `${describeMigration(entry)} has exceeded its timeout and is left running (${task})`);
     },
     tieOverridden: (warning) => say(warnings, warning),
     containerStopped(entry) {
@@ -91,7 +91,7 @@ export function createBalanceProgress({ news, steps, warnings }: ProgressOutput,
     underWay(entries: readonly MigrationEntry[]): void {
       for (const entry of entries) {
         const progress = entry.notConverging ? describeNotConverging(entry) : entry.progress;
-        const state = progress ?? (entry.upid === undefined ? 'asked for' : 'begun');
+        const state = progress ?? (entry.upid === undefined ? 'requested' : 'started');
         if (shown.get(entry.id) === state) continue;
         shown.set(entry.id, state);
         say(steps, `${describeMigration(entry)}: ${state}`);

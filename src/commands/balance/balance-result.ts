@@ -20,12 +20,12 @@ export function balanceResult(status: BalancePolicyStatus, { ended }: BalancePro
     const isLate = migrations.some(({ state }) => state === 'Overdue');
     const [they, them] = migrations.length === 1 ? ['it', 'it'] : ['they', 'them'];
     const why = isLate ? `, longer than ${they} should be` : '';
-    const underWay = `${countOf(migrations.length, 'migration')} under way${why}`;
+    const underWay = `${countOf(migrations.length, 'migration')} in flight${why}`;
     return result(!isLate, `${underWay}; the next run follows ${them}.`);
   }
   if (status.activity === 'Migrating') {
     const isBegun = ended.some(({ entry }) => status.plan && isOfPlan(entry, status.plan.id));
-    return result(isBegun, !isBegun && 'None of the planned migrations could be begun.');
+    return result(isBegun, !isBegun && 'None of the planned migrations could be started.');
   }
   const ready = conditions.find(({ type }) => type === 'Ready');
   return result(ready?.status === 'True', ready?.message);

@@ -64,7 +64,7 @@ export function balanceSpec(
   const validation = validatePolicy(manifest);
   if (validation.kind === 'Valid') return validation.object.spec;
   const problems = validation.problems.map(({ path, message }) => `${path} ${message}`).join('; ');
-  throw usageError(`The options make no valid BalancePolicy: ${problems}.`);
+  throw usageError(`The options result in an invalid BalancePolicy: ${problems}.`);
 }
 
 /** Removes the settings that are only valid with Optimize, for a run that overrides the policy's strategy. */

@@ -27,7 +27,7 @@ export async function optionsInFile<T extends OptionTable>(
   const documents = await readManifestFile(file, io, { schema: 'failsafe' });
   const [settings = {}] = documents.map(({ value }) => value).filter((value) => value !== '');
   if (documents.length > 1 || !isRecord(settings)) {
-    throw invalidInput(`${nameOf(file)}: must have one list of \`key: value\`.`);
+    throw invalidInput(`${nameOf(file)}: must be one YAML document with lines of \`key: value\`.`);
   }
   const known = new Map(
     Object.entries(table).flatMap((entry) => keysOf(...entry).map((key) => [key, entry] as const)),
@@ -37,7 +37,7 @@ export async function optionsInFile<T extends OptionTable>(
     if (option === undefined) throw invalidInput(`${nameOf(file)}: there is no key '${key}'.`);
     const texts = [value].flat();
     if (!texts.every((each) => typeof each === 'string')) {
-      const expected = option.many ? 'a list of texts' : 'one value';
+      const expected = option.many ? 'a list of strings' : 'one value';
       throw invalidInput(`${nameOf(file)}: ${key} must be ${expected}.`);
     }
     const text = texts.join(' ');

@@ -18,13 +18,13 @@ import { plannerInThisThread } from '../../planning/planner.ts';
 import { refuseMisspelled } from '../files/policy-file.ts';
 import { BALANCE_TERMS } from './balance-progress.ts';
 
-/** The signal is aborted to leave the migrations under way to the next run. */
+/** The inputs of one run. Aborting `signal` leaves the migrations in flight to the next run. */
 export interface BalanceRun
   extends Pick<
     EvaluationContext,
     'proxmox' | 'identity' | 'record' | 'announce' | 'clock' | 'logger' | 'signal'
   > {
-  /** Whether to stay until all migrations have ended. */
+  /** Whether to wait until all migrations have ended. */
   readonly wait: boolean;
   /** The run's lock, if that can expire. It is checked before each migration request. */
   readonly leadership?: Leadership;
@@ -32,21 +32,22 @@ export interface BalanceRun
   readonly onTrouble: (message: string) => void;
   /** Called before each plan with the exclusions that match nothing but resemble something that exists. */
   readonly onNearMisses?: (entries: readonly string[]) => void;
-  /** Called after each round of steps, with the planned migrations that are still to begin. */
+  /** Called after each poll, with the planned migrations that have not started yet. */
   readonly onStep: (waiting: readonly PlannedMigration[]) => void;
   /** Called when the cluster's statistics do not show the last migrations yet, which takes some seconds. */
   readonly onSettling: () => void;
 }
 
-// Together about five minutes.
+// With the backoff below, the retries take about five minutes.
 const MOST_FAILURES = 9;
 const PAUSE_MS = { first: 2_000, longest: 60_000 } as const;
-/** How often migrations under way and statistics are looked at. */
+/** How often the migrations in flight and the statistics are polled. */
 const POLL_MS = 2_000;
 
 /**
- * Follows what earlier runs have under way, evaluates the cluster once, and carries out the plan. Ends early when a migration is overdue.
- * Throws whatever keeps it from its job. While migrations are under way, it tolerates failures that may pass.
+ * Follows the migrations that earlier runs left in flight, evaluates the cluster once, and executes the plan.
+ * Returns early if a migration is overdue. Transient errors are retried while migrations are in flight, and
+ * all other errors are thrown.
  */
 export async function runBalance(run: BalanceRun): Promise<void> {
   const cycle = standaloneCycle(run);
@@ -79,7 +80,10 @@ export async function runBalance(run: BalanceRun): Promise<void> {
   }
 }
 
-/** The lock keeps all other runs away, so there are no other owners of the cluster to ask. */
+/**
+ * Creates a run's evaluation context. The lock excludes all other runs, so the context has no other owners to
+ * coordinate with.
+ */
 export function standaloneCycle(
   run: Omit<BalanceRun, 'wait' | 'onTrouble' | 'onStep' | 'onSettling'>,
 ): EvaluationContext {
@@ -110,7 +114,7 @@ export function standaloneCycle(
   };
 }
 
-/** Each run has a generation of its own. */
+/** Whether this run has evaluated the cluster. Each run has its own generation. */
 function hasEvaluated({ policy, status }: PolicyStore): boolean {
   return status.observedGeneration === policy.generation;
 }

@@ -8,25 +8,25 @@ import { fieldsIn } from '../../lib/fields.ts';
 
 /** Where a record is kept between two runs. */
 export interface RecordStore {
-  /** How messages call it. */
+  /** The store's name in messages. */
   readonly name: string;
-  /** Undefined when there is none yet. */
+  /** Returns the stored text, or undefined before the first write. */
   read(): Promise<string | undefined>;
-  /** Replaces everything at once. What was written outlives a crash. */
+  /** Replaces the stored text atomically and durably. */
   write(text: string): Promise<void>;
 }
 
 export interface RunRecordOptions {
   readonly store: RecordStore;
   readonly spec: BalancePolicySpec;
-  /** Of the physical cluster. */
+  /** The identity of the physical cluster. */
   readonly identity: string;
 }
 
 /**
- * Begins a run with the status that the last one left. Each run has a new generation, so it always evaluates the
- * cluster.
- * @throws OperatorError `InvalidInput` when the store has something else
+ * Creates a run's record from the status that the previous run stored. Each run has a new generation, so it
+ * always evaluates the cluster.
+ * @throws OperatorError `InvalidInput` if the stored state is invalid or has another cluster's migrations
  */
 export async function createRunRecord({ store, spec, identity }: RunRecordOptions): Promise<PolicyStore> {
   const before = parseRuns(await store.read(), store.name);
@@ -39,7 +39,7 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
   const known = before?.identity === identity ? before : undefined;
   const runs = (known?.runs ?? 0) + 1;
   const uid = known?.uid ?? randomUUID();
-  // A plan is good for one run.
+  // A plan is valid for one run only.
   const { plan: _, migrations: underWay, ...last } = known?.status ?? {};
   // A dry run follows nothing, so that it never has to wait for another run.
   const status = { ...last, ...(underWay && spec.mode !== 'DryRun' ? { migrations: underWay } : {}) };
@@ -65,13 +65,13 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
   };
 }
 
-/** What the runs on one cluster remember. `runs` is how many there were. */
+/** Parses a cluster's state file. `runs` counts the runs so far. */
 function parseRuns(text: string | undefined, name: string) {
   if (!text) return undefined;
   const { version, identity, uid, runs, status: stored } = fieldsIn(text);
   const status = readPolicyStatus(stored);
   const isRecord = version === 1 && typeof identity === 'string' && typeof uid === 'string';
   if (isRecord && typeof runs === 'number' && status) return { version, identity, uid, runs, status };
-  const message = `${name}: is not what cslb has written there. If no migration is running, remove the file.`;
+  const message = `${name}: is not a valid cslb state file. If no migration is running, remove the file.`;
   throw invalidInput(message);
 }

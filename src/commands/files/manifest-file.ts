@@ -88,10 +88,10 @@ function withoutTimes(tags: Tags): Tags {
 function yamlMistake(text: string): string | undefined {
   for (const [index, line] of text.split('\n').entries()) {
     if (FALSE_BLANK.test(line)) {
-      return `line ${index + 1} has a character that only looks like a blank, so type a blank there`;
+      return `line ${index + 1} has a character that only looks like a space, so type a space there`;
     }
     const [, key] = NO_BLANK.exec(line) ?? [];
-    if (key !== undefined) return `line ${index + 1} lacks the blank behind \`${key}:\``;
+    if (key !== undefined) return `line ${index + 1} needs a space after \`${key}:\``;
   }
   return undefined;
 }

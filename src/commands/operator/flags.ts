@@ -26,7 +26,7 @@ export const FLAGS = {
   },
   'watch-namespaces': {
     value: 'NAMES',
-    help: 'only these, separated by commas; default: all',
+    help: 'the namespaces to watch, separated by commas; default: all',
   },
   'log-level': {
     value: 'LEVEL',
@@ -40,7 +40,7 @@ export const FLAGS = {
   },
   'evict-pods': {
     value: 'NAMES',
-    help: 'NodeMaintenances in these namespaces may empty such nodes and shut them down; default: none',
+    help: 'NodeMaintenances in these namespaces may drain such nodes and shut them down; default: none',
   },
   'zone-label': {
     value: 'WHAT',
@@ -50,37 +50,37 @@ export const FLAGS = {
   'health-address': {
     value: 'ADDRESS',
     fallback: ':8081',
-    help: 'where /healthz and /readyz are served, 0 for nowhere; default :8081',
+    help: 'where /healthz and /readyz are served, 0 to disable; default :8081',
   },
   'metrics-address': {
     value: 'ADDRESS',
     fallback: ':8080',
-    help: 'where /metrics is served, 0 for nowhere; default :8080',
+    help: 'where /metrics is served, 0 to disable; default :8080',
   },
   'leader-elect': {
     fallback: 'true',
-    help: 'elect the one that acts, which is the default; --leader-elect=false only where this is the only one',
+    help: 'use leader election (the default); set --leader-elect=false only for a single replica',
   },
   'leader-election-namespace': {
     value: 'NAME',
-    help: "of the Lease; default: POD_NAMESPACE, or the pod's own",
+    help: "the namespace of the Lease; default: POD_NAMESPACE, or the pod's own",
   },
   'leader-election-id': {
     value: 'NAME',
     fallback: 'pve-cslb-operator',
-    help: 'of the Lease; default pve-cslb-operator. Operators that watch different namespaces need different ones',
+    help: 'the name of the Lease; default pve-cslb-operator. Operators that watch different namespaces need different ones',
   },
   'leader-election-lease-duration': {
     value: 'DURATION',
-    help: 'how long the others wait for a leader that does not renew; default 15s',
+    help: 'how long other replicas wait before they take over a Lease that is not renewed; default 15s',
   },
   'leader-election-renew-deadline': {
     value: 'DURATION',
-    help: 'how long a leader tries to renew before it ends; default 10s',
+    help: 'how long a leader tries to renew its Lease before it exits; default 10s',
   },
   'leader-election-retry-period': {
     value: 'DURATION',
-    help: 'how often it is tried; default 2s',
+    help: 'the interval between attempts to acquire or renew the Lease; default 2s',
   },
 } as const;
 
@@ -193,7 +193,7 @@ export function leaseNamespace(
   const namespace = given || env.POD_NAMESPACE || readInCluster();
   if (namespace) return namespace;
   throw usageError(
-    'Leader election needs a namespace for its Lease: give --leader-election-namespace, or --leader-elect=false where this is the only operator.',
+    'Leader election needs a namespace for its Lease: give --leader-election-namespace, or --leader-elect=false if this is the only operator.',
   );
 }
 

@@ -33,7 +33,7 @@ export async function runCredentialPlugin(
   const program = usesKuberc ? allowedPlugin(command, env) : command;
   const hasTerminal = isatty(0);
   if (interactiveMode === 'Always' && !hasTerminal) {
-    throw new Error(`the credential plugin ${command} has to ask, but standard input is no terminal`);
+    throw new Error(`the credential plugin ${command} is interactive, but standard input is not a terminal`);
   }
   const interactive = interactiveMode !== 'Never' && hasTerminal;
   const spec = { ...(provideClusterInfo === true && { cluster: clusterInfo(cluster) }), interactive };
@@ -58,9 +58,7 @@ export async function runCredentialPlugin(
   if (exitCode !== 0) throw new Error(`the credential plugin ${command} failed with exit code ${exitCode}`);
   const credential = fieldsIn(printed);
   if (credential.apiVersion !== apiVersion) {
-    throw new Error(
-      `the credential plugin ${command} did not answer with an ExecCredential of ${apiVersion}`,
-    );
+    throw new Error(`the credential plugin ${command} did not return an ExecCredential of ${apiVersion}`);
   }
   return loginOf(fieldsOf(credential.status), command);
 }
@@ -70,7 +68,9 @@ function loginOf(status: Fields, command: string): PluginLogin {
   const cert = textOf(status.clientCertificateData);
   const key = textOf(status.clientKeyData);
   if ((cert === undefined) !== (key === undefined) || (token ?? cert) === undefined) {
-    throw new Error(`the credential plugin ${command} gave neither a token nor a certificate with its key`);
+    throw new Error(
+      `the credential plugin ${command} returned neither a token nor a certificate with its key`,
+    );
   }
   const expiresAt = Date.parse(textOf(status.expirationTimestamp) ?? '');
   return { token, cert, key, expiresAt: Number.isNaN(expiresAt) ? Number.POSITIVE_INFINITY : expiresAt };

@@ -72,8 +72,8 @@ describe('cslb balance on a terminal', () => {
     for (const [args, env, stdout] of [
       [['--quiet'], {}, /^$/],
       [['--output', 'json'], {}, /^\{/],
-      [['--verbose'], {}, /db-1' pve1 → pve3: begun\n/],
-      [[], { TERM: 'dumb' }, /db-1' pve1 → pve3: begun\n/],
+      [['--verbose'], {}, /db-1' pve1 → pve3: started\n/],
+      [[], { TERM: 'dumb' }, /db-1' pve1 → pve3: started\n/],
     ] as const) {
       const lab = await labs.start();
       const result = await run({ ...lab, env: { ...lab.env, ...env } }, openTerminal(), [...ARGS, ...args]);

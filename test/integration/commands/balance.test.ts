@@ -93,7 +93,7 @@ describe('cslb balance', () => {
     const followed = await run(lab);
 
     expect(begun.code).to.equal(0);
-    expect(begun.stdout).to.include('1 migration under way; the next run follows it.');
+    expect(begun.stdout).to.include('1 migration in flight; the next run follows it.');
     expect(followed.code).to.equal(0);
     expect(followed.stdout).to.include("qemu/101 'db-1' pve1 → pve3: Migrated.");
     expect(posts(lab)).to.have.lengthOf(1);
@@ -191,7 +191,7 @@ describe('cslb balance', () => {
       const { code, stderr } = await run(lab, [...ARGS, '--state', labs.save('state.json', text)]);
 
       expect(code).to.equal(2);
-      expect(stderr).to.match(/^cslb: [^\n]+state\.json: is not what cslb has written there[^\n]+\n$/);
+      expect(stderr).to.match(/^cslb: [^\n]+state\.json: is not a valid cslb state file[^\n]+\n$/);
       expect(posts(lab)).to.deep.equal([]);
     });
   }

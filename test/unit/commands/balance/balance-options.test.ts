@@ -226,10 +226,10 @@ const MISTAKES: readonly {
   { file: 'exclude_vmids: [100, db]', says: /cslb\.yaml: exclude_vmids is a whole number .*, not 'db'/ },
   { file: 'proxmox_nod: pve1', says: /there is no key 'proxmox_nod'/ },
   { file: 'max_migrations: 1\n  tolerance: [', says: /not valid YAML: .* at line \d, column \d/ },
-  { file: 'proxmox_node: pve1\ntolerance:0.15', says: /YAML: line 2 lacks the blank behind `tolerance:`\.$/ },
+  { file: 'proxmox_node: pve1\ntolerance:0.15', says: /YAML: line 2 needs a space after `tolerance:`\.$/ },
   {
     file: 'a: 1\ntolerance:\u00a00.15\nb: 2',
-    says: /YAML: line 2 has a character that only looks like a blank/,
+    says: /YAML: line 2 has a character that only looks like a space/,
   },
   { file: 'dry_run: perhaps', says: /dry_run is true or false, not 'perhaps'/ },
   { file: '- 1', says: /key: value/ },

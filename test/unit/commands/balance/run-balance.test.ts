@@ -61,7 +61,7 @@ describe('a run of cslb balance', () => {
     const ended = await world.run();
 
     expect(late?.isGood).to.equal(false);
-    expect(late?.message).to.include('1 migration under way, longer than it should be');
+    expect(late?.message).to.include('1 migration in flight, longer than it should be');
     expect(still?.isGood).to.equal(false);
     expect(world.proxmox.requests).to.have.lengthOf(requests);
     expect(ended?.isGood).to.equal(true);
