@@ -50,17 +50,20 @@ const LONGEST_FINDING = 1024;
 
 type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
 
-/** For an evaluation outside of Kubernetes. */
+/** Options for an evaluation outside Kubernetes. */
 export interface EvaluationOptions {
-  /** Whether present loads are compared, whatever `spec.load.window` says: a process that evaluates once has seen no others. */
+  /**
+   * Whether to use current loads and ignore `spec.load.window`. A process that evaluates once has no load
+   * history.
+   */
   readonly presentLoads?: boolean;
-  /** For messages; default: those of a BalancePolicy. */
+  /** The setting names to use in messages. Defaults to the BalancePolicy's field names. */
   readonly terms?: SettingTerms;
 }
 
 /**
- * Reads the cluster, plans, and stores what was found. Begins a run, in memory, when the policy may act on the plan. Running
- * tasks of ours whose record was lost are adopted instead, and nothing is planned until they have ended.
+ * Reads the cluster, makes a plan and stores the result. Starts a run if the policy may execute the plan. If
+ * there are untracked migrations to adopt, it only adopts them, and planning waits until they end.
  */
 export async function evaluatePolicy(
   cycle: EvaluationContext,
@@ -80,7 +83,7 @@ export async function evaluatePolicy(
     spec.placement.failures === undefined
       ? undefined
       : await proxmox.readFailoverFacts(inventory, isEvaluationRequested(policy), cycle.signal);
-  // A person may have said that all of them work again.
+  // A user's retry request clears all failing targets.
   const failingTargets = isRetryRequested(policy)
     ? []
     : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
@@ -91,7 +94,7 @@ export async function evaluatePolicy(
       inventory: !presentLoads && usesCpuHistory(wanted.spec) ? await withCpuHistory(cycle, marked) : marked,
       settings: { ...settingsOf(wanted, now), terms },
       loadWindowMs: presentLoads ? 0 : loadWindowOf(wanted.spec),
-      // Guests that others have migrated rest as well.
+      // Cooldowns from other policies and maintenances apply too.
       past: {
         cooldowns: [...(before.cooldowns ?? []), ...others.cooldowns],
         departures: [...(before.departures ?? []), ...others.departures],
@@ -144,40 +147,42 @@ function settingsOf(policy: Policy, now: number): LivePlan['settings'] {
     }),
   };
   if (policy.spec.mode !== 'Approve') return settings;
-  // The stored plan is what runs, and it has room for no more.
+  // An approved plan is executed from the status, so it must fit there.
   return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MOST_MIGRATIONS) };
 }
 
-/** Whether the policy may take over running tasks of ours that no record has. That makes it the one that acts on the cluster. */
+/**
+ * Whether the policy may adopt untracked migrations. If it may, this call also acquires the cluster for it.
+ */
 export function mayAdopt({ record, host }: EvaluationContext): boolean {
   const { spec, status } = record.policy;
   const isNew = status.lastEvaluationTime === undefined;
   return isNew && spec.mode !== 'DryRun' && host?.acquireCluster() === undefined;
 }
 
-/** The facts that later decisions need, so that none of them reads a condition back. */
+/** Builds `status.evaluation`, which later decisions read instead of parsing conditions. */
 function evaluationOf(found: Plan, before: Evaluation | undefined, now: number): Evaluation {
   const ruleConflict = ruleConflictIn(found);
   const conflict = ruleConflict === undefined ? {} : { ruleConflict };
   if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...conflict };
   if (found.balanced) return { result: 'Balanced', ...conflict };
-  // It is later than now only if the clock was set back.
+  // The stored time is in the future only if the clock was set back.
   const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
   const result = found.exhausted === undefined ? 'Imbalanced' : 'Exhausted';
   return { result, imbalancedSince: formatTime(since), ...conflict };
 }
 
 interface Evaluated {
-  /** The status as it was, with what other users have migrated since. */
+  /** The previous status, updated with other users' recent migrations. */
   readonly before: BalancePolicyStatus;
   readonly proposal: Proposal;
   readonly live: LivePlan;
   readonly activity: Activity;
   readonly acts: boolean;
   readonly evaluation: Evaluation;
-  /** Of this policy alone. */
+  /** The failing targets of this policy only. */
   readonly failingTargets: readonly FailingTarget[];
-  /** Whether the inventory has every guest, also those of other users. */
+  /** Whether the credentials can see every guest in the cluster. */
   readonly seesAllGuests: boolean;
 }
 
@@ -210,7 +215,7 @@ async function storeEvaluation(
     conditions: withConditions(stored.conditions, conditions, generation, now),
     observedGeneration: generation,
     ...handledRequests(record.policy),
-    // In the write that begins the plan, because an approval is valid for one run, however that ends.
+    // Consume the approval in the write that starts the run. It is valid for one run, whatever the outcome.
     ...(acts && proposal.approved && { lastHandledApproval: proposal.id }),
     lastEvaluationTime: formatTime(now),
     nextEvaluationTime: formatTimeAfter(
@@ -226,7 +231,7 @@ async function storeEvaluation(
     // Only the web UI reads the series, so the state file of `cslb balance` does not get one.
     ...(host && { loadSeries: nextLoadSeries(record.policy, live.plan, now) }),
     inFlight: status.migrations?.length ?? 0,
-    // The limit may be lower than when they were stored.
+    // `historyLimit` may have been lowered since the entries were stored.
     ...(status.history && { history: status.history.slice(0, spec.historyLimit) }),
     ...(status.cooldowns && {
       cooldowns: reviewedCooldowns(status, cluster.guests, limits().cooldownMs, now),
@@ -238,7 +243,7 @@ async function storeEvaluation(
   }));
 }
 
-/** What other users migrated rests, and is left where it is. */
+/** Returns the status with cooldowns and departures for guests that other users have migrated. */
 function withMovesOfOthers(
   { record, proxmox, limits }: EvaluationContext,
   { endedMigrations, proxmoxTime }: Inventory,
@@ -257,7 +262,7 @@ function announce(
   { evaluation: before, plan: planBefore }: BalancePolicyStatus,
 ): void {
   const { result, ruleConflict } = record.status.evaluation ?? {};
-  // Every evaluation finds the same plan again until it is carried out.
+  // Report a plan only once, although every evaluation finds it again until it is executed.
   if (migrations.length > 0 && !isSamePlan(migrations, planBefore)) announce.planned(found, id);
   if (result === 'Balanced' && before?.result !== result) announce.balanced(summarize(found));
   if (result === 'Exhausted' && before?.result !== result) announce.exhausted(summarize(found));
