@@ -20,8 +20,8 @@ const GUEST_SENTENCES = sentences({
   NotRunning: ({ status }: { status: string }) => `not running but ${status}`,
   Excluded: ({ by }: { by: string }) => `excluded by ${by}`,
   Locked: ({ lock }: { lock: string }) => `locked (${lock})`,
-  BusyWithTask: ({ task }: { task: string }) => `a task works on it (${task})`,
-  CoolingDown: ({ until }: { until: string }) => `rests until ${until}`,
+  BusyWithTask: ({ task }: { task: string }) => `busy with a task (${task})`,
+  CoolingDown: ({ until }: { until: string }) => `in cooldown until ${until}`,
   HardToMigrate: ({ until }: { until: string }) =>
     `its migration did not converge or paused a VM for long, so it does not move for balance until ${until}`,
   Settling: () => 'just migrated or started, and its statistics do not show it yet',

@@ -20,7 +20,7 @@ export function describeExhaustion(
     ...(unmet === 0 ? [] : [`${unsettled} on a drained node`]),
   ];
   if (cutShort) {
-    return `The time for planning ran out before Optimize found a migration that helps, although ${wanting.join(' and ')}`;
+    return `Planning timed out before Optimize found a migration that helps, although ${wanting.join(' and ')}`;
   }
   // Templates cause no load, so they are never the obstacle.
   const reasons = mostFrequent(skipped.filter(({ block }) => block !== 'Template'));

@@ -89,7 +89,7 @@ const SLIGHT_RELIEF: Reason = {
 
 const UNDER_PRESSURE: Reason = {
   kind: 'NoRoom',
-  text: 'every node that has room for it waits too long for memory or CPU, or did so within the last hour',
+  text: 'every node with capacity for it is under memory or CPU pressure, or was within the last hour',
 };
 
 const NO_ROOM_BELOW_MARK: Reason = {

@@ -83,7 +83,7 @@ describe('guests that HA keeps together', () => {
     [
       'one may not move',
       { 103: { restsUntil: '2026-01-01T00:00:00Z' } },
-      '103 CoolingDown: rests until 2026-01-01T00:00:00Z',
+      '103 CoolingDown: in cooldown until 2026-01-01T00:00:00Z',
     ],
     [
       'a closer look at one has found something',

@@ -129,8 +129,8 @@ const BLOCKED: readonly (readonly [BlockKind, ...Case])[] = [
     { examination: examined({ volumes: [{ ...local, fixed: 'LinkedClone' }] }) },
     { localDisks: true },
   ],
-  ['BusyWithTask', 'a task works on it (vzdump)', { activeTask: 'vzdump' }],
-  ['CoolingDown', 'rests until 2026-01-01T00:00:00Z', { restsUntil: '2026-01-01T00:00:00Z' }],
+  ['BusyWithTask', 'busy with a task (vzdump)', { activeTask: 'vzdump' }],
+  ['CoolingDown', 'in cooldown until 2026-01-01T00:00:00Z', { restsUntil: '2026-01-01T00:00:00Z' }],
   ['Settling', 'just migrated or started, and its statistics do not show it yet', { settling: true }],
   [
     'ContainerNeedsRestart',

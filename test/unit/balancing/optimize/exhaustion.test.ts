@@ -10,7 +10,7 @@ describe('why there is no plan', () => {
     const sentences = [false, true].map((cutShort) => describeExhaustion({ ...found, cutShort }, []));
     expect(sentences).to.deep.equal([
       'Optimize finds no migration that helps, although memory is 30.0% apart',
-      'The time for planning ran out before Optimize found a migration that helps, although memory is 30.0% apart',
+      'Planning timed out before Optimize found a migration that helps, although memory is 30.0% apart',
     ]);
   });
 });

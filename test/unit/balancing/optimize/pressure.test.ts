@@ -98,7 +98,7 @@ describe('a node that waits longer than relieveAbove allows', () => {
     const model = withNodes({ pve1: waiting([{ memory: 0.14 }]), pve3: waiting([{ memory: 0.2 }]) }, guests);
 
     expect(planOptimize(model, { ...SETTINGS, minimumGain: 0 }).exhausted).to.match(
-      /memory is 60\.0% apart; of the guests: 4 × every node that has room for it waits too long/,
+      /memory is 60\.0% apart; of the guests: 4 × every node with capacity for it is under memory or CPU pressure/,
     );
   });
 
