@@ -1,6 +1,6 @@
 import type { BlockKind } from './block.ts';
-import type { Answer, FailoverProblem, NodeVerdict } from './capacity/verdict.ts';
 import type { AbsentNode, GuestType, Pressure } from './cluster.ts';
+import type { Answer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
 import type { SettingTerms } from './setting-terms.ts';

@@ -1,9 +1,10 @@
 import { countOf, someOf } from '../../lib/listing.ts';
 import { examined, type Guest } from '../cluster.ts';
+import type { FailoverProblem } from '../failover-verdict.ts';
 import type { KnownCluster } from './known-cluster.ts';
 import type { Loss } from './loss.ts';
 import { hiddenStorage } from './restart.ts';
-import type { FailoverProblem, LossPlacement, Restart } from './verdict.ts';
+import type { LossPlacement, Restart } from './verdict.ts';
 
 function doubt(message: string, remedy?: string): FailoverProblem {
   return { answer: 'Unknown', cause: 'Data', message, remedy };

@@ -1,10 +1,11 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { countOf, present, someOf } from '../../lib/listing.ts';
 import type { Guest } from '../cluster.ts';
+import type { FailoverProblem } from '../failover-verdict.ts';
 import { type Failover, stopsCluster } from './failover.ts';
 import { type KnownCluster, runningOn } from './known-cluster.ts';
 import { isDomain, isPair, type Loss } from './loss.ts';
-import type { FailoverProblem, LossVerdict, PriorMigration, WaitingGuest } from './verdict.ts';
+import type { LossVerdict, PriorMigration, WaitingGuest } from './verdict.ts';
 
 const WAITING_WITH: Readonly<Record<WaitingGuest['why'], string>> = {
   LocalDisk: 'with local disks',

@@ -1,6 +1,7 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { countOf, someOf } from '../../lib/listing.ts';
 import { guestRoomBytes } from '../cluster.ts';
+import type { Answer, FailoverProblem } from '../failover-verdict.ts';
 import type { TimeCheck } from '../optimize/search.ts';
 import { assessOutage, type ClusterServices } from '../outage/assess-outage.ts';
 import { findDoubts } from './doubts.ts';
@@ -9,14 +10,7 @@ import { isPair, type Loss } from './loss.ts';
 import { describeShortage, findRemedy } from './remedy.ts';
 import { boundBy } from './restart.ts';
 import { placeAfterLoss } from './survive-loss.ts';
-import {
-  type Answer,
-  answerOf,
-  type FailoverProblem,
-  type HomelessGuest,
-  type LossPlacement,
-  type LossVerdict,
-} from './verdict.ts';
+import { answerOf, type HomelessGuest, type LossPlacement, type LossVerdict } from './verdict.ts';
 
 /** The result of checking a cluster against a list of losses. */
 export interface Failover {

@@ -1,5 +1,6 @@
 import { present } from '../../lib/listing.ts';
 import type { Cluster } from '../cluster.ts';
+import type { NodeVerdict } from '../failover-verdict.ts';
 import type { TimeCheck } from '../optimize/search.ts';
 import type { BalanceSettings, NodeLoss } from '../plan.ts';
 import { assessFailover, type Failover } from './failover.ts';
@@ -13,7 +14,7 @@ import { knowCluster } from './known-cluster.ts';
 import { isDomain, isPair, type Loss, policyLosses } from './loss.ts';
 import type { Sizing } from './sizing.ts';
 import { placeAfterLoss } from './survive-loss.ts';
-import type { LossPlacement, NodeVerdict } from './verdict.ts';
+import type { LossPlacement } from './verdict.ts';
 
 /** The failover capacity that a cluster has, and that a change should not use up. */
 export interface FailoverCapacity {

@@ -1,12 +1,9 @@
 import type { Guest } from '../cluster.ts';
-import type { OutageFinding, OutageSubject } from '../outage/outage.ts';
+import type { Answer, FailoverProblem } from '../failover-verdict.ts';
 import type { Loss } from './loss.ts';
 
 /** The local resource that ties a guest to its node: a disk, an image or directory, or a device. */
 export type BoundBy = 'LocalDisk' | 'LocalImage' | 'Passthrough';
-
-/** `Yes` and `No` are proven. Everything else is `Unknown`. */
-export type Answer = 'Yes' | 'No' | 'Unknown';
 
 /** The worst of several answers; `Yes` if there are none. */
 export function answerOf(parts: readonly { readonly answer: Answer }[]): Answer {
@@ -65,37 +62,8 @@ export interface WaitingGuest {
   readonly why: BoundBy | 'KeptApart';
 }
 
-/** One reason why an answer is not `Yes`. */
-export interface FailoverProblem extends Pick<OutageFinding, 'affectedPart'> {
-  readonly answer: Exclude<Answer, 'Yes'>;
-  /**
-   * - `Placement`: guests have no place;
-   * - `NoRestart`: guests stay down however much capacity there is;
-   * - `Data`: something could not be read;
-   * - `Search`: the search gave up.
-   */
-  readonly cause: Extract<OutageSubject, 'Quorum' | 'Ceph'> | 'Placement' | 'NoRestart' | 'Data' | 'Search';
-  /** Completes "If pve1 is lost, ...", without the final period. */
-  readonly message: string;
-  /** The cheapest known fix, as an imperative in lower case without a period. */
-  readonly remedy?: string | undefined;
-}
-
 /** The whole answer for one loss. */
 export interface LossVerdict extends LossPlacement {
   /** The problems, the most severe first. Empty if and only if the answer is `Yes`. */
   readonly problems: readonly FailoverProblem[];
-}
-
-/** The verdict on the loss of one node, without the lists of guests. */
-export interface NodeVerdict {
-  readonly name: string;
-  readonly answer: Answer;
-  /** The most severe cause. Undefined if the answer is `Yes`. */
-  readonly cause: FailoverProblem['cause'] | undefined;
-  /** The number of running guests on the node. */
-  readonly guests: number;
-  readonly restartedByHa: number;
-  readonly startedByHand: number;
-  readonly message: string;
 }

@@ -1,5 +1,5 @@
 import { nodeVerdicts } from '../../balancing/capacity/node-loss.ts';
-import type { NodeVerdict } from '../../balancing/capacity/verdict.ts';
+import type { NodeVerdict } from '../../balancing/failover-verdict.ts';
 import type { GuestExamination } from '../../balancing/guest-examination.ts';
 import { drainedCondition } from '../../controllers/balance-policy/status/drained-condition.ts';
 import { appendLoadSample } from '../../controllers/balance-policy/status/load-series.ts';

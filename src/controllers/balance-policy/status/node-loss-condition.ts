@@ -1,6 +1,6 @@
 import type { NodeEntry } from '../../../api/generated/balance-policy.ts';
 import type { Reason } from '../../../api/reasons.ts';
-import type { NodeVerdict } from '../../../balancing/capacity/verdict.ts';
+import type { NodeVerdict } from '../../../balancing/failover-verdict.ts';
 import type { NodeLoss } from '../../../balancing/plan.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
 import type { ConditionUpdate } from '../../conditions.ts';
