@@ -17,9 +17,9 @@ const OPTIONS = {
   without: {
     value: 'NODES',
     many: true,
-    help: 'lose only these nodes, all at once; by default each node by itself, and what `placement.failures` of the policy asks for',
+    help: 'simulate these nodes failing together; default: each single node, and the `placement.failures` setting',
   },
-  domains: { help: 'lose each of the `placement.domains` of the policy as a whole, not single nodes' },
+  domains: { help: 'simulate the failure of each domain in `placement.domains` instead of single nodes' },
   'with-node': {
     value: 'SIZE',
     form: NODE_SIZE,
@@ -29,7 +29,7 @@ const OPTIONS = {
   growth: {
     value: 'SHARE',
     form: PERCENTAGE,
-    help: 'let each guest need this much more memory than now, such as 20%',
+    help: 'assume that each guest needs this much more memory than now, such as 20%',
   },
   'configured-memory': { help: 'count every guest with its configured memory, not with what it uses now' },
   ...lookOptions('failures, rules, exclusions, reserve and domains'),
@@ -40,11 +40,11 @@ export const check: Command = {
   help: `Usage: cslb check --proxmox-node HOST --token-id ID [OPTIONS]
        cslb check --snapshot FILE [OPTIONS]
 
-Says whether the guests run again if a node is lost: by quorum, Ceph, Proxmox HA and free memory. Nothing is changed.
+Checks whether all guests can restart if a node fails, given quorum, Ceph, Proxmox HA and free memory. Nothing is changed.
 
 ${describeClusterOptions(OPTIONS)}
 
-Exit code: 0 yes, 3 no, 2 when something given is wrong, 1 when the answer is unknown, or anything else.
+Exit code: 0 yes, 3 no, 2 invalid input, 1 unknown or any other error.
 
 Examples:
   cslb check --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem

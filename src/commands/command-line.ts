@@ -9,9 +9,15 @@ import { printable } from './terminal/table.ts';
 export interface Program {
   readonly name: string;
   readonly purpose: string;
+  /** The last paragraph of the help. */
+  readonly seeAlso?: string;
 }
 
-const CSLB: Program = { name: 'cslb', purpose: 'keeps Proxmox VE clusters balanced' };
+const CSLB: Program = {
+  name: 'cslb',
+  purpose: 'keeps Proxmox VE clusters balanced',
+  seeAlso: 'To set up and control the operator in Kubernetes, see `kubectl cslb --help`.',
+};
 
 /** Runs the subcommand named by the first argument. Never throws. */
 export async function runCommandLine(
@@ -71,7 +77,7 @@ function isVerboseAmongSwitches(args: readonly string[], options: OptionTable = 
   return args.some((arg) => new RegExp(`^-[${switches.join('')}]*v`).test(arg));
 }
 
-function overview({ name: program, purpose }: Program, commands: readonly CommandEntry[]): string {
+function overview({ name: program, purpose, seeAlso }: Program, commands: readonly CommandEntry[]): string {
   const width = Math.max(...commands.map(({ name }) => name.length));
   const list = commands.map(({ name, summary }) => `  ${name.padEnd(width)}  ${summary}`).join('\n');
   return `${program} ${purpose}.
@@ -81,7 +87,7 @@ Usage: ${program} COMMAND [OPTIONS]
 Commands:
 ${list}
 
-\`${program} COMMAND --help\` tells more about one, \`${program} --version\` the version. With --verbose a command also prints its
-requests, and where an error comes from.
-`;
+\`${program} COMMAND --help\` describes a command, and \`${program} --version\` prints the version.
+With --verbose, a command also prints its requests and the stack trace of an error.
+${seeAlso === undefined ? '' : `\n${seeAlso}\n`}`;
 }

@@ -7,7 +7,7 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
     load: async () => (await import('./balance.ts')).balance,
   },
   check: {
-    summary: 'says whether there is room for all guests if a node is lost',
+    summary: 'checks whether all guests can restart if a node fails',
     load: async () => (await import('./check.ts')).check,
   },
   completion: {
@@ -28,7 +28,7 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
     load: async () => (await import('./operator.ts')).operator,
   },
   place: {
-    summary: 'names the best node for a new guest, on a live or a recorded cluster',
+    summary: 'finds the best node for a new guest, on a live or a recorded cluster',
     load: async () => (await import('./place.ts')).place,
   },
   plan: {

@@ -19,8 +19,8 @@ export function completionOf(program: Program): Command {
   return {
     help: `Usage: ${name} completion bash|zsh|fish
 
-Prints a script with which the shell completes what you type after ${programs}: commands, options, their values, and files.
-Write it again after each update.
+Prints a shell completion script for ${programs}: commands, options, their values, and files.
+Regenerate it after each update.
 
 Examples:
   ${name} completion bash > /etc/bash_completion.d/${name}

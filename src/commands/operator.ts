@@ -42,9 +42,8 @@ const MEMORY_FLAGS = [
 export const operator: Command = {
   help: `Usage: cslb operator [OPTIONS]
 
-Runs the controllers: keeps the Proxmox VE clusters balanced that BalancePolicies name, until it is stopped with SIGINT or
-SIGTERM; a second signal ends it at once. Migrations under way go on in Proxmox VE and are taken up again at the next start.
-Of several operators one acts, by a Lease, and the others stand by. Logs are JSON lines on stdout.
+Runs the controllers until SIGINT or SIGTERM; a second signal exits immediately. Migrations in flight continue in
+Proxmox VE, and the next start resumes tracking them. Replicas elect a leader through a Lease. Logs are JSON lines on stdout.
 
 Options:
 ${describeOptions(FLAGS)}
@@ -60,7 +59,7 @@ Examples:
     for (const flag of MEMORY_FLAGS) setFlagsFromString(flag);
     const flags = readFlags(args, io.env);
     const logger = createJsonLogger(flags.logLevel, io.stdout);
-    io.beforeCrash((error, origin) => logger.fatal({ err: error, origin }, 'Ended by an unforeseen error'));
+    io.beforeCrash((error, origin) => logger.fatal({ err: error, origin }, 'Ended by an unexpected error'));
     const kubeConfig = loadKubeConfig(flags);
     const ended = new AbortController();
     const servers: HttpServer[] = [];

@@ -28,20 +28,20 @@ const OPTIONS = {
   count: {
     value: 'NUMBER',
     form: COUNT,
-    help: 'how many guests of this kind you are going to create: says how many go where',
+    help: 'the number of such guests to place',
   },
   'make-room': {
-    help: 'if no node has room: show the migrations that make room, with their commands; it migrates nothing itself',
+    help: 'if the guest fits nowhere, print migration commands that free enough capacity',
   },
-  storage: { value: 'STORAGE', help: 'where its disk is going to be' },
+  storage: { value: 'STORAGE', help: 'the storage for its disk' },
   disk: {
     value: 'SIZE',
     form: DISK_SIZE,
-    help: 'the size of that disk; it must fit where the storage belongs to each node alone',
+    help: 'the size of that disk, which is checked on local storage',
   },
   tags: { value: 'TAGS', help: 'its tags, separated by commas: rules of the policy may apply to them' },
-  name: { value: 'NAME', help: 'its name, for the same reason' },
-  pool: { value: 'POOL', help: 'its resource pool, for the same reason' },
+  name: { value: 'NAME', help: 'its name, for placement rules' },
+  pool: { value: 'POOL', help: 'its resource pool, for placement rules' },
   like: {
     value: 'VMID',
     form: VMID,
@@ -61,12 +61,12 @@ export const place: Command = {
        cslb place --like VMID [OPTIONS]
        cslb place --clone VMID [OPTIONS]
 
-Names the best node for a new guest, or for each of several, and says what is against the others; nothing is created. The
+Finds the best node for a new guest, or for each of several, and explains why not the others; nothing is created. The
 strategy Optimize would leave the guest there.
 
 ${describeClusterOptions(OPTIONS)}
 
-Exit code: 0 done, 2 when something given is wrong, 3 when the best node would be above relieveAbove with the guest or has room
+Exit code: 0 done, 2 invalid input, 3 when the best node would be above relieveAbove with the guest or has room
 only after migrations, or when the guest uses up the capacity for placement.failures, 1 when no node can take it,
 or anything else.
 
@@ -112,7 +112,7 @@ function readWanted(values: OptionValues<typeof OPTIONS>): WantedGuest {
   }
   const like = values.like ?? clone;
   if (like === undefined && (memory === undefined || cpus === undefined)) {
-    throw usageError('place needs --memory and --cpus, or --like VMID, or --clone VMID; --help tells more.');
+    throw usageError('place needs --memory and --cpus, or --like VMID, or --clone VMID; see --help.');
   }
   if (disk !== undefined && storage === undefined) {
     throw usageError('--disk needs --storage: say where the disk is going to be.');

@@ -35,7 +35,7 @@ Plans migrations for a Proxmox VE cluster, live or recorded, and explains them; 
 ${describeClusterOptions(OPTIONS)} FILE may be - for standard input,
 once.
 
-Exit code: 0 done, 2 when something given is wrong, 3 with --exit-code when migrations are proposed, 1 anything else.
+Exit code: 0 done, 2 invalid input, 3 with --exit-code when migrations are proposed, 1 anything else.
 
 Examples:
   cslb plan --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem

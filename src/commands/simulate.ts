@@ -30,14 +30,14 @@ const OPTIONS = {
     value: 'text|json',
     choices: ['text', 'json'],
     form: { name: 'text or json', matches: (text: string) => text === 'text' || text === 'json' },
-    help: 'how the one line that says where it serves is printed',
+    help: 'the format of the start-up line',
   },
 } as const;
 
 export const simulate: Command = {
   help: `Usage: cslb simulate --scenario FILE [--listen HOST:PORT] [--speed N] [--ca-out FILE] [--output text|json]
 
-Serves the simulated Proxmox VE cluster of a scenario over HTTPS, as a real one would answer, until it is stopped
+Serves the simulated Proxmox VE cluster of a scenario over HTTPS, with the real API, until it is stopped
 with SIGINT or SIGTERM. docs/reference/simulator.md describes scenarios.
 
 Options:

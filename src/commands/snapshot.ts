@@ -37,7 +37,7 @@ ${describeOptions(CONNECTION_OPTIONS)}
 
 Each of these can be set in the environment, --token-id as CSLB_TOKEN_ID.
 
-Exit code: 0 done, 2 when something given is wrong, 1 anything else.
+Exit code: 0 done, 2 invalid input, 1 anything else.
 
 Examples:
   cslb snapshot --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem lab.json

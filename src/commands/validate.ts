@@ -16,7 +16,7 @@ export const validate: Command = {
   help: `Usage: cslb validate FILE...
 
 Checks YAML or JSON files as \`kubectl apply\` would, without a Kubernetes cluster: fields, bounds and rules of the CRDs.
-It also finds schedules that never come. A file may have several documents or lists; \`-\` is standard input.
+It also finds schedules that never match. A file may have several documents or lists; \`-\` is standard input.
 
 It checks these kinds and skips all others: ${KIND_NAMES.join(', ')}. It does not check what
 depends on other objects, or on an earlier version of the object.

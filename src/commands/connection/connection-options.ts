@@ -13,7 +13,7 @@ export const CONNECTION_OPTIONS = {
     aliases: ['proxmox-scheme'],
     variables: ['CSLB_PROXMOX_BACKEND', 'CSLB_PROXMOX_SCHEME'],
     help:
-      'https (the default); local: run `pvesh` on this node, as root and without credentials; or ssh: run it on --proxmox-node, ' +
+      'https (the default); local: run `pvesh` on this node, as root and without credentials; or ssh: run it on a remote node, ' +
       'with your SSH keys',
   },
   'proxmox-node': {
@@ -21,11 +21,11 @@ export const CONNECTION_OPTIONS = {
     many: true,
     help: 'a node of the cluster: its name or address, HOST:PORT or a URL; give more of them in case one is down',
   },
-  'proxmox-port': { value: 'PORT', help: "the port where HOST has none; default 8006, or ssh's own" },
+  'proxmox-port': { value: 'PORT', help: "the port if HOST has none; default 8006, or ssh's own" },
   'proxmox-ssh-key-file': {
     value: 'FILE',
     variables: ['CSLB_PROXMOX_SSH_KEY_FILE', 'CSLB_SSH_KEY_FILE'],
-    help: "for --proxmox-backend ssh: your private key; default: what ssh's own configuration says",
+    help: 'for --proxmox-backend ssh: your private key; default: from your SSH configuration',
   },
   'proxmox-proxy': {
     value: 'URL',
@@ -39,22 +39,22 @@ export const CONNECTION_OPTIONS = {
   'token-secret-file': {
     value: 'FILE',
     excludes: ['token-secret'],
-    help: 'holds the secret of the token; where no secret is given, cslb asks for it',
+    help: 'a file with the token secret; default: prompt',
   },
   'token-secret': {
     value: 'SECRET',
-    help: 'the secret itself: better in its environment variable, since others can see the command line',
+    help: 'the secret itself; prefer the environment variable, because other users can see the command line',
   },
   'proxmox-user': { value: 'USER', help: 'a user with realm, such as root@pam, in place of a token' },
   'password-file': {
     value: 'FILE',
     excludes: ['proxmox-pass'],
-    help: 'holds the password of the user; where no password is given, cslb asks for it',
+    help: 'a file with the password; default: prompt',
   },
   'proxmox-pass': {
     value: 'PASSWORD',
     keepsQuotes: true,
-    help: 'the password itself: better in its environment variable, since others can see the command line',
+    help: 'the password itself; prefer the environment variable, because other users can see the command line',
   },
   'ca-file': {
     value: 'FILE',
@@ -73,7 +73,7 @@ export const CONNECTION_OPTIONS = {
     aliases: ['proxmox-no-verify-ssl'],
     variables: ['CSLB_INSECURE', 'CSLB_NO_VERIFY_SSL', 'CSLB_PROXMOX_NO_VERIFY_SSL'],
     excludes: ['ca-file', 'fingerprint'],
-    help: 'accept any certificate: whoever gets in between can read the credentials',
+    help: 'accept any certificate: an attacker on the network can read the credentials',
   },
 } as const;
 
@@ -120,7 +120,7 @@ export function connectionSettings(
       backend === 'https'
         ? `use ${variableOf(name)} or a file instead`
         : `leave it out, ${backend} needs none`;
-    io.stderr.write(`cslb: warning: everybody on this machine can see --${name}; ${advice}.\n`);
+    io.stderr.write(`cslb: warning: all users of this machine can see --${name}; ${advice}.\n`);
   }
   return settings;
 }
@@ -145,12 +145,12 @@ export function backendOf({ 'proxmox-backend': name = 'https' }: ConnectionSetti
 function refuseUseless(typed: ConnectionSettings, backend: 'local' | 'ssh'): void {
   const name = ONLY_HTTPS.find((each) => typed[each] !== undefined && typed[each] !== false);
   if (name !== undefined) {
-    const message = `--${name} is of use only with --proxmox-backend https, and this is ${backend}: leave it out.`;
+    const message = `--${name} only applies to --proxmox-backend https, and this is ${backend}: leave it out.`;
     throw usageError(message);
   }
   const other = (typed['proxmox-node'] ?? []).find((host) => !THIS_MACHINE.includes(host));
   if (backend === 'local' && other !== undefined) {
-    const message = `--proxmox-backend local asks this machine, not ${other}: leave out --proxmox-node, or use ssh.`;
+    const message = `--proxmox-backend local connects to this machine, not ${other}: leave out --proxmox-node, or use ssh.`;
     throw usageError(message);
   }
 }

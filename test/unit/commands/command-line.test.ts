@@ -57,6 +57,10 @@ describe('the command line', () => {
     expect(stdout).to.include('  arguments    does arguments\n  usage        does usage\n');
   });
 
+  it('mentions the kubectl plugin in its help', async () => {
+    expect((await run('--help')).stdout).to.include('`kubectl cslb --help`');
+  });
+
   it('lists the commands on stderr and exits with 2 when none is named', async () => {
     const { code, stdout, stderr } = await run();
     expect({ code, stdout }).to.deep.equal({ code: 2, stdout: '' });

@@ -37,12 +37,15 @@ describe('the backends of cslb', () => {
   const MISTAKES = [
     { args: ['--proxmox-backend', 'telnet'], says: /https, local or ssh, not 'telnet'/ },
     { args: ['--proxmox-backend', 'constructor'], says: /https, local or ssh, not 'constructor'/ },
-    { args: ['--proxmox-backend', 'local', '--token-id', 'a@pve!b'], says: /--token-id is of use only/ },
+    { args: ['--proxmox-backend', 'local', '--token-id', 'a@pve!b'], says: /--token-id only applies/ },
     {
       args: ['--proxmox-backend', 'ssh', '--proxmox-node', 'a', '--insecure'],
-      says: /--insecure is of use only/,
+      says: /--insecure only applies/,
     },
-    { args: ['--proxmox-backend', 'local', '--proxmox-node', 'pve1'], says: /asks this machine, not pve1/ },
+    {
+      args: ['--proxmox-backend', 'local', '--proxmox-node', 'pve1'],
+      says: /connects to this machine, not pve1/,
+    },
     { args: ['--proxmox-backend', 'ssh'], says: /--proxmox-node/ },
     { args: ['--proxmox-backend', 'ssh', '--proxmox-node', '-oProxyCommand=id'], says: /--proxmox-node/ },
     { args: ['--proxmox-backend', 'ssh', '--proxmox-node', 'a^b'], says: /HOST:PORT, not 'a\^b'/ },
