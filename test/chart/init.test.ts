@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
@@ -7,6 +7,7 @@ import { runCommandLine } from '../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
 import { chartTool } from '../support/chart/helm.ts';
+import { builtMain } from '../support/commands/built-program.ts';
 import { recordedIo } from '../support/commands/command-io.ts';
 import {
   ADMIN_PASSWORD,
@@ -17,11 +18,12 @@ import {
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
+import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
 const CHARTS = fileURLToPath(new URL('../../helm', import.meta.url));
 const PAGE = readFileSync(new URL('../../docs/getting-started.md', import.meta.url), 'utf8');
-const [CLONE = '', INSTALL = '', INIT = '', ...LATER_STEPS] = Array.from(
+const [PREPARE = '', INSTALL = '', INIT = '', ...LATER_STEPS] = Array.from(
   PAGE.matchAll(/^```sh\n(.*?)^```$/gms),
   ([, block = '']) => block.replaceAll(/\\\n */g, ''),
 );
@@ -41,8 +43,7 @@ describe('kubectl cslb init', () => {
     for (const program of ['git', 'docker', 'npm']) {
       writeFileSync(join(lab.directory, program), '#!/bin/sh\necho "$COMMIT"\n', { mode: 0o755 });
     }
-    mkdirSync(join(lab.directory, 'pve-cslb-operator'));
-    symlinkSync(CHARTS, join(lab.directory, 'pve-cslb-operator/helm'));
+    symlinkSync(CHARTS, join(lab.directory, 'helm'));
   });
 
   afterEach(() => lab.controlPlane.kubectl(['delete', 'bpol,pve', '--all', '--all-namespaces']));
@@ -80,7 +81,7 @@ describe('kubectl cslb init', () => {
     return `init-${namespaces}`;
   }
 
-  const install = (commit: string) => paste(`export COMMIT=${commit}\n${CLONE}${INSTALL}`);
+  const install = (commit: string) => paste(`export COMMIT=${commit}\n${PREPARE}${INSTALL}`);
   const setValues = (values: object) =>
     lab.helm(
       ['upgrade', 'pve-cslb-operator', join(CHARTS, 'pve-cslb-operator'), '-n', SYSTEM, '--reuse-values'],
@@ -209,6 +210,22 @@ describe('kubectl cslb init', () => {
       );
       await paste(undo);
       expect(await lab.kubectl(['get', 'secrets,pve,bpol', '-n', namespace, '--output=name'])).to.equal('');
+    });
+
+    it('runs on Node 20, as does cslb init @extended', async () => {
+      const cluster = await start({ totp: true });
+      const env = {
+        ...shell.environment,
+        PATH: `${await nodeDirectory(OLDER_NODES[0])}:${shell.environment.PATH}`,
+      };
+      for (const command of [
+        `kubectl cslb init -n ${await createNamespace()}`,
+        `node '${await builtMain()}' init`,
+      ]) {
+        const { code, screen } = await runInTerminal(`${command} ${cluster.host}`, env, REPLIES).ended;
+        expect(code, screen).to.equal(0);
+        expect(screen).to.match(/guest-10\d.*pve1/);
+      }
     });
 
     it('gets a new image from the documented upgrade @extended', async () => {

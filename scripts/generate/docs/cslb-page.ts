@@ -57,7 +57,7 @@ async function kubectlTable(): Promise<string> {
   const own = await Promise.all(
     KUBECTL_COMMANDS.map(async ({ name, load }) => {
       const { options = {} } = await load();
-      return optionRows(code(name), without(options, SHARED_OPTIONS));
+      return optionRows(code(name), without(options, { ...SHARED_OPTIONS, ...CONNECTION_OPTIONS }));
     }),
   );
   const { output, ...access } = SHARED_OPTIONS;
