@@ -10,6 +10,8 @@ export interface LoadSeriesView {
   readonly maxAgeMs: number;
   /** Migrations that the history no longer lists, each group at the first sample that counted it. */
   readonly unlisted: readonly { readonly timeMs: number; readonly count: number }[];
+  /** When the policy's successful migrations ended on the samples' clock, by history ID. */
+  readonly endTimesMs: Readonly<Record<string, number>>;
 }
 
 /** A period of the chart in which the data is of one quality. */

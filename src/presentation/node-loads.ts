@@ -2,9 +2,8 @@ import type { BalancePolicyStatus, NodeEntry } from '../api/generated/balance-po
 import { parseBytes } from '../lib/bytes.ts';
 import { matchesAnyGlob } from '../lib/glob.ts';
 import { isOfPlan } from '../migrations/record/migration-record.ts';
-import type { PolicyFacts } from './cluster-facts.ts';
 import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './node-view.ts';
-import { viewNodeFailover } from './view-failover.ts';
+import { type FailoverSources, viewNodeFailover } from './view-failover.ts';
 
 /** The title of each scale, and the status fields with a node's measured and planned load. */
 const LOADS = {
@@ -20,8 +19,8 @@ const ROUNDING = 0.0006;
 type NodeInPlan = NodeEntry & ReturnType<typeof planProgress> & { readonly state: NodeState };
 
 /** Returns a policy's nodes with their loads and failover verdicts, and the scales for drawing them. */
-export function viewNodes(policy: PolicyFacts, nowMs: number): NodesView {
-  const { spec, status = {} } = policy;
+export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
+  const { spec, status = {} } = sources.policy;
   const nodes = (status.nodes ?? []).map((node) => ({
     ...node,
     ...planProgress(node.name, status),
@@ -51,7 +50,7 @@ export function viewNodes(policy: PolicyFacts, nowMs: number): NodesView {
         state,
         loads: Object.fromEntries(loads),
         isEstimated: done > 0,
-        failover: viewNodeFailover(policy, node, nowMs),
+        failover: viewNodeFailover(sources, node, nowMs),
       };
     }),
   };

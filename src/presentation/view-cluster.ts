@@ -55,7 +55,7 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
     failover: viewFailover(policy, now),
     policy: viewSettings(policy, name),
     evaluated: status.lastEvaluationTime,
-    ...viewNodes(policy, now),
+    ...viewNodes({ ...facts, policy }, now),
     loadSeries: viewLoadSeries(status, parseDuration(policy.spec.interval) ?? 0),
     blocked: status.plan?.blocked ?? [],
   };

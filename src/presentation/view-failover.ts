@@ -1,6 +1,6 @@
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
 import { findCondition } from '../controllers/conditions.ts';
-import type { PolicyFacts } from './cluster-facts.ts';
+import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import type { FailoverView } from './cluster-view.ts';
 import type { NodeFailoverView } from './node-view.ts';
 
@@ -30,16 +30,28 @@ export function failoverHeadline({ answer, message }: FailoverView): string {
   return `${answer}: ${message.replace(/^(?:If|The|Only|An)\b/, (word) => word.toLowerCase())}`;
 }
 
+/** A policy, and the objects that may have newer information than its last evaluation. */
+export interface FailoverSources extends Partial<Pick<ClusterFacts, 'cluster' | 'maintenances'>> {
+  readonly policy: PolicyFacts;
+}
+
 /** Returns the verdict on losing one node. It is unknown unless the latest evaluation produced it. */
 export function viewNodeFailover(
-  policy: PolicyFacts,
+  sources: FailoverSources,
   { role, failover }: NodeEntry,
   now: number,
 ): NodeFailoverView | undefined {
+  const { policy } = sources;
   const overall = viewFailover(policy, now);
   if (overall === undefined || role === 'Offline') return undefined;
   if (!hasCurrentVerdicts(policy, now))
     return { answer: 'Unknown', message: `The last verdict is outdated. ${overall.message}` };
+  if (hasLostNodeSince(sources)) {
+    return {
+      answer: 'Unknown',
+      message: 'A node has gone down or started to reboot since the last evaluation.',
+    };
+  }
   if (failover === undefined) {
     const message =
       'No verdict is stored: the check ran out of time, or the operator or its CRDs are too old. Run `cslb check`.';
@@ -56,4 +68,15 @@ function hasCurrentVerdicts({ metadata, status }: PolicyFacts, now: number): boo
   // A failed evaluation keeps the previous `status.nodes`, but removes `nextEvaluationTime`.
   const due = status?.nextEvaluationTime;
   return due !== undefined && now - Date.parse(due) <= MAX_DELAY_MS;
+}
+
+function hasLostNodeSince({ policy, cluster, maintenances = [] }: FailoverSources): boolean {
+  const offline = (policy.status?.nodes ?? [])
+    .filter(({ role }) => role === 'Offline')
+    .map(({ name }) => name);
+  const { total = 0, online = 0 } = cluster?.status?.nodes ?? {};
+  const rebooting = maintenances
+    .flatMap(({ status }) => status?.nodes ?? [])
+    .filter(({ state }) => state === 'Rebooting');
+  return total - online > offline.length || rebooting.some(({ name }) => !offline.includes(name));
 }

@@ -8,11 +8,24 @@ export function viewLoadSeries(
   intervalMs: number,
 ): LoadSeriesView {
   const samples = parseLoadSeries(loadSeries);
+  const succeeded = history.filter(({ outcome }) => outcome === 'Succeeded').toReversed();
   // The history drops its oldest entries first, so it lacks exactly the migrations up to this count.
-  const dropped = (totals?.succeeded ?? 0) - history.filter(({ outcome }) => outcome === 'Succeeded').length;
+  const dropped = (totals?.succeeded ?? 0) - succeeded.length;
   const unlisted = samples.flatMap(({ timeMs, migrated }, index) => {
     const count = Math.min(migrated, dropped) - (samples[index - 1]?.migrated ?? migrated);
     return count > 0 ? { timeMs, count } : [];
   });
-  return { samples, maxAgeMs: maxSampleDistanceMs(intervalMs), unlisted };
+  // The history uses Proxmox's clock, so each time is clamped to the samples before and after its migration.
+  const endTimes = succeeded.map(({ id, endTime }, index) => {
+    const earliest = samples.findLast(({ migrated }) => migrated <= dropped + index)?.timeMs;
+    const latest =
+      samples.find(({ migrated }) => migrated > dropped + index)?.timeMs ?? Number.POSITIVE_INFINITY;
+    return [id, Math.min(latest, Math.max((earliest ?? 0) + 1, Date.parse(endTime)))] as const;
+  });
+  return {
+    samples,
+    maxAgeMs: maxSampleDistanceMs(intervalMs),
+    unlisted,
+    endTimesMs: Object.fromEntries(endTimes),
+  };
 }

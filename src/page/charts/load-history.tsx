@@ -23,22 +23,22 @@ export function LoadHistory({ series, history }: LoadHistoryProps) {
       </p>
     );
   }
+  // The cluster's clock may be ahead of the browser's.
+  const toMs = Math.max(nowMs, last.timeMs);
   const marks: readonly MigrationMark[] = [
     ...unlisted.map((group) => ({
       ...group,
       isFailed: false,
       label: `${group.count} no longer in the history`,
     })),
-    ...(history?.entries ?? []).map(({ endTime, outcome, name, source, target }) => ({
-      timeMs: Date.parse(endTime),
+    ...(history?.entries ?? []).map(({ id, endTime, outcome, name, source, target }) => ({
+      timeMs: Math.min(toMs, series.endTimesMs[id] ?? Date.parse(endTime)),
       count: 1,
       isFailed: outcome !== 'Succeeded',
       label: `${shortTime(endTime)} ${name}: ${source} → ${target}, ${outcome}`,
     })),
-  ].filter(({ timeMs }) => timeMs >= first.timeMs);
+  ].filter(({ timeMs }) => timeMs > first.timeMs);
   const periods = periodsOf(series, nowMs);
-  // The cluster's clock may be ahead of the browser's.
-  const toMs = Math.max(nowMs, last.timeMs);
   const plot = { samples, periods, marks, fromMs: first.timeMs, toMs };
   const legend = [
     ['line highest', 'busiest node', true],

@@ -34,6 +34,8 @@ export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toM
     20;
   const points = (some: readonly LoadSample[], line: (typeof LINES)[number]) =>
     some.map((sample) => `${x(sample.timeMs) * 1_000},${end - sample[resource][line]}`).join(' ');
+  // A tick near the right edge would overlap the "now" label.
+  const ticks = timeTicks(fromMs, toMs).filter((timeMs) => x(timeMs) < 0.87);
   const summary = describeChange(samples, resource);
   const hovered = pointerMs === undefined ? undefined : sampleAt(periods, pointerMs);
   return (
@@ -81,13 +83,11 @@ export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toM
           <line class="cursor" x1={percent(x(hovered.timeMs))} x2={percent(x(hovered.timeMs))} y2="100%" />
         )}
         <Migrations marks={marks} x={x} />
-        {timeTicks(fromMs, toMs)
-          .filter((timeMs) => x(timeMs) < 0.87)
-          .map((timeMs) => (
-            <text key={timeMs} x={percent(x(timeMs))} y="100%" dy="24" text-anchor="middle">
-              {shortTime(timeMs)}
-            </text>
-          ))}
+        {(ticks.length > 0 ? ticks : [fromMs]).map((timeMs) => (
+          <text key={timeMs} x={percent(x(timeMs))} y="100%" dy="24" text-anchor="middle">
+            {shortTime(timeMs)}
+          </text>
+        ))}
         <text x="100%" y="100%" dy="24" text-anchor="end">
           now
         </text>
@@ -155,5 +155,6 @@ function describeChange(samples: readonly LoadSample[], resource: LoadPlotProps[
   if (pair === undefined) return 'Too few complete measurements to compare.';
   const [before, after] = pair;
   const spread = ({ [resource]: { highest, lowest } }: LoadSample) => highest - lowest;
-  return `Nodes were ${countOf(spread(before), 'point')} apart at ${shortTime(before.timeMs)}, and ${spread(after)} at ${shortTime(after.timeMs)}.`;
+  const end = after === samples.at(-1) ? 'the last evaluation' : shortTime(after.timeMs);
+  return `Nodes were ${countOf(spread(before), 'point')} apart at ${shortTime(before.timeMs)}, and ${spread(after)} at ${end}.`;
 }

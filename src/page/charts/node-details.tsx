@@ -126,7 +126,9 @@ interface TileProps {
 function Tile({ guest, isSelected, select }: TileProps) {
   const { vmid, name = `Guest ${vmid}`, memory = 'size unknown', mobility, target, detail } = guest;
   const label = target === undefined ? LABELS[mobility] : `planned for ${target}`;
-  const description = `${name} (${vmid}), ${memory}, ${label}`;
+  const facts = present([memory, mobility !== 'Movable' && label, detail]).join(' · ');
+  // A small tile hides its text, so the tooltip and the accessible name repeat it.
+  const description = `${name} ${facts} (VMID ${vmid})`;
   return (
     <button
       type="button"
@@ -136,8 +138,7 @@ function Tile({ guest, isSelected, select }: TileProps) {
       aria-pressed={isSelected}
       onClick={() => select(vmid)}
     >
-      <b>{name}</b>
-      <span>{present([memory, mobility !== 'Movable' && label, detail]).join(' · ')}</span>
+      <b>{name}</b> <span>{facts}</span>
     </button>
   );
 }

@@ -33,6 +33,16 @@ describe('the load chart', () => {
     expect(view.unlisted).to.deep.equal([{ timeMs: START_MS + 600_000, count: 2 }]);
   });
 
+  it("keeps a migration between its two samples if Proxmox's clock is off", () => {
+    const skewed = [endedEntry(101), endedEntry(103, { endTime: '2026-01-02T00:00:00Z' })];
+    const { endTimesMs } = viewLoadSeries(
+      { loadSeries, history: skewed, totals: { succeeded: 4, failed: 0 } },
+      0,
+    );
+    expect(minuteOf(endTimesMs['run-103'] ?? 0)).to.be.within(5, 10);
+    expect(minuteOf(endTimesMs['run-101'] ?? 0)).to.be.within(10, 60);
+  });
+
   it('compares the load before the first migration with the last complete sample', () => {
     expect(samplesToCompare(view.samples)?.map(({ timeMs }) => minuteOf(timeMs))).to.deep.equal([5, 60]);
   });

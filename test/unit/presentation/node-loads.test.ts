@@ -2,7 +2,8 @@ import { expect } from 'chai';
 import type { ImbalanceStatus, NodeEntry } from '../../../src/api/generated/balance-policy.ts';
 import { viewNodes } from '../../../src/presentation/node-loads.ts';
 import { summarizeScale } from '../../../src/presentation/node-summaries.ts';
-import { demoPolicy } from '../../support/policies/demo-policy.ts';
+import { clusterWith } from '../../support/policies/cluster-states.ts';
+import { demoMaintenance, demoPolicy } from '../../support/policies/demo-policy.ts';
 import { createPolicyWorld } from '../../support/policies/policy-world.ts';
 
 const MINUTE = 60_000;
@@ -15,11 +16,15 @@ function summaryOf(loads: readonly number[], scale: 'memory' | 'weight' = 'memor
     }),
   );
   const mean = String(loads.reduce((sum, load) => sum + load) / loads.length);
-  const imbalance: ImbalanceStatus = { tolerance: '20.0%', mean, resources: [{ name: 'memory', spread: '' }] };
+  const imbalance: ImbalanceStatus = {
+    tolerance: '20.0%',
+    mean,
+    resources: [{ name: 'memory', spread: '' }],
+  };
   const {
     nodes,
     scales: [first],
-  } = viewNodes(demoPolicy({ nodes: entries, imbalance }), 0);
+  } = viewNodes({ policy: demoPolicy({ nodes: entries, imbalance }) }, 0);
   return first && summarizeScale(first, nodes);
 }
 
@@ -52,7 +57,7 @@ describe('the failover verdict of each node', () => {
   const UNKNOWN = ['Unknown', 'Unknown', 'Unknown'];
   let world: ReturnType<typeof createPolicyWorld>;
   const verdicts = (laterMs = 0) =>
-    viewNodes(world.policy(), world.clock.now() + laterMs).nodes.map(({ failover }) => failover);
+    viewNodes({ policy: world.policy() }, world.clock.now() + laterMs).nodes.map(({ failover }) => failover);
   const answers = (laterMs = 0) => verdicts(laterMs).map((verdict) => verdict?.answer);
 
   beforeEach(async () => {
@@ -93,6 +98,17 @@ describe('the failover verdict of each node', () => {
     expect(answers(60 * MINUTE)).to.deep.equal(UNKNOWN);
     world.apply('lab', { spec: { ...spec, interval: '2m' } });
     expect(answers()).to.deep.equal(UNKNOWN);
+  });
+
+  it('is unknown if a node has failed or started to reboot since the evaluation', () => {
+    const cluster = clusterWith({ nodes: { total: 3, online: 2 } });
+    const maintenances = [
+      demoMaintenance({ nodes: [{ name: 'pve2', state: 'Rebooting', since: '2026-01-01T00:00:00Z' }] }),
+    ];
+    for (const newer of [{ cluster }, { maintenances }]) {
+      const { nodes } = viewNodes({ policy: world.policy(), ...newer }, world.clock.now());
+      expect(nodes.map(({ failover }) => failover?.answer)).to.deep.equal(UNKNOWN);
+    }
   });
 
   it('is unknown if an older CRD dropped it', () => {
