@@ -4,7 +4,7 @@ import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts
 import { findBrowser } from '../../test/support/browser/browser.ts';
 import { showPage } from '../../test/support/browser/shown-page.ts';
 import type { Lab } from '../demo/lab.ts';
-import { NAMESPACE } from '../demo/values.ts';
+import { LAB, NAMESPACE } from '../demo/values.ts';
 import { scoreOf } from './recorded-screens.ts';
 
 /** Takes pictures of the page, each when there is something to see. */
@@ -23,9 +23,12 @@ const MANIFEST = new URL('../demo/maintenance.yaml', import.meta.url);
 export async function photographPage(lab: Lab, folder: URL): Promise<PagePictures> {
   const browser = await findBrowser();
   if (!browser) throw new Error('The pictures need chromium.');
+  // The operator reports failover verdicts only on request.
+  const patch = JSON.stringify({ spec: { placement: { failures: 1 } } });
+  await lab.kubectl(['patch', 'bpol', LAB, '--namespace', NAMESPACE, '--type=merge', '--patch', patch]);
   const args = ['ui', `--kubeconfig=${lab.adminKubeconfig}`, `--namespace=${NAMESPACE}`];
   const shown = await showPage(KUBECTL_COMMANDS, args);
-  const viewport = { width: 1180, height: 700 };
+  const viewport = { width: 1180, height: 1_200 };
   const page = await browser.newPage({
     viewport,
     deviceScaleFactor: 1.5,
@@ -42,12 +45,20 @@ export async function photographPage(lab: Lab, folder: URL): Promise<PagePicture
     async whileBalancing(signal) {
       await lab.policy.until((policy) => scoreOf(policy) >= GOOD_SCORE, signal);
       await page.locator('.step progress').nth(1).waitFor();
-      await page.screenshot({ path: pathOf('page.png') });
+      const chart = await page.locator('section[aria-labelledby=load-history]').boundingBox();
+      const height = chart ? chart.y + chart.height + 28 : viewport.height;
+      await page.screenshot({
+        path: pathOf('page.png'),
+        clip: { x: 0, y: 0, width: viewport.width, height },
+      });
       // From here on, each section is cut out with some paper around it.
-      await page.addStyleTag({ content: 'section { padding: 16px }' });
+      await page.addStyleTag({ content: 'section[aria-labelledby] { padding: 16px }' });
       await cutOut('plan', 'page-plan.png');
     },
     async whenBalanced() {
+      await page.getByRole('button', { name: 'pve5', exact: true }).click();
+      await page.locator('.treemap').waitFor();
+      await cutOut('nodes', 'page-node.png');
       await page.locator('.past summary').first().click();
       await cutOut('history', 'page-history.png');
       await page.getByRole('searchbox').fill('mail-1');
