@@ -32,7 +32,7 @@ export const balance: Command = {
   help: `Usage: cslb balance [OPTIONS]
        pve-cslb [OPTIONS]
 
-Balances a Proxmox VE cluster once: reads it, plans migrations, and carries them out. It needs no Kubernetes. Without
+Balances a Proxmox VE cluster once: reads it, plans migrations, and executes them. It needs no Kubernetes. Without
 --policy it decides as pve-cslb does. A run that was killed leaves nothing behind: the next one follows its migrations to
 their end before it plans. Only one run at a time works on a cluster.
 
@@ -45,11 +45,11 @@ ${describeOptions(BALANCE_OPTIONS)}
 The cluster; default: root@pam on localhost:
 ${describeOptions(CONNECTION_OPTIONS)}
 
-All but those of the run can also be set in the file, --max-migrations as max_migrations, and in the environment, there as
-CSLB_MAX_MIGRATIONS. The command line wins over the environment, and that over the file. A dry run that any of them asks
-for is one.
+Balancing and cluster options can also be set in the file (max_migrations for --max-migrations) and in the environment
+(CSLB_MAX_MIGRATIONS). The command line overrides the environment, which overrides the file. If any source asks for a
+dry run, nothing is migrated.
 
-Exit code: 0 done, 2 when something given is wrong, 1 when a migration failed, another run is under way, or anything else.
+Exit code: 0 done, 2 invalid input, 1 a failed migration, a concurrent run or any other error.
 
 Examples:
   cslb balance --dry-run --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem
@@ -127,7 +127,7 @@ async function balanceOnce(
       signal,
       leadership: lock,
       wait: options.run['no-wait'] !== true,
-      onTrouble: (message) => warnings.write(`cslb: ${message} Tries again.\n`),
+      onTrouble: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
       onNearMisses(entries) {
         nearMisses = entries;
       },
@@ -136,7 +136,7 @@ async function balanceOnce(
         screen?.update(waiting);
       },
       onSettling() {
-        if (!isSettling) news.write('Waits until the statistics of the cluster show the last migrations.\n');
+        if (!isSettling) news.write('Waiting for the cluster statistics to reflect the last migrations.\n');
         isSettling = true;
       },
     }).finally(() => screen?.end());

@@ -224,7 +224,9 @@ describe('kubectl cslb init', () => {
       ]) {
         const { code, screen } = await runInTerminal(`${command} ${cluster.host}`, env, REPLIES).ended;
         expect(code, screen).to.equal(0);
-        expect(screen).to.match(/guest-10\d.*pve1/);
+        expect(screen)
+          .to.match(/guest-10\d.*pve1/)
+          .and.not.include('Warning');
       }
     });
 

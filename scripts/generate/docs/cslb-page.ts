@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { CONNECTION_OPTIONS } from '../../../src/commands/connection/connection-options.ts';
+import { INIT_OPTIONS } from '../../../src/commands/init/init-options.ts';
 import { KUBECTL_COMMANDS } from '../../../src/commands/kubectl/kubectl-commands.ts';
 import { SHARED_OPTIONS } from '../../../src/commands/kubectl/policy-command.ts';
 import { type OptionTable, usageOf, variableOf } from '../../../src/commands/option-table.ts';
@@ -57,11 +58,18 @@ async function kubectlTable(): Promise<string> {
   const own = await Promise.all(
     KUBECTL_COMMANDS.map(async ({ name, load }) => {
       const { options = {} } = await load();
-      return optionRows(code(name), without(options, { ...SHARED_OPTIONS, ...CONNECTION_OPTIONS }));
+      return optionRows(
+        code(name),
+        without(options, { ...SHARED_OPTIONS, ...CONNECTION_OPTIONS, ...(name === 'init' && INIT_OPTIONS) }),
+      );
     }),
   );
-  const { output, ...access } = SHARED_OPTIONS;
-  const shared = [...optionRows('all but `ui`', { output }), ...optionRows('all', access)];
+  const { output, 'all-namespaces': allNamespaces, ...access } = SHARED_OPTIONS;
+  const shared = [
+    ...optionRows('all but `init`, `ui`', { output }),
+    ...optionRows('all but `init`', { 'all-namespaces': allNamespaces }),
+    ...optionRows('all', access),
+  ];
   return table(['Command', 'Option', 'Meaning'], [...own.flat(), ...shared]);
 }
 
