@@ -2,37 +2,10 @@ import { matchesAnyGlob } from '../lib/glob.ts';
 import type { Cluster, Guest, UnreadableGuest } from './cluster.ts';
 import { isOpen, matchesAnyName, matchesAnyTag } from './exclusions.ts';
 import { compareNames, groupPairs } from './order.ts';
-import type { PlacementRule, RuleGuests } from './placement.ts';
+import type { BoundRule, DomainOfNode, PlacementRule, RuleGuests } from './placement.ts';
 import type { PlacementSettings } from './plan.ts';
 import { proxlbRules } from './proxlb-tags.ts';
 import { comparesDomains, dependsOnOtherGuests, forbidsNode } from './rules/rule-types.ts';
-
-/** A placement rule whose selectors have been resolved to the guests and nodes of a cluster. */
-export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {
-  /** The rule's name. A rule expanded from `perTag` has the tag appended: `apps/app-web`. */
-  readonly name: string;
-  /** The selected guests in any state, in ascending order. */
-  readonly vmids: readonly number[];
-  /**
-   * The unreadable guests that may belong to the rule, because an attribute that it selects by is unknown.
-   * They can block a migration, but never cause one, and never count as a conflict or a violation.
-   */
-  readonly possibleMembers: readonly UnreadableGuest[];
-  /** The existing nodes that the rule's `nodes` match, sorted by name. */
-  readonly nodes: readonly string[];
-  /** Whether the rule counts guests by failure domain. If so, its guests only move to nodes in a domain. */
-  readonly acrossDomains: boolean;
-  /** The domain in which each node's guests are counted. */
-  readonly domainOf: DomainOfNode;
-  /** The maximum difference between the guest counts of two domains of a `Spread`. */
-  readonly maxSkew: number;
-}
-
-/**
- * Maps node names to domains. Each node is its own domain, unless the rule is across the policy's failure
- * domains. Nodes that belong to no domain have no entry.
- */
-export type DomainOfNode = ReadonlyMap<string, string>;
 
 /** The maximum number of rules that one `perTag` expands to. */
 export const MOST_TAGS = 64;

@@ -1,8 +1,9 @@
-import { type BoundRule, bindRules } from './bound-rule.ts';
+import { bindRules } from './bound-rule.ts';
 import type { Cluster, Guest } from './cluster.ts';
 import { partnersByRules, withImpliedRules } from './ha-implied-rules.ts';
 import type { NodeAffinity } from './high-availability.ts';
 import { compareNames, groupPairs } from './order.ts';
+import type { BoundRule } from './placement.ts';
 import type { PlacementSettings } from './plan.ts';
 
 /** Lookup tables for the nodes, guests, storages and rules of a cluster. */
@@ -85,7 +86,7 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
      */
     placesOf: (vmid: number) => places.get(vmid) ?? [],
     /** Whether the guest is on the node or is migrating to it. */
-    isOrGoesTo: (vmid: number, node: string) => places.get(vmid)?.includes(node) === true,
+    isOnOrMigratingTo: (vmid: number, node: string) => places.get(vmid)?.includes(node) === true,
     /** Returns the rule's guests that are on the node or are migrating to it. The result is memoised. */
     membersOn: (rule: GuestRule, node: string) => byNode(rule).get(node) ?? [],
     /** Returns the rule's guests that are in the domain or are migrating into it. */

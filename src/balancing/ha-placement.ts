@@ -15,7 +15,7 @@ export function haTargetBlock(guest: Guest, target: string, index: ClusterIndex)
     if (rule.kind === 'NodeAffinity') {
       if (!suits(rule, guest, target, index)) return { kind: 'HaNodeAffinity', rule: rule.name };
     } else if (rule.affinity === 'Negative') {
-      const there = rule.vmids.filter((vmid) => vmid !== guest.vmid && index.isOrGoesTo(vmid, target));
+      const there = rule.vmids.filter((vmid) => vmid !== guest.vmid && index.isOnOrMigratingTo(vmid, target));
       if (there.length > 0) {
         return { kind: 'HaResourceAffinity', rule: rule.name, partner: Math.min(...there) };
       }
@@ -30,7 +30,7 @@ export function haGroupBlock(guest: Guest, target: string, index: ClusterIndex):
   const beside = index.movesWith(guest.vmid);
   const others = index
     .partnersOf(guest.vmid)
-    .filter((vmid) => !beside.includes(vmid) && !index.isOrGoesTo(vmid, target));
+    .filter((vmid) => !beside.includes(vmid) && !index.isOnOrMigratingTo(vmid, target));
   return others.length === 0 ? undefined : { kind: 'MovesWithOthers', others };
 }
 
@@ -72,7 +72,7 @@ function joinsPartners(
   index: ClusterIndex,
 ): boolean {
   if (node === undefined || node === current) return false;
-  const isThere = (partner: number) => !leaving.has(partner) && index.isOrGoesTo(partner, node);
+  const isThere = (partner: number) => !leaving.has(partner) && index.isOnOrMigratingTo(partner, node);
   return (
     index.partnersOf(vmid).some(isThere) &&
     isKeptOff(vmid, node, index) &&

@@ -1,8 +1,8 @@
 import type { GuestBlock, TargetBlock } from './block.ts';
-import type { BoundRule } from './bound-rule.ts';
 import type { Guest } from './cluster.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 import { haNodeBlock } from './ha-placement.ts';
+import type { BoundRule } from './placement.ts';
 import { dependsOnOtherGuests, forbidsNode, keepsTogether, RULE_TYPES } from './rules/rule-types.ts';
 
 /**
@@ -10,7 +10,7 @@ import { dependsOnOtherGuests, forbidsNode, keepsTogether, RULE_TYPES } from './
  * so moving the group would break the rule for a while.
  */
 export function keptTogether(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
-  const isBeside = (vmid: number) => index.isOrGoesTo(vmid, guest.node);
+  const isBeside = (vmid: number) => index.isOnOrMigratingTo(vmid, guest.node);
   const rule = index
     .requiredRulesOf(guest.vmid)
     .find((each) => keepsTogether(each) && each.vmids.length > 1 && each.vmids.every(isBeside));

@@ -1,6 +1,7 @@
-import { type BoundRule, bindRules } from './bound-rule.ts';
+import { bindRules } from './bound-rule.ts';
 import type { Cluster } from './cluster.ts';
 import { exclusionOf, isExcludedNode } from './exclusions.ts';
+import type { BoundRule } from './placement.ts';
 import type { BalanceSettings, PlacementProblem } from './plan.ts';
 import { findTagGroups, pinnedNodes, type TagGroup } from './proxlb-tags.ts';
 import { SPEC_TERMS } from './setting-terms.ts';

@@ -31,7 +31,7 @@ export function findRemedy(known: KnownCluster, placement: LossPlacement): strin
         (node) =>
           !lastingObstacle(restarted, node, index) &&
           !placementTargetBlock(restarted, node.name, index) &&
-          !index.apartFrom(guest.vmid).some((other) => index.isOrGoesTo(other, node.name)),
+          !index.apartFrom(guest.vmid).some((other) => index.isOnOrMigratingTo(other, node.name)),
       )?.name;
   };
 

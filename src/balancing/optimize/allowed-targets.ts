@@ -1,7 +1,7 @@
-import type { BoundRule } from '../bound-rule.ts';
 import type { Guest, OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
 import { haGroupBlock, haNodeBlock } from '../ha-placement.ts';
+import type { BoundRule } from '../placement.ts';
 import { possibleMemberBlock } from '../placement-block.ts';
 import { dependsOnOtherGuests, forbidsNode } from '../rules/rule-types.ts';
 import { ownTargetBlock } from '../target-block.ts';

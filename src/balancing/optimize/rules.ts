@@ -1,5 +1,5 @@
-import type { BoundRule, DomainOfNode } from '../bound-rule.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
+import type { BoundRule, DomainOfNode } from '../placement.ts';
 import type { RuleBehavior } from '../rules/rule-behavior.ts';
 import { comparesDomains, dependsOnOtherGuests, isExclusive, RULE_TYPES } from '../rules/rule-types.ts';
 import { at } from './figures.ts';

@@ -1,7 +1,6 @@
-import type { BoundRule } from '../bound-rule.ts';
-import type { ClusterIndex } from '../cluster-index.ts';
 import type { CountMove } from '../even-counts.ts';
-import type { ConflictContext, ProposedMove, TogetherBehavior } from './rule-behavior.ts';
+import type { BoundRule } from '../placement.ts';
+import type { ConflictContext, ProposedMove, RuleIndex, TogetherBehavior } from './rule-behavior.ts';
 
 /** An `Affinity` wants all of its guests on the same node. */
 export const affinity: TogetherBehavior = {
@@ -19,12 +18,13 @@ export const affinity: TogetherBehavior = {
 function bringsTogether(
   rule: BoundRule,
   { guest: { node: source }, target, moved }: ProposedMove,
-  index: ClusterIndex,
+  index: RuleIndex,
 ): boolean {
   const members = moved.filter(({ vmid }) => index.requiredRulesOf(vmid).includes(rule));
   const count = members.length;
   const on = (node: string) =>
-    index.membersOn(rule, node).length - members.filter(({ vmid }) => index.isOrGoesTo(vmid, node)).length;
+    index.membersOn(rule, node).length -
+    members.filter(({ vmid }) => index.isOnOrMigratingTo(vmid, node)).length;
   const left = on(source);
   return on(target) >= left || index.nodes.some(({ name }) => on(name) >= left + count);
 }

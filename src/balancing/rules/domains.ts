@@ -1,5 +1,5 @@
 import type { TargetBlock } from '../block.ts';
-import type { BoundRule } from '../bound-rule.ts';
+import type { BoundRule } from '../placement.ts';
 import type { PlacedGuest, ProposedMove } from './rule-behavior.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { someOf } from '../../lib/listing.ts';
-import type { BoundRule } from '../bound-rule.ts';
+import type { BoundRule } from '../placement.ts';
 import type { ConflictContext, NodesBehavior } from './rule-behavior.ts';
 
 /** A `Pin` wants each of its guests on one of the rule's nodes. */

@@ -1,8 +1,8 @@
 import type { TargetBlock } from '../block.ts';
-import type { BoundRule, DomainOfNode } from '../bound-rule.ts';
-import type { Guest } from '../cluster.ts';
-import type { ClusterIndex } from '../cluster-index.ts';
+import type { Cluster, Guest } from '../cluster.ts';
 import type { CountMove } from '../even-counts.ts';
+import type { HaRule } from '../high-availability.ts';
+import type { BoundRule, DomainOfNode } from '../placement.ts';
 
 /**
  * Everything that depends on the type of a placement rule. No member is optional, so the compiler makes a new
@@ -40,7 +40,7 @@ export interface NodesBehavior extends CommonBehavior {
 
 interface CommonBehavior {
   /** Returns a block if the move would break a required rule or make its violation worse. */
-  targetBlock(rule: BoundRule, move: ProposedMove, index: ClusterIndex): TargetBlock | undefined;
+  targetBlock(rule: BoundRule, move: ProposedMove, index: RuleIndex): TargetBlock | undefined;
   /** Returns why a required rule can never be satisfied, as a phrase that follows the rule's name. */
   findConflict(rule: BoundRule, context: ConflictContext): string | undefined;
   /** Returns the members whose current placement breaks the rule. */
@@ -63,11 +63,20 @@ export interface ProposedMove {
 }
 
 export interface ConflictContext {
-  readonly index: ClusterIndex;
+  readonly index: RuleIndex;
   /** The name of the rule that keeps a guest on one node with others, by VMID. */
   readonly groupOf: ReadonlyMap<number, string>;
   /** The nodes that are neither excluded nor drained. */
   readonly usable: readonly string[];
   /** Names the required placement rule or the HA rule that forbids the node for the guest, if any. */
   readonly ruleAgainst: (vmid: number, node: string) => string | undefined;
+}
+
+/** The part of `ClusterIndex` that rule types use. It is declared here because the index depends on them. */
+export interface RuleIndex extends Pick<Cluster, 'nodes' | 'ha'> {
+  rulesOf(vmid: number): readonly HaRule[];
+  requiredRulesOf(vmid: number): readonly BoundRule[];
+  isOnOrMigratingTo(vmid: number, node: string): boolean;
+  membersOn(rule: BoundRule, node: string): readonly number[];
+  membersIn(rule: BoundRule, domain: string): readonly number[];
 }

@@ -1,9 +1,8 @@
 import { someOf } from '../../lib/listing.ts';
-import type { BoundRule } from '../bound-rule.ts';
-import type { ClusterIndex } from '../cluster-index.ts';
 import { countUneven, staysEven, unevenChange } from '../even-counts.ts';
+import type { BoundRule } from '../placement.ts';
 import { domainBlock, groupByDomain } from './domains.ts';
-import type { ApartBehavior, ConflictContext, ProposedMove } from './rule-behavior.ts';
+import type { ApartBehavior, ConflictContext, ProposedMove, RuleIndex } from './rule-behavior.ts';
 
 /** A `Spread` wants the guest counts of any two nodes or failure domains to differ by at most `maxSkew`. */
 export const spread: ApartBehavior = {
@@ -28,7 +27,7 @@ export const spread: ApartBehavior = {
   describeExcess: (place) => `spreads its guests evenly, and there are too many ${place}`,
 };
 
-function keepsSkew(rule: BoundRule, { guest, target, moved }: ProposedMove, index: ClusterIndex): boolean {
+function keepsSkew(rule: BoundRule, { guest, target, moved }: ProposedMove, index: RuleIndex): boolean {
   const domains = [...new Set(rule.domainOf.values())];
   const counts = Int16Array.from(domains, (domain) => index.membersIn(rule, domain).length);
   const positionOf = (node: string) => {

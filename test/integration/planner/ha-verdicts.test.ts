@@ -45,7 +45,9 @@ const CAUTION: readonly { readonly why: string; applies(request: Request): boole
   {
     why: 'A group on two nodes comes together where most of it is. If both parts might move, a plan could swap them.',
     applies: ({ guest, target, moved, index }) => {
-      const joined = index.partnersOf(guest.vmid).filter((partner) => index.isOrGoesTo(partner, target));
+      const joined = index
+        .partnersOf(guest.vmid)
+        .filter((partner) => index.isOnOrMigratingTo(partner, target));
       return joined.length > 0 && joined.length <= moved.length;
     },
   },
@@ -61,7 +63,7 @@ const CAUTION: readonly { readonly why: string; applies(request: Request): boole
         .flatMap((each) => index.rulesOf(each))
         .filter((rule) => rule.kind === 'ResourceAffinity' && rule.affinity === 'Negative')
         .some(({ vmids }) =>
-          vmids.some((each) => index.guest(each)?.ha === undefined && index.isOrGoesTo(each, target)),
+          vmids.some((each) => index.guest(each)?.ha === undefined && index.isOnOrMigratingTo(each, target)),
         ),
   },
 ];
