@@ -92,6 +92,9 @@ function denialOf(action: PageAction, rights: NonNullable<PageState['rights']>):
 /** How long an action may be pending before the notice explains the delay. */
 const SLOW_ACTION_MS = 2_000;
 
+/** Commands write NOT in capitals to warn about what an action left running. */
+const WARNING = /\bNOT\b/;
+
 function NoticeBox({ action, state, lines, close }: Notice & { readonly close: () => void }) {
   const [isSlow, setSlow] = useState(false);
   useEffect(() => {
@@ -109,7 +112,11 @@ function NoticeBox({ action, state, lines, close }: Notice & { readonly close: (
         isSlow && <p>{delay}</p>
       ) : (
         <>
-          <pre>{lines.join('\n')}</pre>
+          <pre>
+            {lines.map((line) =>
+              WARNING.test(line) ? <strong key={line}>{`${line}\n`}</strong> : `${line}\n`,
+            )}
+          </pre>
           <button type="button" onClick={close}>
             Close
           </button>

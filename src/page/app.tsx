@@ -5,7 +5,7 @@ import { useActions } from './actions.tsx';
 import { ClusterPage } from './cluster-page.tsx';
 import { StopEverything } from './controls.tsx';
 import { Overview, overviewHeadline } from './overview.tsx';
-import { asLastKnown, StaleBanner } from './problems.tsx';
+import { asLastKnown, StaleBanner, withoutOutdatedVerdicts } from './problems.tsx';
 import { SignIcon } from './sign-icon.tsx';
 import type { Source } from './source.ts';
 
@@ -54,7 +54,7 @@ export function App({ source }: { readonly source: Source }) {
         {cluster ? (
           <ClusterPage
             key={cluster.id}
-            cluster={cluster}
+            cluster={withoutOutdatedVerdicts(cluster, isStale)}
             source={source}
             isStale={isStale}
             actions={actions}

@@ -7,7 +7,7 @@ import { GuestSearch } from './guest-search.tsx';
 import { History } from './history.tsx';
 import { Maintenances } from './maintenances.tsx';
 import { Plan } from './plan.tsx';
-import { Problems, withUnknownFailover } from './problems.tsx';
+import { Problems } from './problems.tsx';
 import { SignIcon } from './sign-icon.tsx';
 import type { Source } from './source.ts';
 import { Countdown } from './times.tsx';
@@ -23,9 +23,9 @@ interface ClusterPageProps {
 export function ClusterPage({ cluster, source, actions, isStale }: ClusterPageProps) {
   const { sign, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
     cluster;
-  // A problem either repeats the failover verdict or may have outdated it.
-  const showsFailover =
-    !isStale && !problems.some(({ kind, severity }) => kind === 'NoFailover' || severity === 'Critical');
+  const showsFailover = !problems.some(
+    ({ kind, message }) => kind === 'NoFailover' || message === failover?.message,
+  );
   return (
     <>
       <div class="headline">
@@ -55,7 +55,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         </div>
       )}
       {cluster.nodes.length > 0 && (
-        <Nodes cluster={isStale ? withUnknownFailover(cluster) : cluster} source={source} />
+        <Nodes cluster={isStale ? { ...cluster, plan: undefined } : cluster} source={source} />
       )}
       {cluster.evaluated && cluster.loadSeries && (
         <LoadHistory series={cluster.loadSeries} history={history} />

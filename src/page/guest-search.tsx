@@ -1,6 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import { countOf, someOf } from '../lib/listing.ts';
 import type { ClusterView } from '../presentation/cluster-view.ts';
+import { migrationSinceReport } from '../presentation/guest-in-policy.ts';
 import {
   answerFor,
   type ExplainedGuest,
@@ -11,13 +12,13 @@ import { LongList } from './long-list.tsx';
 import type { Source } from './source.ts';
 import { useGuests } from './use-guests.ts';
 
-interface GuestSearchProps extends Pick<ClusterView, 'id' | 'reportsVersion' | 'blocked'> {
+interface GuestSearchProps extends ClusterView {
   readonly source: Source;
 }
 
 /** A search field that explains why a guest stays, where it could go, and which rules apply to it. */
-export function GuestSearch({ source, id, reportsVersion, blocked = [] }: GuestSearchProps) {
-  const { found, error } = useGuests(source, { id, reportsVersion });
+export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchProps) {
+  const { found, error } = useGuests(source, cluster);
   const [text, setText] = useState('');
   const [chosen, setChosen] = useState<number>();
   const wanted = text.trim().toLowerCase();
@@ -31,6 +32,7 @@ export function GuestSearch({ source, id, reportsVersion, blocked = [] }: GuestS
   );
   const guest =
     guests.find(({ vmid }) => vmid === chosen) ?? (matching.length === 1 ? matching[0] : undefined);
+  const migration = guest && migrationSinceReport(guest, cluster);
 
   return (
     <section aria-labelledby="why">
@@ -41,8 +43,8 @@ export function GuestSearch({ source, id, reportsVersion, blocked = [] }: GuestS
       {error && <p class="quiet failed">The guests could not be refreshed: {error}</p>}
       {found?.guests.length === 0 ? (
         <p class="quiet">
-          There are no GuestReports, which say it for each guest. Update the operator and its
-          CustomResourceDefinitions, or wait for the next evaluation.
+          No guests are reported yet. If the next evaluation reports none either, update the operator and its
+          CRDs.
         </p>
       ) : (
         <input
@@ -70,7 +72,12 @@ export function GuestSearch({ source, id, reportsVersion, blocked = [] }: GuestS
           )}
         </LongList>
       )}
-      {guest && <Answer {...answerFor(guest, nodes)} />}
+      {migration && (
+        <p class="answer said" role="status">
+          {migration}
+        </p>
+      )}
+      {guest && !migration && <Answer {...answerFor(guest, nodes)} />}
       {guest && chosen !== undefined && matching.length > 1 && (
         <button type="button" class="more" onClick={() => setChosen(undefined)}>
           Back to {matching.length.toLocaleString('en')} guests

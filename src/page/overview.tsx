@@ -4,6 +4,7 @@ import { SignIcon } from './sign-icon.tsx';
 
 const URGENCY: readonly Sign[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];
 
+/** Counts the clusters that need the user. It gives the all-clear only if every cluster's state is known. */
 export function overviewHeadline(clusters: readonly ClusterView[]): string {
   const total = `of ${clusters.length} clusters`;
   const urgent = clusters.filter(({ sign, problems }) => problems.length > 0 || sign === 'Asking').length;

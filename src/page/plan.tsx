@@ -1,4 +1,5 @@
 import type { PlanView, StepView } from '../presentation/cluster-view.ts';
+import { isInFlight } from '../presentation/guest-in-policy.ts';
 import { FirstItems } from './first-items.tsx';
 import { Reason } from './reason.tsx';
 
@@ -44,7 +45,7 @@ function Step(step: StepView & Freshness) {
   const { vmid, type, name, source, target, memory, reason, companions = [], state, progress = '' } = step;
   // Only some states report progress.
   const percentage = Number.parseInt(progress, 10);
-  const isUnknown = step.isStale && !['Succeeded', 'Superseded', 'Failed', 'Waiting'].includes(state);
+  const isUnknown = step.isStale && isInFlight(step);
   const isMeasured = percentage >= 0 && !isUnknown;
   const label = isMeasured && state !== 'Overdue' ? progress : WORDS[state];
   return (

@@ -62,8 +62,24 @@ export function asLastKnown(cluster: ClusterView): ClusterView {
   };
 }
 
-/** Replaces each node's failover verdict, because stale data must not suggest that a node can be spared. */
-export function withUnknownFailover(cluster: ClusterView): ClusterView {
-  const failover = { answer: 'Unknown', message: 'The last verdict is stale.' } as const;
-  return { ...cluster, nodes: cluster.nodes.map((node) => (node.failover ? { ...node, failover } : node)) };
+/**
+ * Withdraws positive failover verdicts if the cluster may have changed since they were computed. Outdated
+ * data must never suggest that a node can be spared.
+ */
+export function withoutOutdatedVerdicts(cluster: ClusterView, isStale: boolean): ClusterView {
+  const { problems, maintenances, nodes, failover } = cluster;
+  const showsOutage = nodes.some(({ state }) => state === 'Offline');
+  const hasChanged =
+    problems.some(({ kind }) => kind === 'ClusterNotReady' || (kind === 'NodeDown' && !showsOutage)) ||
+    maintenances.some(({ sign }) => sign === 'Working');
+  if (!isStale && !hasChanged) return cluster;
+  const unknown = {
+    answer: 'Unknown',
+    message: 'The cluster may have changed since the last check.',
+  } as const;
+  return {
+    ...cluster,
+    failover: failover?.answer === 'Yes' ? unknown : failover,
+    nodes: nodes.map((node) => (node.failover?.answer === 'Yes' ? { ...node, failover: unknown } : node)),
+  };
 }

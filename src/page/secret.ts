@@ -10,8 +10,8 @@ export interface Secret {
 
 /**
  * Takes the secret from the URL fragment, also when a new address is pasted later, and removes it from the
- * address bar. Tabs of the same origin share it over a channel. Cookies would leak it to other ports, and local
- * storage would outlive the tabs.
+ * address bar. Tabs of the same origin share the secret over a channel. Cookies would leak it to other ports,
+ * and local storage would outlive the tabs.
  */
 export function trackSecret(): Secret {
   const channel = new BroadcastChannel(STORAGE_KEY);

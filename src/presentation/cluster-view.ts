@@ -51,7 +51,7 @@ export interface ClusterView extends NodesView {
  */
 export type Sign = 'Good' | 'Working' | 'Paused' | 'Asking' | 'Warning' | 'Wrong' | 'Unknown';
 
-/** `Critical`: something is down or has stopped. `Warning`: the cluster is at risk, or is not as specified. */
+/** `Critical`: something is down or has stopped. `Warning`: the cluster is at risk or not as specified. */
 export type Severity = 'Critical' | 'Warning';
 
 export const SEVERITY_SIGNS: Readonly<Record<Severity, Sign>> = { Critical: 'Wrong', Warning: 'Warning' };

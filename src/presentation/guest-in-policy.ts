@@ -1,5 +1,7 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
+import type { ExplainedGuest } from '../balancing/explained-guests.ts';
 import type { StoredPolicy } from '../controllers/resources.ts';
+import type { ClusterView, StepView } from './cluster-view.ts';
 
 /** Returns a label such as `web-1 (104)`. */
 export function guestLabel({ vmid, name }: { readonly vmid: number; readonly name?: string }): string {
@@ -26,4 +28,23 @@ export function undoCommand(
   if (type === 'lxc') return `pct migrate ${vmid} ${source} --restart`;
   const { localDisks, replicatedDisks } = policy?.spec.migration ?? {};
   return `qm migrate ${vmid} ${source} --online${localDisks || replicatedDisks ? ' --with-local-disks' : ''}`;
+}
+
+/** Describes a migration that outdates the guest's report, which only an evaluation refreshes. */
+export function migrationSinceReport(
+  guest: ExplainedGuest,
+  { plan, history, evaluated = '' }: Pick<ClusterView, 'plan' | 'history' | 'evaluated'>,
+): string | undefined {
+  const label = guestLabel(guest);
+  const step = plan?.steps.find((each) => concerns(guest.vmid, each));
+  if (step && isInFlight(step)) return `${label} is migrating from ${step.source} to ${step.target}.`;
+  const last = history?.entries.find((each) => concerns(guest.vmid, each));
+  if (last?.source !== guest.node || Date.parse(last.endTime) < Date.parse(evaluated)) return undefined;
+  return last.outcome === 'Succeeded'
+    ? `${label} has migrated from ${last.source} to ${last.target} since the last evaluation.`
+    : `The migration of ${label} to ${last.target} did not succeed: ${last.message ?? last.outcome}`;
+}
+
+export function isInFlight({ state }: StepView): boolean {
+  return state === 'Pending' || state === 'Running' || state === 'Queued' || state === 'Overdue';
 }

@@ -21,8 +21,8 @@ import { viewHistory, viewPlan } from './view-migrations.ts';
 
 /** Returns a view for each policy and for each cluster without a policy, sorted by name. */
 export function viewClusters(objects: VisibleObjects, now: number): readonly ClusterView[] {
-  const views = groupByCluster(objects).map((facts) => viewStoredCluster(facts, now));
-  return withoutNamesakes(views).toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
+  const views = withUniqueNames(groupByCluster(objects)).map((facts) => viewStoredCluster(facts, now));
+  return views.toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
 }
 
 function viewStoredCluster(facts: StoredClusterFacts, now: number): ClusterView {
@@ -85,11 +85,11 @@ function viewSettings({ metadata, spec }: PolicyFacts, clusterName: string): Pol
 }
 
 /** Makes names unique. Several policies may refer to one cluster, and namespaces may reuse a cluster name. */
-function withoutNamesakes(views: readonly ClusterView[]): readonly ClusterView[] {
-  const named = Map.groupBy(views, ({ name }) => name);
-  return views.map((view) =>
-    named.get(view.name)?.length === 1
-      ? view
-      : { ...view, name: `${view.name} (${view.id.replace(/^[a-z]+\//, '')})` },
+function withUniqueNames(clusters: readonly StoredClusterFacts[]): readonly StoredClusterFacts[] {
+  const named = Map.groupBy(clusters, ({ name }) => name);
+  return clusters.map((facts) =>
+    named.get(facts.name)?.length === 1
+      ? facts
+      : { ...facts, name: `${facts.name} (${facts.id.replace(/^[a-z]+\//, '')})` },
   );
 }

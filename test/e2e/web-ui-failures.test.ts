@@ -7,12 +7,15 @@ import { accessibilityFaults, startBrowser } from '../support/browser/browser.ts
 import { type ShownPage, showPage } from '../support/browser/shown-page.ts';
 import { type PolicyServer, type Stored, startPolicyServer } from '../support/kubernetes/policy-server.ts';
 import {
+  clusterWith,
+  condition,
   drainingMaintenance,
   failedPlanPolicy,
   MIGRATING,
   NOW,
   OVERDUE,
   PROBLEM_STATES,
+  placement,
   planFor,
   policyWith,
   reportWith,
@@ -103,6 +106,14 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     expect(await tab.getByRole('progressbar').count()).to.equal(0);
   });
 
+  it('withdraws a positive failover verdict as soon as a node is lost', async () => {
+    const conditions = [condition('SurvivesNodeLoss', 'True', 'RoomForFailures')];
+    await open(policyWith({ conditions }, placement({ failures: 1 })));
+    await sees('Survives a node loss: yes.');
+    server.put(clusterWith({ nodes: { total: 3, online: 2 } }));
+    await sees('Survives a node loss: unknown.');
+  });
+
   it('reports a failed plan without its forecast', async () => {
     await open(failedPlanPolicy());
     expect(await section('plan'))
@@ -137,7 +148,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     expect(await skipped.innerText()).to.include('needs no reboot');
     expect(await skipped.locator('.done').count()).to.equal(0);
     await press('Suspend balancing');
-    await sees('is NOT suspended, and goes on');
+    expect(await page.locator('.notice strong').innerText()).to.include('is NOT suspended, and goes on');
     for (const verb of ['Suspend', 'Resume']) {
       await press(`${verb} maintenance kernel`);
       await sees(`${verb} maintenance kernel: done`);
@@ -196,6 +207,19 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     expect(await section('why')).not.to.include('could go');
   });
 
+  it("prefers a newer migration to a guest's report", async () => {
+    await open(
+      policyWith(),
+      drainingMaintenance(),
+      reportWith([201, 202].map((vmid) => ({ ...DB, vmid, node: 'pve1' }))),
+    );
+    await page.getByRole('searchbox').fill('201');
+    await sees('db (201) has migrated from pve1 to pve2');
+    await page.getByRole('searchbox').fill('202');
+    await sees('db (202) is migrating from pve1 to pve2');
+    expect(await section('why')).not.to.include('stays on');
+  });
+
   it('acts only on the context and server that it shows', async () => {
     await open(policyWith());
     const config = readFileSync(server.kubeconfig, 'utf8');
@@ -208,7 +232,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     expect(isSuspended()).to.equal(true);
   });
 
-  it('stops everything with six tabs open, and updates them all', async () => {
+  it('stops everything with six tabs open, and updates them all @extended', async () => {
     await open(policyWith());
     while (context.pages().length < 6) {
       const tab = await context.newPage();

@@ -14,7 +14,7 @@ import type { Style } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table.ts';
 import { answerEach, type PolicyRequest, policyCommand } from './policy-command.ts';
 
-const MOST_MIGRATIONS = 12;
+const MAX_MIGRATIONS = 12;
 
 export const presentPlan = policyCommand({
   name: 'plan',
@@ -86,7 +86,7 @@ function headline(
 }
 
 function migrationLines({ steps, count }: PlanView, style: Style): readonly string[] {
-  const shown = steps.slice(0, MOST_MIGRATIONS);
+  const shown = steps.slice(0, MAX_MIGRATIONS);
   const hidden = count - shown.length;
   const columns: readonly (ItemColumn<StepView> | false)[] = [
     GUEST,

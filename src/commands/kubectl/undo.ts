@@ -44,7 +44,9 @@ GUEST is a VMID or a name.`,
   },
 });
 
-/** Returns the guest's VMID and the clusters to search. Other clusters may use the same VMID for another name. */
+/**
+ * Returns the guest's VMID and the clusters to search. Another cluster may use that VMID for another guest.
+ */
 async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<OptionTable>) {
   const all = await Promise.all(
     (await clusters.withMaintenances()).map(async (facts) => {

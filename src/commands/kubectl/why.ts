@@ -102,11 +102,11 @@ function factsAbout(
 }
 
 /** The maximum number of nodes to name per obstacle. The web UI has space to name them all. */
-const MOST_NODES = 5;
+const MAX_NODES = 5;
 
 /** Returns two facts from the guest's report: why it stays, and where it could go. */
 function reportedFacts(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): readonly GuestFact[] {
-  const { why, rules, possible, uncertainty, obstacles } = answerFor(guest, nodes, MOST_NODES);
+  const { why, rules, possible, uncertainty, obstacles } = answerFor(guest, nodes, MAX_NODES);
   const held = rules.length === 0 ? '' : ` Rules that apply to it: ${rules.join(', ')}.`;
   const where =
     possible.length === 0

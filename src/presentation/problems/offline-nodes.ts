@@ -21,25 +21,33 @@ export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
   const named = down.length === 0 ? [] : [describeNodes(down, facts)];
   const { total = 0, online = 0 } = facts.cluster?.status?.nodes ?? {};
   const count = total - online;
-  if (count <= new Set([...offline, ...maintained]).size) return named;
+  const rebooted = rebootedSince(facts.cluster?.status?.lastProbeTime, facts);
+  if (count <= new Set([...offline, ...maintained, ...rebooted]).size) return named;
   const title = `${count} of ${total} nodes ${count === 1 ? 'is' : 'are'} offline`;
   const message = `The last probe of the cluster found ${countOf(online, 'node')} online. ${ADVICE}`;
   return [{ kind: 'NodeDown', severity: 'Critical', title, message }, ...named];
 }
 
 /** Returns the nodes that the last evaluation found offline, without those known to be back. */
-function offlineAtEvaluation({ policy, cluster, maintenances }: ClusterFacts): readonly string[] {
+function offlineAtEvaluation(facts: ClusterFacts): readonly string[] {
+  const { policy, cluster } = facts;
   const { nodes = [], lastEvaluationTime = '' } = policy?.status ?? {};
   const isNewer = (time = '') => Date.parse(time) > Date.parse(lastEvaluationTime);
   const { nodes: counts, lastProbeTime, conditions } = cluster?.status ?? {};
   // A failed probe keeps the old counts.
   const isProbed = isNewer(lastProbeTime) && findCondition(conditions, 'Ready')?.status === 'True';
   if (isProbed && counts && counts.online === counts.total) return [];
-  const rebooted = maintenances
-    .flatMap(({ status }) => status?.nodes ?? [])
-    .filter(({ doneTime }) => isNewer(doneTime));
+  const rebooted = rebootedSince(lastEvaluationTime, facts);
   return nodes
-    .filter(({ name, role }) => role === 'Offline' && !rebooted.some((node) => node.name === name))
+    .filter(({ name, role }) => role === 'Offline' && !rebooted.includes(name))
+    .map(({ name }) => name);
+}
+
+/** Returns the nodes that came back from a maintenance's reboot after the given time. */
+function rebootedSince(time: string | undefined, { maintenances }: ClusterFacts): readonly string[] {
+  return maintenances
+    .flatMap(({ status }) => status?.nodes ?? [])
+    .filter(({ doneTime = '' }) => Date.parse(doneTime) > Date.parse(time ?? ''))
     .map(({ name }) => name);
 }
 
@@ -61,7 +69,8 @@ function isDrained(node: string, { policy }: ClusterFacts): boolean {
 }
 
 function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts): Problem {
-  const title = `${someOf(names, 3)} ${names.length === 1 ? 'is' : 'are'} offline`;
+  const title =
+    names.length === 1 ? `${names[0]} is offline` : `${names.length} nodes are offline (${someOf(names, 2)})`;
   const problem = { kind: 'NodeDown', severity: 'Critical', title } as const;
   if (reports.length === 0)
     return { ...problem, message: `It is unknown which guests are affected. ${ADVICE}` };

@@ -141,6 +141,7 @@ describe('what the page says of a cluster', () => {
     const twin = { ...demoPolicy({}), metadata: { ...demoPolicy({}).metadata, namespace: 'b' } };
     const twins = viewClusters({ policies: [demoPolicy({}), twin], clusters: [], maintenances: [] }, NOW);
     expect(twins.map(({ name }) => name)).to.deep.equal(['lab (b/lab)', 'lab (proxmox/lab)']);
+    expect(twins[0]?.headline).to.include('b/lab');
   });
 });
 

@@ -74,6 +74,17 @@ const CASES: readonly (readonly [situation: string, objects: readonly Stored[], 
     'a drained node that is switched off',
     [policyWith({ nodes: threeNodes('pve1'), conditions: [condition('Drained', 'True', 'Drained')] }, DRAIN)],
   ],
+  [
+    'a reboot that ended after the last probe',
+    [
+      policyWith(OFFLINE),
+      clusterWith({ nodes: { total: 3, online: 2 }, lastProbeTime: minutesAgo(2) }),
+      demoMaintenance({
+        conditions: READY,
+        nodes: [{ name: 'pve3', state: 'Done', since: minutesAgo(1), doneTime: minutesAgo(1) }],
+      }),
+    ],
+  ],
   ['an old failure', [policyWith({ history: [failed(90)] })]],
   [
     'an old failure whose guest is in cooldown',
