@@ -7,11 +7,11 @@ import type { Lab } from '../demo/lab.ts';
 import { LAB, NAMESPACE } from '../demo/values.ts';
 import { scoreOf } from './recorded-screens.ts';
 
-/** Takes pictures of the page, each when there is something to see. */
+/** Takes screenshots of the web UI at several stages of the demo. */
 export interface PagePictures {
   whileBalancing(signal: AbortSignal): Promise<void>;
   whenBalanced(): Promise<void>;
-  /** Two nodes get a newer kernel. Ends as soon as the first one reboots. */
+  /** Installs a newer kernel on two nodes, and resolves as soon as the first one reboots. */
   whileRebooting(signal: AbortSignal): Promise<void>;
   close(): Promise<void>;
 }
@@ -51,7 +51,7 @@ export async function photographPage(lab: Lab, folder: URL): Promise<PagePicture
         path: pathOf('page.png'),
         clip: { x: 0, y: 0, width: viewport.width, height },
       });
-      // From here on, each section is cut out with some paper around it.
+      // The remaining screenshots show one section each, which needs a margin.
       await page.addStyleTag({ content: 'section[aria-labelledby] { padding: 16px }' });
       await cutOut('plan', 'page-plan.png');
     },

@@ -1,6 +1,6 @@
 import type { BalancePolicyStatus } from '../api/generated/balance-policy.ts';
 import { maxSampleDistanceMs, parseLoadSeries } from '../controllers/balance-policy/status/load-series.ts';
-import type { LoadSeriesView } from './load-chart.ts';
+import type { LoadSample, LoadSeriesView } from './load-chart.ts';
 
 /** Returns the load series of a status, given the usual time between its samples. */
 export function viewLoadSeries(
@@ -15,17 +15,26 @@ export function viewLoadSeries(
     const count = Math.min(migrated, dropped) - (samples[index - 1]?.migrated ?? migrated);
     return count > 0 ? { timeMs, count } : [];
   });
-  // The history uses Proxmox's clock, so each time is clamped to the samples before and after its migration.
-  const endTimes = succeeded.map(({ id, endTime }, index) => {
-    const earliest = samples.findLast(({ migrated }) => migrated <= dropped + index)?.timeMs;
-    const latest =
-      samples.find(({ migrated }) => migrated > dropped + index)?.timeMs ?? Number.POSITIVE_INFINITY;
-    return [id, Math.min(latest, Math.max((earliest ?? 0) + 1, Date.parse(endTime)))] as const;
-  });
+  const endTimes = succeeded.map(
+    ({ id, endTime }, index) =>
+      [id, alignEndTime(Date.parse(endTime), dropped + index + 1, samples)] as const,
+  );
   return {
     samples,
     maxAgeMs: maxSampleDistanceMs(intervalMs),
     unlisted,
     endTimesMs: Object.fromEntries(endTimes),
   };
+}
+
+/**
+ * Returns when the policy's nth successful migration ended, on the samples' clock. The history uses Proxmox's
+ * clock. If that contradicts the samples' migration counts, the migration is placed between the two samples.
+ */
+function alignEndTime(endMs: number, nth: number, samples: readonly LoadSample[]): number {
+  const beforeMs = samples.findLast(({ migrated }) => migrated < nth)?.timeMs;
+  const afterMs = samples.find(({ migrated }) => migrated >= nth)?.timeMs;
+  if (beforeMs === undefined) return Math.min(endMs, afterMs ?? endMs);
+  if (afterMs === undefined) return Math.max(endMs, beforeMs);
+  return endMs > beforeMs && endMs <= afterMs ? endMs : (beforeMs + afterMs) / 2;
 }

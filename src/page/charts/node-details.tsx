@@ -117,6 +117,9 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Ex
   );
 }
 
+/** A longer reason would not fit on a tile, so it is shown only once the guest is selected. */
+const MAX_DETAIL_LENGTH = 30;
+
 interface TileProps {
   readonly guest: NodeGuest;
   readonly isSelected: boolean;
@@ -126,7 +129,8 @@ interface TileProps {
 function Tile({ guest, isSelected, select }: TileProps) {
   const { vmid, name = `Guest ${vmid}`, memory = 'size unknown', mobility, target, detail } = guest;
   const label = target === undefined ? LABELS[mobility] : `planned for ${target}`;
-  const facts = present([memory, mobility !== 'Movable' && label, detail]).join(' · ');
+  const hasShortDetail = detail !== undefined && detail.length <= MAX_DETAIL_LENGTH;
+  const facts = present([memory, mobility !== 'Movable' && label, hasShortDetail && detail]).join(' · ');
   // A small tile hides its text, so the tooltip and the accessible name repeat it.
   const description = `${name} ${facts} (VMID ${vmid})`;
   return (

@@ -4,6 +4,13 @@ import { createBalanceWorld } from '../../../support/commands/balance-world.ts';
 const HOUR_MS = 3_600_000;
 
 describe('a run of cslb balance', () => {
+  it('stores no load series in its state file', async () => {
+    const world = createBalanceWorld();
+    await world.run();
+
+    expect(world.status).to.include.keys('nodes').and.not.to.include.keys('loadSeries');
+  });
+
   it('tells of a migration that failed, and carries out the others', async () => {
     const world = createBalanceWorld();
     world.proxmox.course(100, { exitStatus: 'migration aborted', errorText: 'no space left' });
