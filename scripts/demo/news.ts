@@ -31,8 +31,8 @@ function trouble(old: BalancePolicyStatus, { conditions }: BalancePolicyStatus):
 function evaluation(before: Observation | undefined, after: Observation): string[] {
   if (after.imbalances.length === (before?.imbalances.length ?? 0)) return [];
   const { nodes = [], imbalance } = after.policy.status ?? {};
-  const weights = nodes.map(({ name, weight }) => `${printable(name)} ${weight ?? '-'}`).join(', ');
-  return [`Imbalance ${imbalance?.value}, tolerated ${imbalance?.tolerance}; weights: ${weights}`];
+  const loads = nodes.map(({ name, memory }) => `${printable(name)} ${memory ?? '-'}`).join(', ');
+  return [`Imbalance ${imbalance?.value}, tolerated ${imbalance?.tolerance}; memory: ${loads}`];
 }
 
 function begun(old: BalancePolicyStatus, { migrations = [] }: BalancePolicyStatus): string[] {

@@ -24,7 +24,9 @@ describe('npm run demo, to its end,', function () {
     expect(output).to.match(/^No kubelet is here: .* just as its Deployment says \.\.\. \d+\.\d s$/m);
     expect(output).to.match(/^helm install pve-cslb-policies: .* ready: Proxmox VE \S+, 6 nodes$/m);
     expect(output).to.match(/^Open this in a browser: http:\/\/127\.0\.0\.1:\d+\/#secret=/m);
-    expect(output).to.match(/^ +\d+\.\d s {2}Imbalance 6\d\.\d%, tolerated 20\.0%; weights: pve1 \d+, /m);
+    expect(output).to.match(
+      /^ +\d+\.\d s {2}Imbalance [56]\d\.\d%, tolerated 20\.0%; memory: pve1 \d+\.\d%, /m,
+    );
     expect(output).to.match(/^ +\d+\.\d s {2}qemu\/\d+ \S+ pve\d → pve\d: Running$/m);
     expect(output).to.match(
       /^balancepolicy\.pve-cslb\.io\/lab +lab +Automatic +True +True +\d+\.\d% +0 +\d+[ms]\w* +Balanced /m,

@@ -19,7 +19,7 @@ const EVALUATED: BalancePolicyStatus = {
   lastEvaluationTime: '2026-01-01T00:00:00Z',
   imbalance: { value: '61.5%', tolerance: '20.0%', mean: '200.0', deviation: '131.0' },
   nodes: [
-    { name: 'pve1', weight: 381, guests: 18, role: 'Source' },
+    { name: 'pve1', memory: '72.5%', guests: 18, role: 'Source' },
     { name: 'pve2', guests: 6, role: 'Offline' },
   ],
 };
@@ -27,7 +27,7 @@ const EVALUATED: BalancePolicyStatus = {
 describe("the demo's news", () => {
   it('tells each evaluation once', () => {
     expect(told(EVALUATED, { ...EVALUATED, inFlight: 0 })).to.deep.equal([
-      ['Imbalance 61.5%, tolerated 20.0%; weights: pve1 381, pve2 -'],
+      ['Imbalance 61.5%, tolerated 20.0%; memory: pve1 72.5%, pve2 -'],
       [],
     ]);
   });
