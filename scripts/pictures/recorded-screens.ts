@@ -43,7 +43,7 @@ export function recordScreens(
   return {
     best() {
       if (best) return best.screen;
-      throw new Error('There was no moment with two migrations under way: make the pictures again.');
+      throw new Error('There was no moment with two migrations in flight: make the pictures again.');
     },
   };
 }

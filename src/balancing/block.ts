@@ -123,7 +123,7 @@ const TARGET_SENTENCES = sentences({
   Overcommitted: ({ resource }: { resource?: 'cpu' }, target) =>
     `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
   StorageFull: ({ storage }: { storage: string }, target) =>
-    `storage ${storage} of ${target} has no room for its disks`,
+    `storage ${storage} of ${target} has no space for its disks`,
   /** The guest would return to a node that it left less than a day ago. */
   LeftLately: (_: object, target) => `it left ${target} less than a day ago`,
   /** The move would only shift the imbalance to another node. */

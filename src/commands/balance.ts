@@ -86,7 +86,7 @@ Examples:
 
 /** Reports that another run holds the lock. With a timer on every node, that is normal and not a failure. */
 function reportLocked({ kind }: StateLocation, options: BalanceOptions, io: CommandIo): ExitCode {
-  const message = 'Another run of cslb is under way on this cluster.';
+  const message = 'Another run of cslb is in progress on this cluster.';
   newsOf(options, io).write(`${message}\n`);
   if (kind === 'Local') return 1;
   if (options.run.output === 'json')

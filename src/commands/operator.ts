@@ -59,7 +59,9 @@ Examples:
     for (const flag of MEMORY_FLAGS) setFlagsFromString(flag);
     const flags = readFlags(args, io.env);
     const logger = createJsonLogger(flags.logLevel, io.stdout);
-    io.beforeCrash((error, origin) => logger.fatal({ err: error, origin }, 'Ended by an unexpected error'));
+    io.beforeCrash((error, origin) =>
+      logger.fatal({ err: error, origin }, 'Exiting after an unexpected error'),
+    );
     const kubeConfig = loadKubeConfig(flags);
     const ended = new AbortController();
     const servers: HttpServer[] = [];
@@ -171,7 +173,7 @@ function graceAfter(signal: AbortSignal, ended: AbortSignal): AbortSignal {
   const grace = new AbortController();
   whenAborted(signal, () => {
     clock.sleep(GRACE_MS, ended).then(
-      () => grace.abort(new Error(`the stop took longer than ${GRACE_MS / 1_000} s`)),
+      () => grace.abort(new Error(`shutdown took longer than ${GRACE_MS / 1_000} s`)),
       () => undefined,
     );
   });

@@ -65,7 +65,7 @@ export const PERCENTAGE: OptionForm = {
 };
 
 export const FRACTION: OptionForm = {
-  name: 'a share from 0 to 1, such as 0.2 or 20%',
+  name: 'a fraction from 0 to 1, such as 0.2 or 20%',
   matches: (text) => parseFraction(text) !== undefined,
   suggest: asLikelyPercentage,
   normalize: (text) => (text.includes('%') ? String(parseFraction(text)) : text),

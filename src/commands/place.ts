@@ -66,7 +66,7 @@ strategy Optimize would leave the guest there.
 
 ${describeClusterOptions(OPTIONS)}
 
-Exit code: 0 done, 2 invalid input, 3 when the best node would be above relieveAbove with the guest or has room
+Exit code: 0 done, 2 invalid input, 3 when the best node would be above relieveAbove with the guest or has capacity
 only after migrations, or when the guest uses up the capacity for placement.failures, 1 when no node can take it,
 or anything else.
 
@@ -115,7 +115,7 @@ function readWanted(values: OptionValues<typeof OPTIONS>): WantedGuest {
     throw usageError('place needs --memory and --cpus, or --like VMID, or --clone VMID; see --help.');
   }
   if (disk !== undefined && storage === undefined) {
-    throw usageError('--disk needs --storage: say where the disk is going to be.');
+    throw usageError('--disk needs --storage: specify the storage for the disk.');
   }
   if (values['make-room'] && values.count !== undefined) {
     throw usageError('--make-room makes room for one guest: leave out --count.');

@@ -68,13 +68,13 @@ export const WORKERS = WORKER_POOL.workers + WORKER_POOL.reserve;
 export const PROBE_DEADLINE: Deadline = {
   milliseconds: 120_000,
   message:
-    'The probe took more than 2 minutes, because the endpoints hardly answer: check `spec.endpoints`, the network, and that pveproxy runs.',
+    'The probe took more than 2 minutes, because the endpoints respond too slowly: check `spec.endpoints`, the network, and that pveproxy runs.',
 };
 /** The deadline of a reconcile that plans. Proxmox needs 30 s to report each node that hangs. */
 export const PLANNING_DEADLINE: Deadline = {
   milliseconds: 300_000,
   message:
-    'The Proxmox cluster hardly answers, so the operator gave up after 5 minutes and tries again. Migrations under way go on.',
+    'The Proxmox cluster responds too slowly, so the reconcile timed out after 5 minutes and will be retried. Migrations in flight continue.',
 };
 
 const COMPONENT = 'pve-cslb.io/operator';

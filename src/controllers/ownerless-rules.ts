@@ -61,6 +61,6 @@ export function describeOwnerless(
   const command = `kubectl patch bpol ${name} --namespace ${namespace} --type json --patch '${patch}'`;
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
   return [
-    `The rule '${first.name}'${more} is stored, but nobody applies it any more, so it is not in force. To delete it, run \`${command}\`.`,
+    `The rule '${first.name}'${more} is stored, but no field manager owns it, so it is not in force. To delete it, run \`${command}\`.`,
   ];
 }

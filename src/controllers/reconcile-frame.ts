@@ -84,7 +84,7 @@ export async function storeFailure<S>(
     memory.announcedFailure = announced;
     announce.failed(failure);
     logger[level]({ reason, detail: message }, what);
-    if (!isOperatorError(error)) logger.error({ err: error }, 'Met an unforeseen error');
+    if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
   }
   return {
     kind: 'Retry',

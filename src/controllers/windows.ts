@@ -114,19 +114,19 @@ function parseCron(schedule: string, timezone: string, index: number): Cron {
       fixedTimeRule: 'no-wildcard',
     });
     if (cron.nextRun() === null) {
-      throw invalid(index, `the schedule '${schedule}' never comes, such as on 30 February`);
+      throw invalid(index, `the schedule '${schedule}' never matches, such as on 30 February`);
     }
     return cron;
   } catch (error) {
     if (error instanceof OperatorError) throw error;
-    throw invalid(index, `'${schedule}' is no cron schedule, use one of five fields such as '0 22 * * *'`);
+    throw invalid(index, `'${schedule}' is not a cron schedule, use five fields such as '0 22 * * *'`);
   }
 }
 
 function nextStart(cron: Cron, now: number): number {
   const next = cron.nextRun(new Date(now));
   if (next) return next.getTime();
-  throw new OperatorError('InvalidSpec', `The schedule '${cron.getPattern()}' does not come again`);
+  throw new OperatorError('InvalidSpec', `The schedule '${cron.getPattern()}' never matches again`);
 }
 
 function invalid(index: number, problem: string): OperatorError {

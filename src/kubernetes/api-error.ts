@@ -38,7 +38,7 @@ export function errorOfAnswer(request: RequestSummary, status: number, body: str
   const isWrite = request.method !== 'GET';
   // `ApiClient.get` does not report the 404 of a missing object, so here the kind is missing.
   const hint = status === 404 && !isWrite ? '; is its CustomResourceDefinition installed?' : '';
-  const message = `${describe(request)} was answered ${status}: ${statusMessage(body)}${hint}`;
+  const message = `${describe(request)} returned HTTP ${status}: ${statusMessage(body)}${hint}`;
   return new ApiError(codeOfStatus(status, isWrite), message, {
     status,
     mayHaveTakenEffect: isWrite && (status >= 500 || status === 408),
@@ -48,7 +48,7 @@ export function errorOfAnswer(request: RequestSummary, status: number, body: str
 /** The error for a request that got no response, or only part of one. */
 export function errorOfFault(request: RequestSummary, fault: unknown): ApiError {
   const cause = rootCause(fault);
-  return new ApiError('ApiServerUnavailable', `${describe(request)} got no answer: ${messageOf(cause)}`, {
+  return new ApiError('ApiServerUnavailable', `${describe(request)} got no response: ${messageOf(cause)}`, {
     mayHaveTakenEffect: request.method !== 'GET' && !neverConnected(cause),
     cause: fault,
   });
@@ -59,7 +59,7 @@ export function errorOfContent(
   { request, status }: { readonly request: RequestSummary; readonly status: number },
   what: string,
 ): ApiError {
-  return new ApiError('ApiServerUnavailable', `${describe(request)} was answered ${status} with ${what}`, {
+  return new ApiError('ApiServerUnavailable', `${describe(request)} returned HTTP ${status} with ${what}`, {
     status,
     mayHaveTakenEffect: request.method !== 'GET',
   });

@@ -125,7 +125,7 @@ async function reconcileOnce(options: ControllerOptions, key: string): Promise<R
   });
   const failure = failureOf(result, logger, queue.retries(key), stopSignal);
   const milliseconds = clock.monotonic() - startedAt;
-  if (isLate) logger.warn({ milliseconds: Math.round(milliseconds) }, 'Ended a reconcile that took too long');
+  if (isLate) logger.warn({ milliseconds: Math.round(milliseconds) }, 'Reconcile timed out');
   observer?.reconcileEnded({ controller: name, key, result: result.kind, failure, milliseconds, isLate });
   return result;
 }

@@ -84,7 +84,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
       });
     }
     lead(undefined);
-    const message = `Lost the lease ${key}: ${why}. Another operator may lead now, so this one must end.`;
+    const message = `Lost the lease ${key}: ${why}. Another operator may lead now, so this one must exit.`;
     lost.abort(new OperatorError('LeadershipLost', message));
   }
 
@@ -140,7 +140,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
      */
     async release(): Promise<void> {
       const wasLost = lost.signal.aborted;
-      stopping.abort(new Error('the lease is being given back'));
+      stopping.abort(new Error('the lease is being released'));
       await renewing;
       lead(undefined);
       // Even an aborted attempt to acquire the lease may have succeeded on the API server.

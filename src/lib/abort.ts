@@ -48,7 +48,7 @@ export async function withTimeLimit<T>(
   // each signal derived from it.
   const removeListener = whenAborted(signal, () => limited.abort(signal.reason));
   clock.sleep(milliseconds, ended.signal).then(
-    () => limited.abort(reason ?? new Error(`nothing came for ${milliseconds / 1_000} s`)),
+    () => limited.abort(reason ?? new Error(`no data received for ${milliseconds / 1_000} s`)),
     () => undefined,
   );
   try {

@@ -53,7 +53,7 @@ const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
       })),
   },
   pve_cslb_migrations_in_flight: {
-    help: 'How many migrations of the policy are under way, by state.',
+    help: 'How many migrations of the policy are in flight, by state.',
     labels: ['state'],
     read: ({ migrations = [] }) => countByState(migrations, STATES),
   },

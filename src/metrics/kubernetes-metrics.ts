@@ -9,13 +9,13 @@ const METHODS = ['GET', 'POST', 'PUT', 'PATCH'] as const;
 export function registerKubernetesClientMetrics(registry: Registry, host: string): ApiClientObserver {
   const requests = new Counter({
     name: 'rest_client_requests_total',
-    help: 'How many requests the operator has sent to the Kubernetes API, by the status code of the answer, or <error> if there was none.',
+    help: 'How many requests the operator has sent to the Kubernetes API, by the status code of the response, or <error> if there was none.',
     labelNames: ['code', 'method', 'host'],
     registers: [registry],
   });
   const duration = new Histogram({
     name: 'rest_client_request_duration_seconds',
-    help: 'How long the Kubernetes API took to begin its answer, in seconds.',
+    help: 'How long the Kubernetes API took to start its response, in seconds.',
     labelNames: ['verb', 'host'],
     buckets: BUCKETS,
     registers: [registry],

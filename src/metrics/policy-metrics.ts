@@ -26,7 +26,7 @@ export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
     read: ({ imbalance }) => ratio(imbalance?.value),
   },
   pve_cslb_resource_spread_ratio: {
-    help: 'The difference between the used shares of the fullest and the emptiest node at the last evaluation, for the resource (cpu or memory), as a ratio (0.2 is 20 points). Only with the strategy Optimize.',
+    help: 'The difference between the used fractions of the fullest and the emptiest node at the last evaluation, for the resource (cpu or memory), as a ratio (0.2 is 20 points). Only with the strategy Optimize.',
     labels: ['resource'],
     read: ({ imbalance }) =>
       (imbalance?.resources ?? []).map(({ name, spread }) => ({
@@ -69,7 +69,7 @@ export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
     read: ({ nodes = [] }) => nodes.map(({ name, weight }) => ({ labels: { node: name }, value: weight })),
   },
   pve_cslb_node_load_ratio: {
-    help: 'The used share of the resource (cpu or memory) of the node, as a ratio (0.2 is 20%).',
+    help: 'The used fraction of the resource (cpu or memory) of the node, as a ratio (0.2 is 20%).',
     labels: ['node', 'resource'],
     read: ({ nodes = [] }) =>
       nodes.flatMap(({ name, cpu, memory }) => [
@@ -78,7 +78,7 @@ export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
       ]),
   },
   pve_cslb_node_pressure_ratio: {
-    help: 'For which share of the time something on the node waited for the resource (cpu or memory), as a ratio (0.2 is 20%). Absent where nothing waited, and before Proxmox VE 9, which reports it.',
+    help: 'The fraction of time that tasks on the node waited for the resource (cpu or memory), as a ratio (0.2 is 20%). Absent if nothing waited, and before Proxmox VE 9, which reports it.',
     labels: ['node', 'resource'],
     read: ({ nodes = [] }) =>
       nodes.flatMap(({ name, cpuPressure, memoryPressure }) => [
@@ -98,7 +98,7 @@ export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
       (plan?.blocked ?? []).map(({ reason, count }) => ({ labels: { reason }, value: count })),
   },
   pve_cslb_migrations_in_flight: {
-    help: 'How many migrations of the policy are under way, by state. Absent for none.',
+    help: 'How many migrations of the policy are in flight, by state. Absent for none.',
     labels: ['state'],
     read: ({ migrations = [] }) => countByState(migrations, new Set(migrations.map(({ state }) => state))),
   },

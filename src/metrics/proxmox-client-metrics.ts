@@ -24,7 +24,7 @@ export function registerProxmoxClientMetrics(
   });
   const failures = new Counter({
     name: 'pve_cslb_proxmox_request_errors_total',
-    help: 'How many requests to the endpoint of a Proxmox cluster have failed, by what went wrong. Absent before the first failure.',
+    help: 'How many requests to the endpoint of a Proxmox cluster have failed, by cause. Absent before the first failure.',
     labelNames: ['endpoint', 'class'],
     registers: [registry],
   });

@@ -21,11 +21,11 @@ const FAILURES: Readonly<
     ({ failure }) => failure === 'Stalled',
   ],
   controller_runtime_reconcile_panics_total: [
-    'How many reconciles have met an unforeseen error, which is a bug.',
+    'How many reconciles have failed with an unexpected error, which is a bug.',
     ({ failure }) => failure === 'Unforeseen',
   ],
   controller_runtime_reconcile_timeouts_total: [
-    'How many reconciles the operator has aborted because they took too long, for example on a cluster that hardly answers.',
+    'How many reconciles the operator has aborted because they took too long, for example on a very slow cluster.',
     ({ isLate }) => isLate,
   ],
 };
@@ -50,12 +50,12 @@ export function registerReconcileMetrics(
   const active = new Gauge({
     ...common,
     name: 'controller_runtime_active_workers',
-    help: 'How many reconciles are under way.',
+    help: 'How many reconciles are running.',
   });
   const most = new Gauge({
     ...common,
     name: 'controller_runtime_max_concurrent_reconciles',
-    help: 'How many reconciles may be under way at the same time.',
+    help: 'How many reconciles may run concurrently.',
   });
   const duration = new Histogram({
     ...common,

@@ -26,7 +26,7 @@ export function registerWorkQueueMetrics(
   const retries = new Counter({
     ...common,
     name: 'workqueue_retries_total',
-    help: 'How many times an object had to wait for another try after a failure.',
+    help: 'How many times an object was requeued after a failure.',
   });
   const waited = new Histogram({
     ...common,
@@ -61,12 +61,12 @@ export function registerWorkQueueMetrics(
       read: () => [...queues.values()].map(({ labels, added }) => ({ labels, value: added.size })),
     },
     workqueue_unfinished_work_seconds: {
-      help: 'How long the reconciles under way have run so far, in seconds, all together.',
+      help: 'The total age of all running reconciles, in seconds.',
       labels: LABELS,
       read: running((ages) => ages.reduce((sum, age) => sum + age, 0)),
     },
     workqueue_longest_running_processor_seconds: {
-      help: 'How long the longest of the reconciles under way has run so far, in seconds.',
+      help: 'The age of the oldest running reconcile, in seconds.',
       labels: LABELS,
       read: running((ages) => Math.max(0, ...ages)),
     },

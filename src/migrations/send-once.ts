@@ -30,7 +30,7 @@ export async function sendOnce<T extends object>(
   let isSent = false;
   try {
     if (lastLook && !(await lastLook())) return { kind: 'Dropped' };
-    const limit = { clock, milliseconds: longestMs, reason: new Error('no answer in time') };
+    const limit = { clock, milliseconds: longestMs, reason: new Error('no response in time') };
     const answer = await withTimeLimit(limit, graceSignal, (signal) => send(signal, leadership.isCertain));
     if (answer.kind === 'NotSent') throw leadershipUncertain();
     isSent = true;
@@ -43,6 +43,6 @@ export async function sendOnce<T extends object>(
 function leadershipUncertain(): OperatorError {
   return new OperatorError(
     'LeadershipUncertain',
-    'The operator could not renew its Lease in time, so it migrates nothing until it is certain to lead: check the API server, and how much CPU the operator gets',
+    'The operator could not renew its Lease in time, so it starts no migration until it has confirmed its leadership: check the API server, and how much CPU the operator gets',
   );
 }

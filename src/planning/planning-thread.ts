@@ -48,7 +48,7 @@ export async function startPlanningThread(heapMib: number = THREAD_HEAP_MIB) {
 function ended(): OperatorError {
   return new OperatorError(
     'PlanningFailed',
-    'The thread that plans has ended unexpectedly; the plan is made again soon.',
+    'The planning thread exited unexpectedly; planning will be retried.',
   );
 }
 

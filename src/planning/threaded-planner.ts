@@ -51,7 +51,7 @@ export function createThreadedPlanner(options: ThreadedPlannerOptions): Planner 
       }
     } catch (error) {
       const fields = { error: messageOf(error) };
-      logger.warn(fields, 'Cannot start a thread, so planning keeps the operator from everything else');
+      logger.warn(fields, 'Cannot start a thread, so planning blocks the event loop');
     }
     return thread;
   }

@@ -12,7 +12,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
     severity: critical
   annotations:
     summary: The operator is down, or Prometheus cannot scrape it.
-    description: No metrics of the operator in {{ include "pve-cslb-operator.namespace" . }} for 5 minutes. While the operator is down, nothing is balanced. Migrations under way go on.
+    description: No metrics of the operator in {{ include "pve-cslb-operator.namespace" . }} for 5 minutes. While the operator is down, nothing is balanced. Migrations in flight continue.
 - alert: PveCslbNoLeader
   expr: max by (namespace, name) (leader_election_master_status{namespace={{ $namespace }},name={{ include "pve-cslb-operator.leaseName" . | quote }}}) == 0
   for: 2m
@@ -26,15 +26,15 @@ last value holds until the next pod reports one. With `status=""`, they give the
   labels:
     severity: warning
   annotations:
-    summary: The operator met an unforeseen error.
-    description: The controller {{ "{{ $labels.controller }}" }} met an unforeseen error, which is a bug. The log has the stack.
+    summary: The operator hit an unexpected error.
+    description: The controller {{ "{{ $labels.controller }}" }} hit an unexpected error, which is a bug. The log has the stack.
 - alert: PveCslbClusterUnreachable
   expr: max by (namespace, cluster) (pve_cslb_cluster_condition{status="",condition="Reachable"} == 0)
   for: 5m
   labels:
     severity: warning
   annotations:
-    summary: A Proxmox VE cluster does not answer.
+    summary: A Proxmox VE cluster does not respond.
     description: No endpoint of the PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} has answered for 5 minutes.
 - alert: PveCslbClusterForbidden
   expr: max by (namespace, cluster) (pve_cslb_cluster_condition{status="",condition="Authorized"} == 0)
@@ -110,7 +110,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
   labels:
     severity: warning
   annotations:
-    summary: A cluster has no room for the guests of a lost node.
+    summary: A cluster has no capacity for the guests of a lost node.
     description: For an hour, guests of the BalancePolicy {{ "{{ $labels.namespace }}/{{ $labels.policy }}" }} have had no place if a node fails. Its condition SurvivesNodeLoss names the node and the largest guests.
 - alert: PveCslbMigrationsFailing
   expr: sum by (namespace, policy) (increase(pve_cslb_migrations_total{outcome="Failed"}[1h])) >= 3

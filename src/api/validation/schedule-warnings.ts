@@ -19,7 +19,7 @@ export function isTimeZone(timeZone: string): boolean {
 export function timeZoneWarning(timeZone: string): string | undefined {
   const fullName = fullNameOf(timeZone);
   if (fullName === undefined) {
-    return `there is no time zone '${timeZone}', so the operator will refuse it: use one such as 'Europe/Berlin'.`;
+    return `there is no time zone '${timeZone}', so the operator will reject it: use one such as 'Europe/Berlin'.`;
   }
   if (!SHORT_NAME.test(timeZone) || fullName === 'UTC') return undefined;
   return `the time zone '${timeZone}' is taken for '${fullName}', but means others too: write the full name.`;

@@ -17,8 +17,7 @@ export function stateDirectory(env: Environment, home = homedir): string {
   try {
     return join(HOME || home(), '.local', 'state', 'cslb');
   } catch (error) {
-    const message =
-      'This user has no home directory: name a folder that cslb may write to in XDG_STATE_HOME.';
+    const message = 'This user has no home directory: set XDG_STATE_HOME to a writable directory.';
     throw usageError(message, error);
   }
 }

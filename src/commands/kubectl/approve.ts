@@ -35,7 +35,7 @@ export const approve = policyCommand({
 function waitingPlan(policy: StoredPolicy, now: number) {
   const { mode, suspend } = policy.spec;
   const refuse = (why: string) => invalidInput(`${titleOf(policy)} ${why}`);
-  if (mode !== 'Approve') throw refuse(`has the mode ${mode}: only with the mode Approve do plans wait.`);
+  if (mode !== 'Approve') throw refuse(`has the mode ${mode}: plans wait for approval only in mode Approve.`);
   if (suspend) throw refuse('is suspended. Resume it first, and it makes a new plan.');
   const plan = frozenPlan(policyOf(policy), now)?.plan;
   if (!plan || plan.migrationCount === 0) throw refuse('has no plan that waits for approval.');

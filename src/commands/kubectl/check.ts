@@ -12,7 +12,7 @@ const NOT_ASKED = {
 
 export const check = policyCommand({
   name: 'check',
-  about: `Says whether the guests run again if a node is lost, as of the operator's last evaluation.
+  about: `Reports whether the guests can restart if a node is lost, as of the operator's last evaluation.
 Exit code: 0 yes, 3 no, 1 unknown.`,
   examples: ['check', 'check lab --output json'],
   async answer({ policies, style, io }) {

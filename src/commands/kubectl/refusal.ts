@@ -10,7 +10,7 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 const NAMESPACE = / in the namespace "([a-z0-9-]{1,63})"/;
 /** Matches the request prefix of an `ApiError` message, which does not help the user. */
-const REQUEST = /^[A-Z]{1,10} \S{1,500} was answered \d{3}: /;
+const REQUEST = /^[A-Z]{1,10} \S{1,500} returned HTTP \d{3}: /;
 
 /**
  * Turns a 401 or 403 response into an error that tells the user what to do. Returns other errors unchanged.

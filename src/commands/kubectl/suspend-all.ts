@@ -119,7 +119,7 @@ function createRetry({ clock, stderr }: Pick<CommandIo, 'clock' | 'stderr'>): Re
         if (!isOperatorError(error, 'ApiServerUnavailable') || clock.monotonic() + delayMs > endsAt) {
           throw error;
         }
-        if (!hasWarned) stderr.write(`cslb: ${printable(error.message)}. Tries again for five minutes.\n`);
+        if (!hasWarned) stderr.write(`cslb: ${printable(error.message)}. Retrying for five minutes.\n`);
         hasWarned = true;
         await clock.sleep(delayMs);
       }

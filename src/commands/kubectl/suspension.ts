@@ -136,7 +136,7 @@ export function inFlightLines(objects: readonly (StoredPolicy | StoredMaintenanc
   const entries = objects.flatMap(({ metadata: { namespace, name }, status }) =>
     (status?.migrations ?? []).map((entry) => ({ ...entry, owner: `${namespace}/${name}` })),
   );
-  if (entries.length === 0) return ['No migration is under way.'];
+  if (entries.length === 0) return ['No migration is in flight.'];
   const columns: readonly ItemColumn<(typeof entries)[number]>[] = [
     { title: 'FOR', cell: ({ owner }) => owner },
     GUEST,
@@ -144,7 +144,7 @@ export function inFlightLines(objects: readonly (StoredPolicy | StoredMaintenanc
     MIGRATION,
     { title: 'STATE', cell: (entry) => `${entry.state} ${describeProgress(entry) ?? ''}` },
   ];
-  return ['These migrations go on to their end:', ...tableOf(entries, columns)];
+  return ['These migrations continue until they finish:', ...tableOf(entries, columns)];
 }
 
 const GITOPS_MARK = /^(kustomize\.toolkit\.fluxcd\.io|helm\.toolkit\.fluxcd\.io|argocd\.argoproj\.io)\//;

@@ -111,7 +111,7 @@ function reportedFacts(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): 
   const where =
     possible.length === 0
       ? 'It could go to no other node.'
-      : `It could go to ${someOf(possible)}, if there is room for its memory.`;
+      : `It could go to ${someOf(possible)}, if enough memory is free.`;
   const others = obstacles.length === 0 ? '' : ` Other nodes: ${someOf(obstacles.map((each) => each.why))}.`;
   const isFree = guest.reason === 'NotNeeded' || guest.reason === 'Stopped';
   return [
@@ -150,7 +150,7 @@ function describeUnnamed(
     .filter(({ count, examples = [] }) => count > examples.length)
     .map(({ reason, count }) => `${reason} (${count})`);
   return present([
-    `The present plan does not migrate guest ${vmid}.`,
+    `The current plan does not migrate guest ${vmid}.`,
     findCondition(conditions, 'Balanced')?.message,
     more.length > 0 &&
       `It may be among the guests that are only counted: ${more.join(', ')}. \`cslb plan\` names them all.`,

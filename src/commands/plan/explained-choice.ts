@@ -112,8 +112,8 @@ function overfilledNote(choices: readonly NodeChoice[], { relieveAbove }: Balanc
   );
   const [who, guest] =
     enough === 0
-      ? ['No node has enough room', 'the guest']
-      : [`There is enough room for only ${enough} of them`, 'one more'];
+      ? ['No node has enough capacity', 'the guest']
+      : [`There is enough capacity for only ${enough} of them`, 'one more'];
   return `${who}: with ${guest}, ${best.name} would use more than ${marks.join(' and ')} (relieveAbove).`;
 }
 

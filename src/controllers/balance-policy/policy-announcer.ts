@@ -92,7 +92,7 @@ export function createPolicyAnnouncer(
       logger.warn({ migration: entry }, 'Container is stopped after its migration failed');
     },
     dropped(count, why) {
-      const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} not begun: ${why}`;
+      const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} not started: ${why}`;
       tell('Normal', 'MigrationsDropped', 'Plan', text);
       logger.info({ count, why }, 'Dropped planned migrations');
     },

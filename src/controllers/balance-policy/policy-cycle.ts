@@ -52,7 +52,7 @@ export function createPolicyCycle(
       const policy = record.object;
       const why = whyStopped(policy, run, { identity, specDigest: specDigest(policy.spec) }, clock.now());
       const node = inWork();
-      return why ?? (node && `NodeMaintenance '${node.by}' is to work on ${node.name}`);
+      return why ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
     },
     host: {
       tenant: namespace,

@@ -114,12 +114,12 @@ function whyNotStored(error: unknown, memory: ReportMemory): string {
   const status = error instanceof ApiError ? error.status : undefined;
   memory.isRefused = status === 403 || status === 404;
   if (status === 404) {
-    return 'Cannot say why each guest stays, because there is no CustomResourceDefinition guestreports.pve-cslb.io: apply the one that came with the operator';
+    return 'Cannot write GuestReports, because there is no CustomResourceDefinition guestreports.pve-cslb.io: apply the one that came with the operator';
   }
   if (status === 403) {
-    return 'Cannot say why each guest stays, because the role of the operator does not let it write GuestReports: apply the role of its present chart';
+    return 'Cannot write GuestReports, because the operator lacks the RBAC permission: apply the role from its current chart';
   }
-  return 'Could not store why each guest stays, and will try again';
+  return 'Could not write GuestReports, trying again';
 }
 
 /** Explains all guests, and writes the reports that have changed. */

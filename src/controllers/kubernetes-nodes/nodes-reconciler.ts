@@ -51,7 +51,7 @@ async function labelNodes(
 ): Promise<string | undefined> {
   const untrusted =
     options.nodeAccess.labels &&
-    `Nodes are not labelled: the operator was not told to trust PveClusters in the namespace '${parseKey(key).namespace}'.`;
+    `Nodes are not labelled: the operator is not configured to trust PveClusters in the namespace '${parseKey(key).namespace}'.`;
   let problem: string | undefined;
   for (const { node, source, change } of labelChanges(key, matches, options)) {
     if (!source.label) {

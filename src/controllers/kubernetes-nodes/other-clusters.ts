@@ -76,7 +76,7 @@ export function connectOtherCluster(
       if (signal.aborted || !isOperatorError(error)) throw error;
       // A missing or invalid Secret needs a person, like credentials that the server rejects.
       if (!(error instanceof ApiError)) throw unknown(error.message, 401);
-      const response = error.status === undefined ? 'does not answer' : `answers ${error.status}`;
+      const response = error.status === undefined ? 'does not respond' : `returned HTTP ${error.status}`;
       throw unknown(`the operator's own API server ${response}`);
     }
   }

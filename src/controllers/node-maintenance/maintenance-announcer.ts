@@ -26,7 +26,7 @@ export function createMaintenanceAnnouncer(
     reached(node, state, message) {
       const type = state === 'Failed' ? 'Warning' : 'Normal';
       events.record(maintenance, { type, reason: `Node${state}`, action: 'Maintain', message });
-      logger[state === 'Failed' ? 'warn' : 'info']({ node, state, detail: message }, 'Node reached a state');
+      logger[state === 'Failed' ? 'warn' : 'info']({ node, state, detail: message }, 'Node changed state');
     },
     waiting({ reason, message, stalled }) {
       events.record(maintenance, {

@@ -18,7 +18,7 @@ import type { Why } from './obstacles.ts';
 const RENEW_INTERVAL_MS = 5 * 60_000;
 
 export const WITHOUT_LOCK =
-  'The credentials lack Pool.Allocate on /pool, so drains are not locked and each reboot waits for its time slot: see docs/maintenance.md.';
+  'The credentials lack Pool.Allocate on /pool, so drains are not locked and each reboot waits for its time slot: see docs/guides/maintenance.md.';
 
 export type LockResult =
   /** `time` is when the lock was last written, in Proxmox time. */

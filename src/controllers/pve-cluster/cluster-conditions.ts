@@ -10,7 +10,7 @@ import { outcomeOfError } from '../error-outcomes.ts';
  */
 
 const UNVERIFIED =
-  'WARNING: its certificate is not verified (`spec.tls.insecureSkipVerify`), so whoever gets in between can read the credentials: set `spec.tls.caRef` or `spec.tls.fingerprints` instead.';
+  'WARNING: its certificate is not verified (`spec.tls.insecureSkipVerify`), so an attacker on the network can read the credentials: set `spec.tls.caRef` or `spec.tls.fingerprints` instead.';
 
 /** The condition types of a PveCluster in addition to `Ready`, `Reconciling` and `Stalled`. */
 export const CLUSTER_FINDINGS = ['Reachable', 'Authorized', 'Quorate', 'IdentityProven'] as const;
@@ -111,7 +111,7 @@ export function failedProbeConditions(error: unknown, unverified: boolean): read
   return [
     ...failedConditions(outcome, []),
     isAnswer
-      ? reachable('An endpoint of the cluster answers.', unverified)
+      ? reachable('An endpoint of the cluster responds.', unverified)
       : { type: 'Reachable', status: isAway ? 'False' : 'Unknown', reason, message },
     { type: 'Authorized', status: isRefused ? 'False' : 'Unknown', reason, message },
     { type: 'Quorate', status: 'Unknown', reason, message },

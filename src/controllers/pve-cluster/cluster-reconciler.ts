@@ -238,6 +238,6 @@ function announce(
   if (isGood) logger.info({ reason, detail: message }, 'Cluster is ready');
   else logger.warn({ reason, detail: message }, 'Cluster is not ready');
   if (failure && !isOperatorError(failure.error)) {
-    logger.error({ err: failure.error }, 'Met an unforeseen error');
+    logger.error({ err: failure.error }, 'Unexpected error');
   }
 }

@@ -51,7 +51,7 @@ export async function readSecret(
   );
   if (type === wanted) return data;
   throw invalid(
-    `Secret '${namespace}/${name}' is of type '${type}', it must be '${wanted}': create it anew with --type=${wanted}`,
+    `Secret '${namespace}/${name}' is of type '${type}', it must be '${wanted}': recreate it with --type=${wanted}`,
   );
 }
 

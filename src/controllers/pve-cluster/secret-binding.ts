@@ -56,7 +56,7 @@ function describeUnbound(secret: string, { fingerprints, insecureSkipVerify }: P
     ? '`fingerprints` with those of spec.tls'
     : '`ca.crt` with the CA of the cluster (/etc/pve/pve-root-ca.pem)';
   const first = insecureSkipVerify === true ? 'remove spec.tls.insecureSkipVerify, and ' : '';
-  return `${secret} does not say which certificates to trust, so whoever changes this PveCluster can send its credentials to another server: ${first}add the key ${missing} to it.`;
+  return `${secret} does not specify which certificates to trust, so anyone who can edit this PveCluster can send its credentials to another server: ${first}add the key ${missing} to it.`;
 }
 
 function requireEndpoints({ spec }: StoredCluster, data: SecretData): void {
@@ -84,7 +84,7 @@ function fingerprintsIn(text: string, secret: string): readonly string[] {
   const fingerprints = partsOf(text.toUpperCase());
   if (fingerprints.every(isFingerprint)) return fingerprints;
   throw invalid(
-    `${secret} has something else than SHA-256 fingerprints in its key \`fingerprints\`: put them there as \`pvenode cert info\` shows them`,
+    `${secret} has something other than SHA-256 fingerprints in its key \`fingerprints\`: put them there as \`pvenode cert info\` shows them`,
   );
 }
 

@@ -44,7 +44,7 @@ export async function adoptLost(context: MigrationContext, inventory: Inventory)
   if (unclear && entries.length === 0) {
     throw new OperatorError(
       'DataIncomplete',
-      `A migration of guest ${unclear.vmid} runs as our Proxmox user, and its task does not say yet where it goes (${unclear.upid})`,
+      `A migration of guest ${unclear.vmid} runs as our Proxmox user, and its task does not show its target yet (${unclear.upid})`,
     );
   }
   for (const entry of entries) {

@@ -97,7 +97,7 @@ const NEVER_ARRIVED: Readonly<Record<Place, Verdict>> = {
   Target: ended('Succeeded', 'The guest is on the target; its task log is gone.'),
   Neither: ended(
     'Unknown',
-    'The guest is neither on the source nor on the target, and no task log tells why.',
+    'The guest is neither on the source nor on the target, and no task log explains why.',
   ),
 };
 

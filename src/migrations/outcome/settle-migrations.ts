@@ -72,12 +72,12 @@ async function tolerateFault(
 async function whyGivenUp(context: MigrationContext, entry: MigrationEntry): Promise<string | undefined> {
   const { source, target } = entry;
   if (await hasLeftSource(context, entry))
-    return `The guest has left ${source}, but ${target} does not answer: look for the guest there.`;
+    return `The guest has left ${source}, but ${target} does not respond: look for the guest there.`;
   const { cluster, quorate } = await context.readInventory(context.signal);
   const node = cluster.nodes.find(({ name }) => name === source);
   // A node outside the quorum cannot hand over a guest.
   return quorate && node?.availability === 'Offline'
-    ? `${source} went off during the migration: find out where the guest is.`
+    ? `${source} went offline during the migration: find out where the guest is.`
     : undefined;
 }
 
@@ -106,7 +106,7 @@ interface Look {
 
 async function settleEntry(context: MigrationContext, entry: MigrationEntry): Promise<void> {
   if (context.memory.entries.get(entry.id)?.neverSent) {
-    const message = 'Not sent: the operator was certain neither of its record nor of its leadership.';
+    const message = 'Not sent: the operator could not confirm its status write or its leadership.';
     const endTime = Date.parse(entry.intentTime);
     await recordEnd(context, entry, { outcome: 'NotStarted', message, endTime });
     return;

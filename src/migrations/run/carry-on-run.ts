@@ -38,7 +38,7 @@ export async function carryOnRun(context: MigrationContext, justRead?: Inventory
   const strangers = unaccounted(entries, inventory.runningMigrations, proxmox.user, memory.ended);
   const why =
     strangers.length > 0
-      ? 'somebody else migrates guests as our Proxmox user'
+      ? 'another client is migrating guests as our Proxmox user'
       : whatIsUndecided(inventory.cluster, settings.exclusions);
   if (why !== undefined) {
     dropRun(context, why);

@@ -62,7 +62,7 @@ export async function takeLastLook(start: Start, migration: PlannedMigration): P
     return await lookAt(start, migration);
   } catch (error) {
     if (!makesNoCandidate(error)) throw error;
-    return { kind: 'Prevented', why: `it could not be looked at (${error.message})` };
+    return { kind: 'Prevented', why: `its preflight check failed (${error.message})` };
   }
 }
 

@@ -69,7 +69,7 @@ export async function requestMigration(
     case 'Unknown':
       context.logger.warn(
         { vmid, detail: answer.message },
-        'Got no answer to a migrate request; looking for its task instead of repeating it',
+        'Got no response to a migrate request; looking for its task instead of repeating it',
       );
   }
 }

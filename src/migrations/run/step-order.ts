@@ -104,7 +104,7 @@ export const NO_BONDS: RuleBonds = { shareRule: () => false, whyNotAtOnce: () =>
 const KEPT_APART = ' of the same AntiAffinity or Spread rule';
 // If both migrated concurrently, the second guest could arrive first and be alone on the target.
 const BROUGHT_TOGETHER = ' of the same Affinity rule';
-const CONTROL_PLANE = ', another control plane of its Kubernetes cluster,';
+const CONTROL_PLANE = ', another control-plane node of its Kubernetes cluster,';
 
 export function ruleBonds({ placementRules, ha, guest }: ClusterIndex): RuleBonds {
   const ofPolicy = placementRules.filter(dependsOnOtherGuests).map((rule) => {

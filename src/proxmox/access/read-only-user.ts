@@ -8,7 +8,7 @@ import { DRIVES, volumesIn } from '../guests/volume-value.ts';
 import { storagesOf } from '../inventory/cluster-reads.ts';
 
 export const WITHOUT_VM_MIGRATE =
-  'Without VM.Migrate, Proxmox VE does not say where each guest may go: HA rules, mapped devices and snapshots may forbid more.';
+  'Without VM.Migrate, Proxmox VE does not report where each guest may go: HA rules, mapped devices and snapshots may forbid more.';
 
 const PRECONDITION = /^(.*\/(qemu|lxc)\/\d+\/)migrate$/;
 

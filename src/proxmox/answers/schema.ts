@@ -56,14 +56,14 @@ export function unexpected(path: string, what: string): OperatorError {
 }
 
 function describe(error: ErrorObject | undefined): string {
-  if (!error) return 'it has a wrong form';
+  if (!error) return 'it is malformed';
   const at = error.instancePath.split('/').slice(1);
   // Undo the escapes of JSON Pointer.
   const field = at.map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~')).join('.');
   const missing = error.keyword === 'required' ? error.params.missingProperty : undefined;
   if (typeof missing === 'string') return `\`${field ? `${field}.` : ''}${missing}\` is missing`;
   // A key may be untrusted text of any length.
-  return `${field ? `\`${field.slice(0, 100)}\`` : 'it'} ${error.message ?? 'has a wrong form'}`;
+  return `${field ? `\`${field.slice(0, 100)}\`` : 'it'} ${error.message ?? 'is malformed'}`;
 }
 
 /** Wraps a raw JSON Schema that the builders below cannot express. */

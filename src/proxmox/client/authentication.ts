@@ -187,7 +187,7 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
       throw new OperatorError('Unauthorized', message);
     }
     if (token === undefined) {
-      throw new OperatorError('UnexpectedAnswer', `The login of ${user} was answered without a CSRF token.`);
+      throw new OperatorError('UnexpectedAnswer', `The login of ${user} returned no CSRF token.`);
     }
     // Some realms ignore case in names. Tasks carry the name as the realm spells it.
     if (answer.username.toLowerCase() === username.toLowerCase()) user = answer.username;

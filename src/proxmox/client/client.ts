@@ -254,7 +254,7 @@ function checkOptions(options: ProxmoxClientOptions, names: SettingNames): reado
   const { caCertificates } = options;
   if (caCertificates !== undefined) checkCaCertificates(caCertificates, names.caCertificates);
   if (isUnverified(options)) {
-    options.logger.warn({ endpoints }, 'Does not verify the certificates of endpoints');
+    options.logger.warn({ endpoints }, 'Endpoint certificates are not verified');
   }
   return endpoints;
 }

@@ -99,8 +99,8 @@ export function connectionFaultOf(
   if (node !== undefined && error instanceof TimeoutError && error.event === 'request') {
     // The connection was made, and the endpoint forwards the call to that node. So the endpoint itself may be
     // fine.
-    const advice = `Check whether node ${node} hangs; an answer may take 30 seconds.`;
-    const message = `${endpoint} did not answer ${method} ${path} in time. ${advice}`;
+    const advice = `Check whether node ${node} hangs; a response may take 30 seconds.`;
+    const message = `${endpoint} did not respond to ${method} ${path} in time. ${advice}`;
     return answerFault(new OperatorError('NodeUnreachable', message));
   }
   const what =

@@ -75,7 +75,7 @@ export function errorOf(answer: HttpAnswer, user: string, clean: (text: string) 
       return failed('NotImplemented', message);
     }
     default:
-      return notProxmox(answer, `Proxmox VE does not answer with ${status}`);
+      return notProxmox(answer, `Proxmox VE does not respond with ${status}`);
   }
 }
 

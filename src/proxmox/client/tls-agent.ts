@@ -63,7 +63,7 @@ export class FingerprintError extends Error {
   readonly fingerprint: string;
 
   constructor(fingerprint: string) {
-    super('the certificate is none of the pinned ones');
+    super('the certificate matches no pinned fingerprint');
     this.fingerprint = fingerprint;
   }
 }

@@ -62,7 +62,7 @@ function failureOf({ method, path }: PveshRequest, { stderr, exitCode }: ScriptR
   if (code !== undefined) return { status: Number(code), message };
   if (exitCode === TIMED_OUT) return { status: 596, message: 'there was no response in time' };
   if (lines.some((line) => FILE_SYSTEM_DOWN.test(line))) {
-    return { status: 595, message: 'its cluster file system does not answer; check that pve-cluster runs' };
+    return { status: 595, message: 'its cluster file system does not respond; check that pve-cluster runs' };
   }
   if (nodeOfPath(path) !== undefined && lines.some((line) => SSH_FAILED.test(line))) {
     return { status: 595, message: last };

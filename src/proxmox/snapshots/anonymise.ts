@@ -95,7 +95,7 @@ function anonymousError({ code, status, text: words, fields }: RecordedError): R
   const names = Object.entries(fields).map(([field, complaint]) => [field, telling(complaint)]);
   return {
     code,
-    message: `Proxmox VE did not answer as it should (${code}).`,
+    message: `Proxmox VE did not respond as expected (${code}).`,
     status,
     text: telling(words),
     fields: Object.fromEntries(names),

@@ -105,7 +105,7 @@ describe('cslb balance', () => {
     const refused = runs.filter(({ code }) => code === 1);
 
     expect(refused).to.have.lengthOf(2);
-    for (const { stdout } of refused) expect(stdout).to.match(/^Another run of cslb is under way[^\n]+\n$/);
+    for (const { stdout } of refused) expect(stdout).to.match(/^Another run of cslb is in progress[^\n]+\n$/);
     expect(posts(lab)).to.have.lengthOf(1);
   });
 

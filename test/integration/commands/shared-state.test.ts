@@ -48,7 +48,7 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
       await advance(milliseconds);
     });
     expect(first).to.include({ code: 0, stderr: '' });
-    expect(second).to.include({ code: 0, stderr: 'Another run of cslb is under way on this cluster.\n' });
+    expect(second).to.include({ code: 0, stderr: 'Another run of cslb is in progress on this cluster.\n' });
     expect(JSON.parse(second?.stdout ?? '')).to.deep.include({ good: true, plan: null, migrations: [] });
     expect(migrated()).to.have.length(1);
     expect(readdirSync(join(mountPoint, 'priv', 'lock'))).to.deep.equal([]);

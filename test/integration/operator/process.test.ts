@@ -71,7 +71,7 @@ describe('the process of the operator', () => {
       const operator = start([], ['--import', `data:text/javascript,${encodeURIComponent(code)}`]);
       expect(await operator.ended()).to.equal(1);
       const last = operator.logs().at(-1);
-      expect(last).to.include({ level: 'fatal', msg: 'Ended by an unexpected error' });
+      expect(last).to.include({ level: 'fatal', msg: 'Exiting after an unexpected error' });
       expect(JSON.stringify(last)).to.contain('a bug');
     });
   }

@@ -250,7 +250,7 @@ function onlyTo(node: string): FieldCase['check'] {
 
 function storageFull({ report }: FieldAnswer): void {
   expect(report.migrations).to.deep.equal([]);
-  expect(report.skipped[0]?.reason).to.equal('storage local-lvm of b has no room for its disks');
+  expect(report.skipped[0]?.reason).to.equal('storage local-lvm of b has no space for its disks');
 }
 
 function tooLarge({ report }: FieldAnswer): void {

@@ -40,5 +40,5 @@ export function expectSoundRecord(world: PolicyWorld, names: readonly string[] =
   const upids = recorded.flatMap(({ upid }) => upid ?? []).toSorted();
   const ours = world.proxmox.tasks.filter(({ user }) => user === world.proxmox.user).map(({ upid }) => upid);
   expect(upids, 'tasks of the record').to.deep.equal(ours.toSorted());
-  expect(world.logger.lines.filter(({ message }) => message === 'Met an unforeseen error')).to.deep.equal([]);
+  expect(world.logger.lines.filter(({ message }) => message === 'Unexpected error')).to.deep.equal([]);
 }

@@ -282,7 +282,7 @@ const REFUSED: readonly (readonly [BlockKind, string, Situation])[] = [
   ],
   [
     'StorageFull',
-    'storage local of pve2 has no room for its disks',
+    'storage local of pve2 has no space for its disks',
     {
       guest: withVolumes({ ...localDisk, bytes: gib(4) }, { ...localDisk, key: 'scsi1', bytes: gib(5) }),
       settings: { localDisks: true },

@@ -72,7 +72,7 @@ Not in the snapshot and assumed to be harmless: /cluster/replication.
 
     expect(code).to.equal(3);
     expect(stdout.replaceAll(/\s+/g, ' ')).to.include(
-      'No node has enough room: with the guest, a would use more than 92.0% of its memory (relieveAbove).',
+      'No node has enough capacity: with the guest, a would use more than 92.0% of its memory (relieveAbove).',
     );
     expect((await runCslb(['place', '--snapshot', file, '--memory', '8Gi', '--cpus', '4'])).code).to.equal(0);
   });

@@ -135,8 +135,8 @@ describe('windows', () => {
   });
 
   for (const [problem, window, text] of [
-    ['a schedule that is none', { ...NIGHTS, schedule: 'at ten in the evening' }, 'is no cron schedule'],
-    ['a schedule that never comes', { ...NIGHTS, schedule: '0 0 31 2 *' }, 'never comes'],
+    ['a schedule that is none', { ...NIGHTS, schedule: 'at ten in the evening' }, 'is not a cron schedule'],
+    ['a schedule that never matches', { ...NIGHTS, schedule: '0 0 31 2 *' }, 'never matches'],
     ['an unknown time zone', { ...NIGHTS, timeZone: 'Mars/Olympus' }, "there is no time zone 'Mars/Olympus'"],
   ] as const) {
     it(`refuse ${problem}, naming which window it is`, () => {

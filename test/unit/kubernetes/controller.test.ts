@@ -253,7 +253,7 @@ describe('runController', () => {
     expect(reasons[0]).to.include({ code: 'DeadlineExceeded', message: DEADLINE.message });
     expect(reasons[1]).to.equal(false);
     expect(late).to.deep.equal([true, false]);
-    expect(logger.lines.map(({ message }) => message)).to.include('Ended a reconcile that took too long');
+    expect(logger.lines.map(({ message }) => message)).to.include('Reconcile timed out');
   });
 
   it('ends at once when it was stopped before it began', async () => {

@@ -64,7 +64,7 @@ describe('withTimeLimit', () => {
     await clock.advance(89_999);
     expect((await signal).aborted).to.equal(false);
     await clock.advance(1);
-    expect((await signal).reason).to.include({ message: 'nothing came for 90 s' });
+    expect((await signal).reason).to.include({ message: 'no data received for 90 s' });
   });
 
   it('aborts with the reason of the signal it was given, from the start if that is aborted', async () => {

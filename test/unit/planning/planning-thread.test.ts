@@ -24,7 +24,7 @@ describe('a thread that plans', () => {
     const error = await operatorError(thread.makePlan({ cluster, settings }));
     expect(error.code).to.equal('PlanningFailed');
     expect(error.message).to.contain('takes more than 12 MiB of memory');
-    expect((await operatorError(thread.makePlan(SMALL))).message).to.contain('has ended');
+    expect((await operatorError(thread.makePlan(SMALL))).message).to.contain('exited unexpectedly');
   });
 
   it('passes on what is wrong with the planner', async () => {

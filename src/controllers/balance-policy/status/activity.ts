@@ -73,7 +73,7 @@ function describe(activity: Idle, terms: SettingTerms): string {
     case 'NodeMaintenance':
       return `NodeMaintenance '${activity.by}' works on ${activity.node}. The policy migrates nothing until that is done.`;
     case 'ForeignMigrations':
-      return `Somebody else migrates guests as ${activity.user}: ${someOf(activity.tasks, 3)}. The policy waits until these migrations have ended. If another operator has begun them, give each operator a token of its own.`;
+      return `Another client is migrating guests as ${activity.user}: ${someOf(activity.tasks, 3)}. The policy waits until these migrations have ended. If another operator started them, give each operator a token of its own.`;
     case 'CoolingDown':
       return `The guests that could help have just migrated, or failed to. The first may migrate again at ${formatTime(activity.until)}.`;
   }

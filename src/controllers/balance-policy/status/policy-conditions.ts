@@ -155,11 +155,11 @@ export function migratingConditions(work: {
   const come = work.toCome > 0 ? `, ${work.toCome} to come` : '';
   const held = work.toCome > 0 && work.holdUp !== undefined ? ` ${work.holdUp}.` : '';
   const warnings = (work.warnings ?? []).map((warning) => ` ${warning}`).join('');
-  const message = `${countOf(work.underWay, 'migration')} under way${come}.${warnings}${held}`;
+  const message = `${countOf(work.underWay, 'migration')} in flight${come}.${warnings}${held}`;
   const late =
     work.overdue.length === 0
       ? undefined
-      : `Overdue: ${work.overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and begins nothing new before it ends. If that node is gone for good, delete the policy and create it again.`;
+      : `Overdue: ${work.overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.`;
   // The changed spec may have resolved the conflict.
   const conflict = work.specChanged ? undefined : work.conflict;
   return [
@@ -169,7 +169,7 @@ export function migratingConditions(work: {
           type: 'Reconciling',
           status: 'True',
           reason: 'Progressing',
-          message: 'The changed spec takes effect once the migrations under way have ended.',
+          message: 'The changed spec takes effect once the migrations in flight have ended.',
         }
       : { type: 'Reconciling', status: 'Absent' },
   ];
@@ -178,14 +178,14 @@ export function migratingConditions(work: {
 /** Returns the conditions between the end of a run and the next evaluation. */
 export function settlingConditions(conflict?: string): readonly ConditionUpdate[] {
   const message =
-    'All migrations have ended. The next evaluation begins once the statistics of the cluster show them.';
+    'All migrations have ended. The next evaluation starts once the cluster statistics reflect them.';
   return workingConditions('Settling', message, conflict);
 }
 
 /** Returns the conditions after none of a plan's migrations could start. */
 export function nothingBegunConditions(conflict?: string): readonly ConditionUpdate[] {
   const message =
-    'None of the planned migrations could begin; the Events and `status.history` say why. The next evaluation makes a new plan.';
+    'None of the planned migrations could start; the Events and `status.history` say why. The next evaluation makes a new plan.';
   return workingConditions('Imbalanced', message, conflict);
 }
 
@@ -234,9 +234,7 @@ function describeUnrelieved({ unrelievedNodes, exhausted }: Plan): readonly stri
 
 /** Reports that planning timed out. For a plan without migrations, `exhausted` already does. */
 export function describeLackOfTime({ cutShort, migrations }: Plan): readonly string[] {
-  return cutShort && migrations.length > 0
-    ? ['The time for planning ran out, so there may be a better plan.']
-    : [];
+  return cutShort && migrations.length > 0 ? ['Planning timed out, so there may be a better plan.'] : [];
 }
 
 function describeLoad(plan: Plan): string {

@@ -33,7 +33,7 @@ describe('guests that HA moves together', () => {
         ...companions.map((each) => each.vmid),
       ]);
       expect(recorded, `wiped at ${at}`).to.have.lengthOf(new Set(recorded).size);
-      expect(messageOf(world, 'Ready'), `wiped at ${at}`).to.not.contain('Somebody else');
+      expect(messageOf(world, 'Ready'), `wiped at ${at}`).to.not.contain('Another client');
     }
   });
 

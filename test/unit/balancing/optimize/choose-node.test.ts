@@ -152,7 +152,7 @@ describe('the node for a new guest', () => {
     expect(reasons(shared).pve1).to.equal('storage ceph of its disk is not available on pve1');
     const local = choose(cluster, { disk: { storage: 'local-lvm', bytes: gib(100) } });
     expect(local.best?.name).to.equal('pve3');
-    expect(reasons(local).pve2).to.equal('storage local-lvm of pve2 has no room for its disks');
+    expect(reasons(local).pve2).to.equal('storage local-lvm of pve2 has no space for its disks');
   });
 
   it('leaves room for the disks and keeps to the rules of those chosen before', () => {

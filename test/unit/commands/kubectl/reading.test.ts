@@ -190,7 +190,7 @@ describe('kubectl cslb', () => {
       it('explains any guest, by VMID or name, and says where it could go', async () => {
         const { stdout } = await run('why', '500');
         expect(stdout.replaceAll('\n', ' ')).to.equal(
-          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. It could go to pve3, if there is room for its memory. Other nodes: rule 'db' of the policy does not allow pve2, pve4 is offline. ",
+          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. It could go to pve3, if enough memory is free. Other nodes: rule 'db' of the policy does not allow pve2, pve4 is offline. ",
         );
         expect(await run('why', 'db-500')).to.include({ stdout });
       });

@@ -227,9 +227,7 @@ describe('kubectl cslb, where it changes policies,', () => {
 
       expect([code, isSuspended('proxmox/lab')]).to.deep.equal([0, true]);
       expect(pauses).to.deep.equal([1_000, 2_000, 4_000]);
-      expect(stderr).to.match(
-        /^cslb: PATCH [^\n]+ 503: too many requests\. Tries again for five minutes\.\n$/,
-      );
+      expect(stderr).to.match(/^cslb: PATCH [^\n]+ 503: too many requests\. Retrying for five minutes\.\n$/);
     });
 
     it('gives up after five minutes, with exit code 1', async () => {

@@ -73,7 +73,7 @@ describe('the dashboard of a policy', () => {
       type: 'Balanced',
       status: 'False',
       reason: 'Migrating',
-      message: '2 migrations under way.',
+      message: '2 migrations in flight.',
       lastTransitionTime: '2026-01-01T00:00:00Z',
     } as const;
     const first = observe(
@@ -93,7 +93,7 @@ describe('the dashboard of a policy', () => {
     );
     const text = dashboard(second, { columns: 80, rows: 24, now: NOW, style: plain }).join('\n');
     expect(text).to.include('Imbalance  61.5% → 48.0%, tolerated 20.0%');
-    expect(text).to.include('Balanced   False  2 migrations under way.');
+    expect(text).to.include('Balanced   False  2 migrations in flight.');
   });
 
   it('marks where it cuts a long message', () => {

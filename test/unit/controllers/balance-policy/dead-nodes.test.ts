@@ -30,7 +30,7 @@ describe('a node that dies right after it got a guest', () => {
       dieOnArrival(world);
       expect(await world.run(20 * MINUTE_MS, () => history(world).length === 2)).to.equal(true);
       expect(outcomes(world)).to.deep.equal(['100 Unknown', '200 Succeeded']);
-      expect(history(world)[1]?.message).to.contain('pve3 does not answer: look for the guest there');
+      expect(history(world)[1]?.message).to.contain('pve3 does not respond: look for the guest there');
       expectSoundRecord(world);
     });
 
@@ -63,7 +63,7 @@ describe('a node that goes off while a guest leaves it', () => {
       expect(await world.run(20 * MINUTE_MS, () => history(world).length === 2)).to.equal(true);
       expect(outcomes(world)).to.deep.equal(['100 Unknown', '200 Succeeded']);
       expect(history(world)[1]?.message).to.contain(
-        'pve1 went off during the migration: find out where the guest is',
+        'pve1 went offline during the migration: find out where the guest is',
       );
     });
   }

@@ -83,7 +83,7 @@ describe('migrations that build on each other', () => {
     );
     await world.run(5_000);
     expect(messageOf(world, 'Ready')).to.equal(
-      "1 migration under way, 2 to come. qemu/402 'vm-402' waits: pve1 has no room for its memory.",
+      "1 migration in flight, 2 to come. qemu/402 'vm-402' waits: pve1 has no room for its memory.",
     );
   });
 

@@ -32,7 +32,7 @@ describe('a policy whose plans others make', () => {
     world.apply('lab', { spec: { strategy: 'Optimize', mode: 'DryRun' } });
     await world.run(HOUR);
     expect(messageOf(world, 'Balanced')).to.match(
-      /migrations? planned.* The time for planning ran out, so there may be a better plan\.$/,
+      /migrations? planned.* Planning timed out, so there may be a better plan\.$/,
     );
   });
 

@@ -172,7 +172,7 @@ describe('the reports of why each guest stays', () => {
 
   for (const [status, what] of [
     [404, /no CustomResourceDefinition guestreports.pve-cslb.io: apply the one that came with the operator/],
-    [403, /the role of the operator does not let it write GuestReports/],
+    [403, /Cannot write GuestReports, because the operator lacks/],
   ] as const) {
     it(`are missing with older installations (${status}), and the log says once why`, async () => {
       client.failKind('list', 'GuestReport', apiError(status));

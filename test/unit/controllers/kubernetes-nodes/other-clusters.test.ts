@@ -38,7 +38,7 @@ describe('The Secret for another Kubernetes cluster', () => {
     const api = createFakeApiClient();
     api.fail('get', apiError(503));
     expect(await problemOf(api)).to.equal(
-      "The nodes of 'shop' are not known: the operator's own API server answers 503.",
+      "The nodes of 'shop' are not known: the operator's own API server returned HTTP 503.",
     );
   });
 });

@@ -143,7 +143,7 @@ describe('Proxmox client: pinned certificates', () => {
         {
           level: 'warn',
           fields: { endpoints: [server.url] },
-          message: 'Does not verify the certificates of endpoints',
+          message: 'Endpoint certificates are not verified',
         },
       ]);
     });
@@ -155,7 +155,7 @@ describe('Proxmox client: pinned certificates', () => {
         const client = testClient([server.url], { ...trust, insecureSkipVerify: true, logger });
 
         expect((await operatorError(client.get('/version'))).code).to.equal('CertificateUntrusted');
-        expect(logger.lines.filter(({ message }) => message.includes('not verify'))).to.deep.equal([]);
+        expect(logger.lines.filter(({ message }) => message.includes('not verified'))).to.deep.equal([]);
       }
       expect(server.requests).to.deep.equal([]);
     });
