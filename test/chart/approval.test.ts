@@ -26,7 +26,7 @@ interface Rule {
 const REFUSED =
   /(Approving a plan|The mode Automatic) needs the verb `approve` .* in namespace team: ask somebody who has it/;
 
-describe('approval as a right of its own, on a real API server,', () => {
+describe('approval as a separate permission, on a real API server,', () => {
   let lab: ChartLab;
 
   before(async () => {
@@ -72,7 +72,7 @@ describe('approval as a right of its own, on a real API server,', () => {
     expect(stderr).to.match(REFUSED);
   }
 
-  it('keeps an editor from approving and from Automatic, and not an admin', async () => {
+  it('blocks an editor, but not an admin, from approving and from setting Automatic', async () => {
     await create('both', { mode: 'Approve' });
     expectRefused(await annotate('editor', 'both', `${APPROVED}=1-aaaaaaaaaaaa`));
     expectRefused(await setMode('editor', 'both', 'Automatic'));
@@ -96,7 +96,7 @@ describe('approval as a right of its own, on a real API server,', () => {
     expectDone(await createAsEditor(policy('new', { mode: 'Approve' })));
   });
 
-  it('keeps an editor from rebooting nodes, and not an admin', async () => {
+  it('blocks an editor, but not an admin, from rebooting nodes', async () => {
     const manifest = (name: string, spec: object) =>
       JSON.stringify({
         apiVersion: 'pve-cslb.io/v1alpha1',
@@ -132,7 +132,7 @@ describe('approval as a right of its own, on a real API server,', () => {
     expectDone(await apply('editor', manifest('kernel', { suspend: true })));
   });
 
-  it('is asked for in whatever way the API server is told to write', async () => {
+  it('is enforced for every kind of write', async () => {
     await create('old', { mode: 'Automatic' });
     await create('kept', { mode: 'Approve' });
     const kubeconfig = await lab.controlPlane.kubeconfigFor({
@@ -164,7 +164,7 @@ describe('approval as a right of its own, on a real API server,', () => {
     expect(names).to.not.match(/\/(old|made)/);
   });
 
-  it('leaves every other edit free, and what takes a right away', async () => {
+  it('allows all other edits, including those that restrict the policy', async () => {
     await create('free', { mode: 'Automatic' });
     expectDone(await annotate('admin', 'free', `${APPROVED}=1-aaaaaaaaaaaa`));
     expectDone(await annotate('editor', 'free', 'pve-cslb.io/requested-at=now'));
@@ -174,7 +174,7 @@ describe('approval as a right of its own, on a real API server,', () => {
     expectRefused(await setMode('editor', 'free', 'Automatic'));
   });
 
-  it('cannot keep an editor from the Secrets, which Kubernetes itself shows to that role', async () => {
+  it('cannot hide Secrets from an editor, whose Kubernetes role can read them', async () => {
     // The part of the role `edit` that Kubernetes brings along. The chart adds to the same role.
     const role = JSON.parse(
       await lab.kubectl(['get', 'clusterrole', 'system:aggregate-to-edit', '--output=json']),
@@ -196,7 +196,7 @@ describe('approval as a right of its own, on a real API server,', () => {
     expectDone(await lab.controlPlane.kubectl([`--kubeconfig=${kubeconfig}`, ...apply], policy));
   });
 
-  it('cannot be evaded by way of the status: nothing else is changed there', async () => {
+  it('cannot be bypassed through the status subresource', async () => {
     await create('status', { mode: 'Approve' });
     const patch = JSON.stringify({
       metadata: { annotations: { [APPROVED]: '1-aaaaaaaaaaaa' } },
@@ -244,7 +244,7 @@ describe('approval as a right of its own, on a real API server,', () => {
     expect((await approve('admin')).code).to.equal(0);
   });
 
-  it('is asked for only where the operator of this release is', async () => {
+  it("is enforced only in the namespaces of this release's operator", async () => {
     await create('other', { mode: 'Approve' }, 'elsewhere');
     await lab.kubectl([
       ...['create', 'rolebinding', 'editor', '--namespace=elsewhere'],

@@ -97,7 +97,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
     }
   });
 
-  it('upgrade, with the values there were', async () => {
+  it('upgrade, with the previous values', async () => {
     const images = async () =>
       (await controlPlane.kubectl(['get', 'deployments', '--all-namespaces', '--output=jsonpath={..image}']))
         .stdout;
@@ -121,7 +121,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
     expect(left.filter((name) => /pve|lab/.test(name))).to.deep.equal([]);
   });
 
-  it('and those that the release itself tells to type', async () => {
+  it("and those that the release's notes print", async () => {
     const [, install = ''] = blocksOf(page, 'Install');
     const { stdout } = await type(install);
     const [, notes = ''] = stdout.split('\nNOTES:\n');

@@ -19,7 +19,7 @@ function helmCommands(): readonly (readonly string[])[] {
 }
 
 describe('what the documentation installs', () => {
-  it('are releases of both charts, by Flux and by Argo CD as well', () => {
+  it('includes releases of both charts, also through Flux and Argo CD', () => {
     const places = DOCUMENTED_VALUES.map(({ place, chart }) => `${place.split(',')[0]}: ${chart}`);
     expect(places).to.deep.equal([
       'docs/guides/install.md: pve-cslb-policies',
@@ -40,7 +40,7 @@ describe('what the documentation installs', () => {
     });
   }
 
-  it("has commands of helm's own options, for charts that there are", async () => {
+  it('uses only valid helm options and existing charts', async () => {
     const commands = helmCommands();
     expect(commands).to.not.be.empty;
     for (const [verb = '', release = '', chart = '', ...options] of commands) {

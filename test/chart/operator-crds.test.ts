@@ -31,7 +31,7 @@ describe('the CRDs of the operator chart', () => {
     expect(copies).to.have.members(CRD_FILES.map(({ path }) => path.replace(/^.*\//, '')));
   });
 
-  it('stay when the release goes, unless that is not wanted', async () => {
+  it('survive an uninstall unless configured otherwise', async () => {
     for (const { metadata } of await renderCrds({})) {
       expect(metadata.annotations).to.deep.equal({ [KEEP]: 'keep' });
     }
@@ -46,7 +46,7 @@ describe('the CRDs of the operator chart', () => {
     }
   });
 
-  it('are left out where somebody else installs them', async () => {
+  it('are left out if they are installed separately', async () => {
     expect(await renderCrds({ enabled: false })).to.deep.equal([]);
   });
 

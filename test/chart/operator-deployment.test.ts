@@ -19,14 +19,14 @@ async function flags(values: object) {
 }
 
 describe('the arguments in the operator chart', () => {
-  it('are taken by the operator, and mean its own defaults', async () => {
+  it('are accepted by the operator, and match its defaults', async () => {
     expect(await flags({})).to.deep.equal({
       ...readFlags([], { POD_NAMESPACE: 'pve-cslb-system' }),
       namespaces: [],
     });
   });
 
-  it('say what the values say', async () => {
+  it('follow the values', async () => {
     const read = await flags({
       watchNamespaces: ['a', 'b'],
       logLevel: 'debug',
@@ -79,7 +79,7 @@ describe('the pods of the operator chart', () => {
     });
   });
 
-  it('leave the user to OpenShift where the values do', async () => {
+  it('leave the user to OpenShift if the values do', async () => {
     const podSecurityContext = { runAsUser: null, runAsGroup: null, fsGroup: null };
     const { pod } = await renderOperator({ values: { podSecurityContext } });
     expect(pod.securityContext).to.deep.equal({
@@ -126,12 +126,12 @@ describe('the pods of the operator chart', () => {
     });
   });
 
-  it('get longer to stop than the operator takes', async () => {
+  it("have a grace period longer than the operator's shutdown", async () => {
     const { pod } = await renderOperator();
     expect(pod.terminationGracePeriodSeconds).to.equal(30);
   });
 
-  it('ask for some memory and CPU, run on Linux, and get no variables of Services', async () => {
+  it('request memory and CPU, run on Linux, and get no service links', async () => {
     const { pod, container } = await renderOperator();
     expect(container.resources).to.deep.equal({
       requests: { cpu: '20m', memory: '128Mi' },
@@ -149,7 +149,7 @@ describe('the pods of the operator chart', () => {
     expect(container.image).to.equal(`ghcr.io/pve-cslb/pve-cslb-operator:${PACKAGE.version}`);
   });
 
-  it('run the image that the values name, the digest before the tag and the global registry before the other', async () => {
+  it('run the configured image, preferring the digest and the global registry', async () => {
     const image = async (values: object) => (await renderOperator({ values })).container.image;
     const digest = `sha256:${'ab'.repeat(32)}`;
     expect(await image({ image: { registry: 'r.example', repository: 'a/b', tag: 'v2' } })).to.equal(
@@ -170,7 +170,7 @@ describe('the pods of the operator chart', () => {
     expect(await strategy({ leaderElection: { enabled: false } })).to.deep.equal({ type: 'Recreate' });
   });
 
-  it('spread as the values say, counting the own pods where they do not say which', async () => {
+  it("follow the configured spread constraints, which select the operator's pods by default", async () => {
     const constraint = {
       maxSkew: 1,
       topologyKey: 'kubernetes.io/hostname',
@@ -225,7 +225,7 @@ describe('the pods of the operator chart', () => {
     expect(extra).to.have.members(['lab-extra', 'pve-balancer-text']);
   });
 
-  it('take tolerations, affinity, priority and Secrets to pull images with', async () => {
+  it('accept tolerations, affinity, priority and image pull Secrets', async () => {
     const values = {
       tolerations: [{ operator: 'Exists' }],
       affinity: { podAntiAffinity: { x: '{{ .Release.Name }}' } },

@@ -72,7 +72,7 @@ describe('the helm test of the operator chart', () => {
 
   const KINDS = '/apis/pve-cslb.io/v1alpha1';
 
-  it('is a pod of the own image and ServiceAccount that is no operator', async () => {
+  it("is a separate pod with the operator's image and ServiceAccount", async () => {
     const { pod, spec } = await testPod();
     const { container, pod: operator, spec: deployment } = await renderOperator();
     // Helm keeps hooks when it uninstalls: one that passed is not to be left behind.
@@ -87,7 +87,7 @@ describe('the helm test of the operator chart', () => {
     expect(pod.metadata.labels).not.to.include(deployment.selector.matchLabels);
   });
 
-  it('passes where both kinds can be listed and an operator of the version answers', async () => {
+  it('passes if both kinds can be listed and an operator of the version responds', async () => {
     const { code, stdout, stderr, asked } = await run(
       {},
       { '/metrics': { status: 200, text: metrics(VERSION) } },
@@ -101,7 +101,7 @@ describe('the helm test of the operator chart', () => {
     expect(stdout).to.match(new RegExp(`^ok: operator ${VERSION} answers at `, 'm'));
   });
 
-  it('looks only into watched namespaces, and at no metrics that are off', async () => {
+  it('checks only watched namespaces, and skips disabled metrics', async () => {
     const { code, stderr, asked } = await run(
       { watchNamespaces: ['a', 'b'], metrics: { enabled: false } },
       { '/metrics': { status: 500, text: '' } },
@@ -139,7 +139,7 @@ describe('the helm test of the operator chart', () => {
       /the operator is 0\.0\.9, the chart is for \d/,
     ],
   ] as const) {
-    it(`fails where ${what}`, async () => {
+    it(`fails if ${what}`, async () => {
       const { code, stderr } = await run(
         {},
         { '/metrics': { status: 200, text: metrics(VERSION) }, ...answers },
@@ -151,7 +151,7 @@ describe('the helm test of the operator chart', () => {
     });
   }
 
-  it('does not ask for the version where the values name another image', async () => {
+  it('does not ask for the version if the values name another image', async () => {
     const { code, stderr } = await run(
       { image: { tag: 'dev' } },
       { '/metrics': { status: 200, text: metrics('0.2.0-dev') } },

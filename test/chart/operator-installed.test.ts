@@ -53,7 +53,7 @@ const FORBIDDEN: readonly string[] = [
   'impersonate serviceaccounts',
 ];
 
-describe('the charts, installed on a real API server with what they come with,', () => {
+describe('the charts, installed with their defaults on a real API server,', () => {
   let lab: ChartLab;
   let pve: LabCluster;
   let operator: DeployedOperator;
@@ -96,7 +96,7 @@ describe('the charts, installed on a real API server with what they come with,',
     expect(refused.stderr).to.include('violates PodSecurity "restricted:latest"');
   });
 
-  it('are asked for nothing that they forbid', async () => {
+  it('permit every request that the operator makes', async () => {
     const requests = lab.controlPlane.requestsOf(ACCOUNT);
     const asked = (verb: string, resource: string) =>
       requests.some((request) => request.verb === verb && request.resource === resource);
@@ -122,7 +122,7 @@ describe('the charts, installed on a real API server with what they come with,',
     expect(samples.get(`pve_cslb_migrations_total{${succeeded}}`)).to.equal(2);
   });
 
-  it('give the ServiceAccount these rights in every namespace', async () => {
+  it('give the ServiceAccount these permissions in every namespace', async () => {
     expect(await rightsIn('proxmox')).to.have.members([
       'balancepolicies.pve-cslb.io [] [] [get list watch]',
       'nodemaintenances.pve-cslb.io [] [] [get list watch patch]',

@@ -21,7 +21,7 @@ function annotation(name: string) {
 }
 
 describe('Chart.yaml of the operator chart', () => {
-  it('says what the chart is, in the version of the project', () => {
+  it('explains what the chart is, in the version of the project', () => {
     const { version, license } = JSON.parse(readFileSync(new URL('package.json', ROOT), 'utf8'));
     expect(METADATA).to.include({
       apiVersion: 'v2',
@@ -57,14 +57,14 @@ describe('Chart.yaml of the operator chart', () => {
     for (const example of examples) expect(validateManifest(example)).to.have.property('kind', 'Valid');
   });
 
-  it('says what changed', () => {
+  it('explains what changed', () => {
     for (const change of annotation('changes')) {
       expect(change.kind).to.be.oneOf(['added', 'changed', 'deprecated', 'removed', 'fixed', 'security']);
       expect(change.description).to.be.a('string').and.not.to.equal('');
     }
   });
 
-  it('refuses a Kubernetes that is too old', async () => {
+  it('rejects a Kubernetes that is too old', async () => {
     const render = (version: string) => helmTemplate({ chart: CHART, args: [`--kube-version=${version}`] });
     expect((await render('1.31.0')).code).to.equal(0);
     expect((await render('v1.33.2-eks-1234567')).code).to.equal(0);
@@ -83,7 +83,7 @@ describe('the packaged operator chart', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('has what it needs and nothing that only we need', async () => {
+  it('contains the required files and no development files', async () => {
     const packaged = await runHelm(['package', FOLDER, `--destination=${folder}`]);
     expect(packaged.code, packaged.stderr).to.equal(0);
     const archive = join(folder, `${CHART}-${METADATA.version}.tgz`);
@@ -131,7 +131,7 @@ describe('the notes of the operator chart', () => {
     expect(text.match(/--namespace one\b/g)).to.have.length(3);
   });
 
-  it('name what the operator may read, where the values say so', async () => {
+  it('name what the operator may read, if the values say so', async () => {
     const text = await notes('rbac.secretNames={east-pve}');
     expect(text).to.include('kubectl create secret generic east-pve ');
     expect(text).to.include('--set clusters.lab.credentials.existingSecret=east-pve ');

@@ -17,7 +17,7 @@ async function scrapedPath(metrics: object): Promise<string | undefined> {
   return (spec as { readonly endpoints: readonly { readonly path: string }[] }).endpoints[0]?.path;
 }
 
-describe('the page of metrics that the operator chart has scraped', () => {
+describe('the metrics endpoint that the operator chart scrapes', () => {
   it('is the small one, or the detailed one if the values say so', async () => {
     expect(await scrapedPath({})).to.equal('/metrics');
     expect(await scrapedPath({ detailed: true })).to.equal('/metrics/detailed');
@@ -33,7 +33,7 @@ describe('the page of metrics that the operator chart has scraped', () => {
     });
   }
 
-  it('changes no answer for the alerts and the dashboard', async () => {
+  it('changes no query result of the alerts and the dashboard', async () => {
     const { small, detailed } = await presentPages();
     const rule = await render('PrometheusRule', {
       prometheusRule: { enabled: true, renderMode: 'alwaysRender' },

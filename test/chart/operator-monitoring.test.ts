@@ -47,14 +47,14 @@ async function alerts(settings: object = {}): Promise<readonly Alert[]> {
 }
 
 describe('the expressions of alerts and dashboard', () => {
-  it('are read by the grammar of Prometheus', () => {
+  it('are valid PromQL', () => {
     expect(
       selectorsOf('sum by (policy) (rate(pve_cslb_x_total{policy=~"$policy"}[$__rate_interval])) > 3'),
     ).to.deep.equal([{ metric: 'pve_cslb_x_total', labels: ['policy'] }]);
     expect(() => selectorsOf('sum by (policy) (rate(x[5m])')).to.throw('not PromQL');
   });
 
-  it('are held against docs/reference/metrics.md, with their labels', () => {
+  it('match the metrics and labels in docs/reference/metrics.md', () => {
     expect(undocumentedIn('pve_cslb_imbalance_ratio{policy="x"}')).to.deep.equal([]);
     expect(undocumentedIn('rate(pve_cslb_migration_duration_seconds_bucket[5m])')).to.deep.equal([]);
     expect(undocumentedIn('pve_cslb_imbalance_ratio_bucket')).to.deep.equal([
@@ -67,7 +67,7 @@ describe('the expressions of alerts and dashboard', () => {
   });
 });
 
-describe('the labels of what an expression gives', () => {
+describe("the labels of an expression's result", () => {
   for (const [expression, labels] of [
     ['sum by (a, b) (rate(x[5m])) > 3', ['a', 'b']],
     ['max by (a) (x{c="d"}) == 1 unless on (a) y{b="c"}', ['a']],
@@ -97,7 +97,7 @@ describe('the alerts of the operator chart', () => {
     ]);
   });
 
-  it('use only metrics and labels that there are', async () => {
+  it('use only metrics and labels that exist', async () => {
     for (const { alert, expr } of await alerts()) {
       expect(selectorsOf(expr), alert).not.to.deep.equal([]);
       expect(undocumentedIn(expr), alert).to.deep.equal([]);
@@ -109,7 +109,7 @@ describe('the alerts of the operator chart', () => {
     expect(sections).to.deep.equal((await alerts()).map(({ alert }) => alert));
   });
 
-  it('say where that section is, how bad it is, and about what', async () => {
+  it('have a runbook link, a severity and a summary', async () => {
     for (const { alert, labels, annotations } of await alerts({
       runbookUrl: 'https://wiki.example/runbook',
     })) {
@@ -120,7 +120,7 @@ describe('the alerts of the operator chart', () => {
     }
   });
 
-  it('ask in the description only for labels that the expression gives', async () => {
+  it('use only labels in the description that the expression returns', async () => {
     for (const { alert, expr, annotations } of await alerts()) {
       const asked = [...String(annotations.description).matchAll(/\$labels\.(\w+)/g)].map(
         ({ 1: label }) => label,
@@ -129,7 +129,7 @@ describe('the alerts of the operator chart', () => {
     }
   });
 
-  it('are about a policy, a cluster or the operator, and stay so when another pod tells of it', async () => {
+  it('identify a policy, a cluster or the operator, whichever pod reports it', async () => {
     for (const { alert, expr } of await alerts()) {
       const labels = resultLabels(expr);
       expect(labels, alert).to.include('namespace').and.not.include.members(['pod', 'instance', 'job']);
@@ -139,13 +139,13 @@ describe('the alerts of the operator chart', () => {
     }
   });
 
-  it('bridge the change of a pod where they take long', async () => {
+  it('survive a pod replacement if they are pending for long', async () => {
     for (const { alert, expr, for: time = '0m' } of await alerts()) {
       if (time.endsWith('h')) expect(expr, alert).to.match(/last_over_time\(.*\[15m\]\)/);
     }
   });
 
-  it('are for their own operator where others have metrics of the same name', async () => {
+  it('are for their own operator if others have metrics of the same name', async () => {
     const scopes: Readonly<Record<string, string>> = {
       leader_election_master_status: 'name',
       controller_runtime_reconcile_panics_total: 'controller',
@@ -157,14 +157,14 @@ describe('the alerts of the operator chart', () => {
       expect(labels).to.include.members(['namespace', scopes[metric]]);
   });
 
-  it('tell of a policy that is not Ready for a reason that none of the others tells of', async () => {
+  it('report a policy that is not Ready for a reason that no other alert covers', async () => {
     const { expr = '' } = (await alerts()).find(({ alert }) => alert === 'PveCslbPolicyNotReady') ?? {};
     expect(expr)
       .to.match(/condition="Ready"\}\[15m\]\) == 0/)
       .and.include('unless on (namespace, policy)');
   });
 
-  it('do not take a run that goes on for a policy that is not evaluated', async () => {
+  it('do not mistake a long run for a missed evaluation', async () => {
     const { expr = '' } = (await alerts()).find(({ alert }) => alert === 'PveCslbPolicyNotEvaluated') ?? {};
     expect(expr).to.match(/ unless on \(namespace, policy\) pve_cslb_migrations_in_flight > 0$/);
   });
@@ -195,17 +195,17 @@ describe('the alerts of the operator chart', () => {
     expect(text).to.include('absent(pve_cslb_build_info{namespace=\\"elsewhere\\"})');
   });
 
-  it('stand beside rules of the values', async () => {
+  it('coexist with custom rules', async () => {
     const rule = { record: 'x:y', expr: 'sum(pve_cslb_plan_migrations)' };
     expect(await alerts({ extraRules: [rule] })).to.deep.include(rule);
   });
 });
 
-describe('what the operator chart renders of kinds that are not there', () => {
+describe('an object of the operator chart whose kind is not installed', () => {
   const served = ['--api-versions=monitoring.coreos.com/v1/ServiceMonitor'];
   const monitor = (renderMode: string) => ({ metrics: { serviceMonitor: { enabled: true, renderMode } } });
 
-  it('is left out, or rendered all the same, as the values say', async () => {
+  it('is left out, or rendered anyway, as the values say', async () => {
     const kinds = async (renderMode: string, args: readonly string[] = []) =>
       (await renderChart({ chart: CHART, values: monitor(renderMode), args })).map(({ kind }) => kind);
     expect(await kinds('skipIfMissing')).not.to.include('ServiceMonitor');
@@ -244,7 +244,7 @@ describe('the ServiceMonitor of the operator chart', () => {
 });
 
 describe('the PodMonitor of the operator chart', () => {
-  it('finds the pods without a Service, and asks as the ServiceMonitor does', async () => {
+  it('finds the pods without a Service, and scrapes like the ServiceMonitor', async () => {
     const values = {
       metrics: {
         service: { enabled: false },
@@ -278,12 +278,12 @@ describe('the dashboard of the operator chart', () => {
     expect(JSON.parse(text)).to.deep.equal(dashboard);
   });
 
-  it('uses only metrics and labels that there are', () => {
+  it('uses only metrics and labels that exist', () => {
     expect(expressions.length).to.be.greaterThan(20);
     for (const { title, expr } of expressions) expect(undocumentedIn(expr), title).to.deep.equal([]);
   });
 
-  it('shows of metrics that other operators have as well only those of ours', () => {
+  it("filters out other operators' series of shared metrics", () => {
     const shared = expressions.filter(({ expr }) =>
       selectorsOf(expr).some(({ metric }) => !metric.startsWith('pve_cslb_')),
     );
@@ -293,7 +293,7 @@ describe('the dashboard of the operator chart', () => {
     }
   });
 
-  it('draws one line for each policy, whichever pod tells of it', () => {
+  it('draws one line for each policy, whichever pod reports it', () => {
     for (const { title, expr } of expressions) {
       const [{ metric = '', labels = [] } = {}] = selectorsOf(expr);
       if (!labels.includes('policy') || expr.startsWith('count(')) continue;
@@ -319,7 +319,7 @@ describe('the dashboard of the operator chart', () => {
     });
   });
 
-  it('takes its variables from metrics that there are', () => {
+  it('takes its variables from metrics that exist', () => {
     const queries = JSON.stringify(dashboard.templating.list).matchAll(/label_values\(([^,]*), (\w+)\)/g);
     for (const { 1: selector = '', 2: label } of queries) {
       const expression = selector.replaceAll('\\"', '"');

@@ -7,7 +7,7 @@ const CHART = 'pve-cslb-operator';
 const LONG = 'a'.repeat(53);
 
 describe('the names in the operator chart', () => {
-  it('begin with the release, unless that is called as the chart', async () => {
+  it('start with the release name, unless it equals the chart name', async () => {
     const name = async (release: string) => (await renderOperator({ release })).deployment.metadata.name;
     expect(await name('lab')).to.equal('lab-pve-cslb-operator');
     expect(await name('pve-cslb-operator')).to.equal('pve-cslb-operator');
@@ -51,14 +51,14 @@ describe('the names in the operator chart', () => {
     });
   }
 
-  it('are those of Services as well where the release has dots', async () => {
+  it('are valid Service names even if the release name has dots', async () => {
     const objects = await renderChart({ chart: CHART, release: 'lab.v1.5', values: EVERYTHING_ON });
     const service = objects.find(({ kind }) => kind === 'Service');
     expect(service?.metadata.name).to.equal('lab-v1-5-pve-cslb-operator-metrics');
     expect(service?.metadata.labels).to.include({ 'app.kubernetes.io/instance': 'lab.v1.5' });
   });
 
-  it('are texts, also where YAML would read a number, a switch or nothing', async () => {
+  it('are strings, even if YAML would read a number, a boolean or null', async () => {
     const { code, stdout, stderr } = await helmTemplate({
       chart: CHART,
       release: '1.5',
@@ -113,7 +113,7 @@ describe('the labels in the operator chart', () => {
     }
   });
 
-  it('are texts, whatever comes of their templates', async () => {
+  it('are strings, whatever their templates render', async () => {
     const values = {
       commonLabels: { revision: '0{{ .Release.Revision }}' },
       podAnnotations: { says: `{{ "it's: \\"so\\"" }}` },
@@ -125,7 +125,7 @@ describe('the labels in the operator chart', () => {
     expect(await kubeconformProblems(stdout)).to.deep.equal([]);
   });
 
-  it('that select pods are two, and no value but the names changes them', async () => {
+  it('include two selector labels, which depend only on the names', async () => {
     const values = {
       commonLabels: { 'app.kubernetes.io/name': 'other', 'app.kubernetes.io/instance': 'other', team: 'x' },
       podLabels: { 'app.kubernetes.io/name': 'other' },

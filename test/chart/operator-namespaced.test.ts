@@ -62,7 +62,7 @@ describe('the operator, installed for one namespace of two,', () => {
     expect([...resources]).to.deep.equal([]);
   });
 
-  it('is refused nothing', () => {
+  it('is denied no request', () => {
     const requests = lab.controlPlane.requestsOf(ACCOUNT);
     expect(requests.filter(({ code }) => code === 200).length).to.be.greaterThan(10);
     expect(requests.filter(({ code }) => code === 401 || code === 403)).to.deep.equal([]);
@@ -104,7 +104,7 @@ describe('the operator, installed for one namespace of two,', () => {
     expect(bound).to.have.members(['RoleBinding in team-a: Role', `RoleBinding in ${SYSTEM}: Role`]);
   });
 
-  it('may read the Secret and the ConfigMap that it was told of, and nothing in the other namespace', async () => {
+  it('may read the configured Secret and ConfigMap, and nothing in the other namespace', async () => {
     const rights: readonly (readonly [namespace: string, right: string, isAllowed: boolean])[] = [
       ['team-a', 'get secrets lab-pve', true],
       ['team-a', 'get configmaps lab-ca', true],

@@ -14,7 +14,7 @@ interface Peer {
 const port = (number: number | string, protocol = 'TCP') => ({ port: number, protocol });
 
 describe('the NetworkPolicy of the operator chart', () => {
-  it('is for the pods of the operator, both ways', async () => {
+  it("covers ingress and egress of the operator's pods", async () => {
     const { objects, spec } = await renderOperator({ values: { networkPolicy: { enabled: true } } });
     const policy = objectOf(objects, 'NetworkPolicy');
     expect(policy.spec).to.deep.equal({
@@ -29,7 +29,7 @@ describe('the NetworkPolicy of the operator chart', () => {
     });
   });
 
-  it('says where and who, as the values do', async () => {
+  it('allows the configured peers', async () => {
     const policy = objectOf(await renderChart({ chart: CHART, files: LOCKED_DOWN }), 'NetworkPolicy');
     const namespace = (name: string) => [
       { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } } },
@@ -49,7 +49,7 @@ describe('the NetworkPolicy of the operator chart', () => {
     });
   });
 
-  it('lets the pod of helm test at the metrics, whoever else may read them', async () => {
+  it('always lets the helm test pod read the metrics', async () => {
     const metrics = { from: [{ podSelector: { matchLabels: { app: 'prometheus' } } }] };
     const values = { networkPolicy: { enabled: true, metrics } };
     const objects = await renderChart({ chart: CHART, values });
@@ -61,7 +61,7 @@ describe('the NetworkPolicy of the operator chart', () => {
     expect(objectOf(objects, 'Pod').metadata.labels).to.include(second?.podSelector.matchLabels);
   });
 
-  it('lets nobody at metrics that are off', async () => {
+  it('allows no access to disabled metrics', async () => {
     const values = { networkPolicy: { enabled: true }, metrics: { enabled: false } };
     const policy = objectOf(await renderChart({ chart: CHART, values }), 'NetworkPolicy');
     expect(policy.spec).to.deep.include({ ingress: [{ ports: [port('health')] }] });
@@ -85,7 +85,7 @@ describe('the Service of the operator chart', () => {
     expect(service.metadata.annotations).to.deep.equal({ c: 'd' });
   });
 
-  it('is not there without metrics, or where it is not wanted', async () => {
+  it('is not there without metrics, or if it is not wanted', async () => {
     for (const metrics of [{ enabled: false }, { service: { enabled: false } }]) {
       const kinds = (await renderChart({ chart: CHART, values: { metrics } })).map(({ kind }) => kind);
       expect(kinds).not.to.include('Service');
@@ -108,7 +108,7 @@ describe('the PodDisruptionBudget of the operator chart', () => {
     expect(await budget({})).to.deep.equal({ maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow' });
   });
 
-  it('says what the values say', async () => {
+  it('follows the values', async () => {
     expect(
       await budget({ minAvailable: '50%', unhealthyPodEvictionPolicy: 'IfHealthyBudget' }),
     ).to.deep.equal({
@@ -120,7 +120,7 @@ describe('the PodDisruptionBudget of the operator chart', () => {
     expect(await budget({ minAvailable: null, maxUnavailable: null })).to.include({ maxUnavailable: 1 });
   });
 
-  it('is not there where it is not wanted', async () => {
+  it('is not there if it is not wanted', async () => {
     const kinds = (await renderChart({ chart: CHART })).map(({ kind }) => kind);
     expect(kinds).not.to.include('PodDisruptionBudget');
     expect(kinds).not.to.include('NetworkPolicy');

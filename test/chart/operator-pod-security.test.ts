@@ -34,14 +34,14 @@ describe('a namespace with the Pod Security Standard restricted', () => {
     };
   }
 
-  it('takes the pods of the operator chart, and that of its test', async () => {
+  it("admits the operator chart's pods, including its test pod", async () => {
     const { operator, test } = await render();
     for (const pod of [operator, test]) {
       await kubectl(['create', '--dry-run=server', '--filename', '-'], JSON.stringify(pod));
     }
   });
 
-  it('takes none that the values have loosened', async () => {
+  it('rejects pods whose security the values have loosened', async () => {
     const { operator } = await render({ securityContext: { allowPrivilegeEscalation: true } });
     const { code, stderr } = await (await sharedControlPlane()).kubectl(
       ['create', '--dry-run=server', '--filename', '-'],

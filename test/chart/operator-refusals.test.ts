@@ -188,14 +188,14 @@ const MISFITS: readonly Refused[] = [
   },
 ];
 
-describe('values that the operator chart refuses', () => {
+describe('values that the operator chart rejects', () => {
   for (const { what, values, because } of [...CONTRADICTIONS, ...MISFITS]) {
     it(what, async () => {
       expect(await refusal({ chart: CHART, values })).to.include(because);
     });
   }
 
-  it('are, of the times of leader election, those that the operator refuses', async () => {
+  it('include the leader election timings that the operator rejects', async () => {
     const timings = [
       ['15s', '10s', '2s'],
       ['1m', '45s', '1s500ms'],
@@ -213,7 +213,7 @@ describe('values that the operator chart refuses', () => {
     }
   });
 
-  it('are never those of other charts under global', async () => {
+  it("never include other charts' values under global", async () => {
     const { code, stderr } = await helmTemplate({ chart: CHART, values: { global: { theirs: { a: 1 } } } });
     expect(code, stderr).to.equal(0);
   });

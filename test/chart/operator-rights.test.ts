@@ -68,7 +68,7 @@ async function bound(values: object): Promise<ReadonlyMap<string, readonly Rule[
   return rights;
 }
 
-describe('the rights that the operator chart gives the operator', () => {
+describe('the permissions that the operator chart gives the operator', () => {
   const LEADS = `${NAMESPACE}/pve-cslb-operator:leader-election`;
 
   it('are those it needs, in every namespace, and those on its Lease', async () => {
@@ -86,7 +86,7 @@ describe('the rights that the operator chart gives the operator', () => {
     ]);
   });
 
-  it('are those in the watched namespaces and nowhere else, where they are named', async () => {
+  it('are those in the watched namespaces and nowhere else, if they are named', async () => {
     const rights = await bound({ watchNamespaces: ['one', 'two'] });
     expect([...rights.keys()]).to.have.members([
       'one/pve-cslb-system:pve-cslb-operator',
@@ -98,7 +98,7 @@ describe('the rights that the operator chart gives the operator', () => {
     }
   });
 
-  it('are limited to Secrets and ConfigMaps by name where the values name them', async () => {
+  it('are limited to Secrets and ConfigMaps by name if the values name them', async () => {
     const rights = await bound({ rbac: { secretNames: ['lab-pve'], configMapNames: ['lab-ca'] } });
     const rules = rights.get('/pve-cslb-system:pve-cslb-operator');
     expect(rules).to.deep.include({ ...RULES[5], resourceNames: ['lab-pve'] });
@@ -122,13 +122,13 @@ describe('the rights that the operator chart gives the operator', () => {
     }
   });
 
-  it('are none on Leases without leader election', async () => {
+  it('exclude Leases without leader election', async () => {
     expect([...(await bound({ leaderElection: { enabled: false } })).keys()]).to.deep.equal([
       '/pve-cslb-system:pve-cslb-operator',
     ]);
   });
 
-  it('are left to somebody else where that is wanted', async () => {
+  it('can be managed outside the chart', async () => {
     const objects = await renderChart({ chart: CHART, values: { rbac: { create: false } } });
     expect(objects.filter(({ apiVersion }) => apiVersion.startsWith('rbac.'))).to.deep.equal([]);
   });
@@ -143,7 +143,7 @@ describe('the rights that the operator chart gives the operator', () => {
   });
 });
 
-describe('the rights that the operator chart gives people', () => {
+describe('the permissions that the operator chart gives users', () => {
   const AGGREGATE = 'rbac.authorization.k8s.io/aggregate-to-';
 
   async function roles(aggregate: object) {
@@ -194,7 +194,7 @@ describe('the rights that the operator chart gives people', () => {
     }
   });
 
-  it('can be kept from each of them', async () => {
+  it('can be disabled for each role', async () => {
     expect(await roles({ view: false, edit: false, admin: false })).to.deep.equal({});
     expect((await roles({ edit: false })).editor?.to).to.deep.equal(['admin']);
     expect((await roles({ edit: false })).viewer?.to).to.deep.equal(['view', 'admin']);

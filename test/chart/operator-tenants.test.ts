@@ -32,7 +32,7 @@ const MANY = 2 * WORKERS;
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 /** Whoever may create a PveCluster, as with the role `edit`, can point the operator at anything. */
-describe('a tenant whose objects are hostile harms nobody else:', () => {
+describe('a tenant with hostile objects harms no other tenant:', () => {
   let lab: ChartLab;
   let operator: DeployedOperator;
   const servers: LoopbackServer[] = [];
@@ -104,7 +104,7 @@ describe('a tenant whose objects are hostile harms nobody else:', () => {
     expect(await operator.probe('livenessProbe')).to.equal(200);
   }
 
-  it('its answers unpack to more than the memory', async () => {
+  it('its responses decompress to more than the available memory', async () => {
     const server = await serve((_, response) => {
       response.writeHead(200, { 'Content-Encoding': 'gzip', 'Content-Type': 'application/json' });
       response.end(BOMB);
@@ -124,7 +124,7 @@ describe('a tenant whose objects are hostile harms nobody else:', () => {
     await expectNeighbourIsServed();
   });
 
-  it('its endpoints accept connections and never answer', async () => {
+  it('its endpoints accept connections and never respond', async () => {
     const server = await serve(() => undefined);
     const namespace = await newNamespace('hostile');
     await addClusters(namespace, MANY, server, { requestTimeout: '5m' });
@@ -136,7 +136,7 @@ describe('a tenant whose objects are hostile harms nobody else:', () => {
     for (let neighbours = 0; neighbours < 3; neighbours += 1) await expectNeighbourIsServed();
   });
 
-  it('its cluster answers the probes and nothing else', async () => {
+  it('its cluster responds to the probes and nothing else', async () => {
     const namespace = await newNamespace('hostile');
     const pve = await lab.simulate(skewedCluster(namespace));
     const path = '^/cluster/(tasks|options|replication|ha)';
@@ -156,7 +156,7 @@ describe('a tenant whose objects are hostile harms nobody else:', () => {
     await expectNeighbourIsServed();
   });
 
-  it('its CA is a megabyte that begins a certificate again and again', async () => {
+  it('its CA is a megabyte of repeated certificate headers', async () => {
     const server = await serve(() => undefined);
     const caCertificate = '-----BEGIN CERTIFICATE-----'.repeat(37_000);
     const namespace = await newNamespace('hostile');

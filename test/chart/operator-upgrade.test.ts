@@ -54,7 +54,7 @@ describe('a release of the operator, from packaged charts', () => {
       .and.to.include('ensure CRDs are installed');
   });
 
-  it('begins without the field, and with a release of policies', async () => {
+  it('starts without the field, and with a release of policies', async () => {
     expect(await image()).to.match(/:0\.0\.1$/);
     const { code, stderr } = await apply(policy('new'));
     expect(code).to.equal(1);
@@ -71,7 +71,7 @@ describe('a release of the operator, from packaged charts', () => {
     expect(await image()).not.to.match(/:0\.0\.1$/);
   });
 
-  it('is rolled back, and forth again, with every policy in place', async () => {
+  it('is rolled back and upgraded again, with every policy in place', async () => {
     await helm('rollback', OPERATOR, '1');
     await waitFor(
       'the field is not served any more',
@@ -101,7 +101,7 @@ describe('a release of the operator, from packaged charts', () => {
     expect(await field(`${POLICIES}/old`, '.metadata.uid')).to.equal(uid);
   });
 
-  it('takes everything along when it is uninstalled without crds.keep', async () => {
+  it('removes everything when it is uninstalled without crds.keep', async () => {
     await helm('upgrade', OPERATOR, current, '--set', 'crds.keep=false');
     await helm('uninstall', OPERATOR);
     await waitFor('nothing is left', remains, (objects) => objects.length === 0);

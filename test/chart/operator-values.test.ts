@@ -93,7 +93,7 @@ describe('null among the values of the operator chart', () => {
     ({ values }) => values,
   );
 
-  it('takes away any list or map, and what is left is what Kubernetes takes', async () => {
+  it('removes any list or map, and still renders valid objects', async () => {
     const lists = documented.filter(({ default: value }) => typeof value === 'object');
     expect(lists.length).to.be.greaterThan(40);
     // Ports of a NetworkPolicy are needed.
@@ -104,7 +104,7 @@ describe('null among the values of the operator chart', () => {
     expect(await kubeconformProblems(stdout)).to.deep.equal([]);
   });
 
-  it('is refused for a number, a word, a switch, and the ports of a NetworkPolicy', async () => {
+  it('is rejected for a number, a string, a boolean, and the ports of a NetworkPolicy', async () => {
     const needed = documented.filter(
       ({ key, default: value }) => (typeof value !== 'object' && value !== '') || key.endsWith('.ports'),
     );
@@ -129,7 +129,7 @@ describe('null among the values of the operator chart', () => {
     expect(refused).to.have.members(keys);
   });
 
-  it('is refused, with a sentence, for whole sections', async () => {
+  it('is rejected, with a sentence, for whole sections', async () => {
     for (const section of sectionsOf(documented)) {
       const said = await refusal({ chart: 'pve-cslb-operator', values: withNull(section) });
       expect(said, section).to.include(
@@ -154,7 +154,7 @@ function isObject(value: unknown): value is object {
 }
 
 describe('the schema of the values of the operator chart', () => {
-  it('refuses unknown keys everywhere but in what is handed on to Kubernetes', () => {
+  it('rejects unknown keys, except in values that are passed to Kubernetes', () => {
     const open = [...walk(SCHEMA, [])]
       .filter(([, schema]) => isOpen(schema))
       .map(([path]) => inOnePlace(path));

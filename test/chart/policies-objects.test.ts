@@ -50,7 +50,7 @@ function decoded({ data }: RenderedObject): object {
 }
 
 describe('the chart of clusters and policies', () => {
-  it('is of one version with the chart of the operator', () => {
+  it('has the same version as the operator chart', () => {
     const { name, description, keywords, annotations, ...shared } = metadata('pve-cslb-operator');
     expect(metadata(CHART)).to.deep.include(shared);
     expect(metadata(CHART).name).to.equal(CHART);
@@ -105,13 +105,13 @@ describe('the chart of clusters and policies', () => {
     expect(decoded(only(objects, 'Secret'))).to.deep.include({ 'ca.crt': PEM, fingerprints: 'AB:CD\nEF:01' });
   });
 
-  it('puts a login there, and leaves the binding out where it is told to', async () => {
+  it('puts a login into the Secret, and omits the binding on request', async () => {
     const credentials = { username: 'a@pve', password: 'p: "ä" {{ x }}', bindEndpoints: false };
     const secret = only(await cluster({ credentials }), 'Secret');
     expect(decoded(secret)).to.deep.equal({ username: credentials.username, password: credentials.password });
   });
 
-  it('makes no Secret where there is one', async () => {
+  it('creates no Secret if an existing one is named', async () => {
     const objects = await cluster({});
     expect(objects.map(({ kind }) => kind)).to.deep.equal(['PveCluster']);
     expect(only(objects, 'PveCluster').spec).to.deep.include({ credentialsSecretRef: { name: 'theirs' } });

@@ -135,7 +135,7 @@ const UNKNOWN: readonly Refused[] = [
   },
 ];
 
-describe('values that the chart of clusters and policies refuses', () => {
+describe('values that the chart of clusters and policies rejects', () => {
   for (const { what, values, because } of [...CONTRADICTIONS, ...UNKNOWN]) {
     it(what, async () => {
       expect(await refusal({ chart: CHART, values })).to.include(because);

@@ -61,7 +61,7 @@ describe('a release of clusters and policies', () => {
     expect(stderr).to.include('spec.tolerance').and.to.include("must be a percentage from '0%' to '100%'");
   });
 
-  it('can be upgraded after somebody has suspended a policy, as the values say', async () => {
+  it('can be upgraded after a user has suspended a policy, as the values say', async () => {
     const clusters = { lab: { credentials: { existingSecret: 'theirs' }, spec: SPEC } };
     const values = (suspend: boolean, tolerance: string) => ({
       clusters,

@@ -30,7 +30,7 @@ for (const chart of [OPERATOR, 'pve-cslb-policies']) {
       });
     }
 
-    it('refuses others', async () => {
+    it('rejects others', async () => {
       const values = new Map([...recorded, ['nonsense', { nonsense: true }]]);
       const { stderr } = await renderTogether(chart, values);
       expect(stderr).to.match(/^nonsense:\n.*additional properties 'nonsense' not allowed/m);

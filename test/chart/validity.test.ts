@@ -14,7 +14,7 @@ spec:
   template: {metadata: {labels: {a: b}}, spec: {containers: [{name: c, image: d${container}}]}}
 `;
 
-  it('finds nothing wrong with what is right', async () => {
+  it('accepts valid objects', async () => {
     expect(await kubeconformProblems(deployment(''))).to.deep.equal([]);
   });
 

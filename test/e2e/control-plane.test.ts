@@ -26,7 +26,7 @@ describe('the control plane of the end-to-end tests', () => {
     expect(stdout.split('\n')).to.include.members([`namespace/${one}`, `namespace/${other}`]);
   });
 
-  it('speaks for a ServiceAccount with no more rights than that account has', async () => {
+  it("acts as a ServiceAccount with only that account's permissions", async () => {
     const namespace = await createTestNamespace('account');
     await controlPlane.kubectl(['create', 'serviceaccount', 'reader', '--namespace', namespace]);
     const kubeconfig = await controlPlane.kubeconfigFor({ serviceAccount: { namespace, name: 'reader' } });

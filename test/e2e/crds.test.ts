@@ -41,7 +41,7 @@ describe('the CRDs on an API server', () => {
     await run(['apply', ...options], JSON.stringify(manifest));
   }
 
-  describe('judge a manifest as offline validation does:', () => {
+  describe('agree with offline validation:', () => {
     /** Nothing when the manifest is accepted. */
     async function refusalOf(manifest: string): Promise<string> {
       const { apiVersion, kind } = parse(manifest);
@@ -86,7 +86,7 @@ describe('the CRDs on an API server', () => {
     expect(offline).to.have.nested.property('object.spec').that.deep.equals(JSON.parse(stdout).spec);
   });
 
-  it('refuse another cluster for an existing policy, and take other changes', async () => {
+  it('reject another cluster for an existing policy, and take other changes', async () => {
     const metadata = { name: 'immutable' };
     await run(['apply', '--filename=-'], policyManifest({}, metadata));
     await run(['apply', '--filename=-'], policyManifest({ tolerance: '30%' }, metadata));
@@ -97,7 +97,7 @@ describe('the CRDs on an API server', () => {
     expect(stderr).to.include('cannot be changed; for another cluster create another BalancePolicy');
   });
 
-  it('let two tools keep a rule of a policy each', async () => {
+  it('let two tools each own one rule of a policy', async () => {
     const metadata = { name: 'shared' };
     const rule = (name: string) => ({ name, type: 'Pin', guests: { tags: [name] }, nodes: ['pve1'] });
     for (const name of ['db', 'web']) {
@@ -108,7 +108,7 @@ describe('the CRDs on an API server', () => {
     expect(JSON.parse(await run(rules))).to.deep.equal([rule('db'), rule('web')]);
   });
 
-  it('refuse half of the weights alike in a new policy and in one that had none', async () => {
+  it('reject incomplete weights, both on create and on update', async () => {
     const half = policyManifest({ weights: { cpu: 1 } }, { name: 'weights' });
     const created = await kubectl(['apply', '--filename=-'], half);
     await run(['apply', '--filename=-'], policyManifest({}, { name: 'weights' }));
@@ -171,7 +171,7 @@ describe('the CRDs on an API server', () => {
     expect(category).to.include('balancepolicy.pve-cslb.io/columns');
   });
 
-  it('take no status from a manifest, and say in it that nobody has seen the object yet', async () => {
+  it("ignore a manifest's status, and mark the object as not yet observed", async () => {
     const manifest = { ...JSON.parse(policyManifest({}, { name: 'no-status' })), status: { inFlight: 3 } };
     await run(['apply', '--filename=-'], JSON.stringify(manifest));
     expect(await run(['get', 'bpol', 'no-status', '--output=jsonpath={.status}'])).to.equal(
@@ -179,7 +179,7 @@ describe('the CRDs on an API server', () => {
     );
   });
 
-  it('refuse more companions than a policy has room for', async () => {
+  it('reject more companions than a policy has room for', async () => {
     await run(['apply', '--filename=-'], policyManifest({}, { name: 'groups' }));
     const group = (vmid: number, size: number) => ({
       ...{ vmid, type: 'qemu', name: 'a', source: 'pve1', target: 'pve2', memory: '1Gi', reason: '' },

@@ -16,7 +16,7 @@ async function emptyNamespace({ controlPlane, kubectl }: Lab, namespace: string)
   await kubectl(['delete', kinds, '--all', '--wait=false', `--namespace=${namespace}`]);
 }
 
-describe('a namespace with a NodeMaintenance, when the operator has rights in it only', () => {
+describe('a namespace with a NodeMaintenance, when the operator has permissions in it only', () => {
   it('does not hang when it is deleted during a reboot, and the guests start again', async () => {
     const lab = await openLab('deleted', { tenants: 1, losesRights: true });
     try {

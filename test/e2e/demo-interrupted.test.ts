@@ -30,7 +30,7 @@ function startDemo(): RunningDemo {
 
 // In a file of its own, so that it runs beside the whole course, which takes minutes.
 describe('npm run demo, interrupted or mistyped,', () => {
-  it('gives the operator no right that it does not need, and leaves nothing behind at Ctrl-C', async () => {
+  it('gives the operator no permission that it does not need, and leaves nothing behind at Ctrl-C', async () => {
     const kubectl = join(await ensureControlPlane(process.env), 'kubectl');
     const demo = startDemo();
     // And its output is complete.
@@ -84,7 +84,7 @@ describe('npm run demo, interrupted or mistyped,', () => {
     expect(demo.output()).to.match(/Stopped by SIGINT\.\n$/);
   });
 
-  it('says how it is called when it is called in another way', async () => {
+  it('prints its usage for invalid arguments', async () => {
     const result = await runCommand(process.execPath, [DEMO, '--kep'], process.env);
     expect(result.code).to.equal(2);
     expect(result.stderr).to.include("'--kep'").and.to.include('Usage: npm run demo');

@@ -10,7 +10,7 @@ describe('npm run demo, to its end,', function () {
   // Most of it is the maintenance.
   this.timeout(900_000);
 
-  it('balances the cluster and reboots nodes before the eyes of somebody without a terminal', async () => {
+  it('balances the cluster and reboots nodes, with readable output outside a terminal', async () => {
     const child = spawn('npm', ['run', 'demo', '--', '--maintenance'], {
       cwd: ROOT,
       stdio: ['ignore', 'pipe', 'inherit'],

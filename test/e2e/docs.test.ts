@@ -67,7 +67,7 @@ describe('the examples of the documentation, on an API server', () => {
     ]);
   });
 
-  it('can be put into a policy by the command of docs/guides/policy.md, where they show only a change', async () => {
+  it('can be put into a policy by the command of docs/guides/policy.md, if they show only a change', async () => {
     const page = readFileSync(new URL('../../docs/guides/policy.md', import.meta.url), 'utf8');
     const [, command = ''] = /^kubectl (patch .*) change\.yaml$/m.exec(page) ?? [];
     const [whole, ...others] = DOCUMENTED_MANIFESTS.filter(

@@ -29,7 +29,7 @@ const OPERATOR = 'pve-cslb-operator by Apply of /status: status';
 for (const tool of [FLUX, ARGO_CD]) {
   const { fieldManager, takesOverFromKubectl } = tool;
 
-  describe(`a policy that ${fieldManager} keeps as Git says`, () => {
+  describe(`a policy that ${fieldManager} syncs from Git`, () => {
     let lab: Lab;
     let manager: GitOpsManager;
 
@@ -53,7 +53,7 @@ for (const tool of [FLUX, ARGO_CD]) {
 
     // The tools apply alike, so one of them is enough here.
     if (tool === FLUX) {
-      it('migrates while it is applied again and again, changed each time', async () => {
+      it('migrates while it is applied repeatedly, changed each time', async () => {
         const cluster = await lab.addCluster('busy', skewedCluster('busy', { migrationBandwidth: '64Mi' }));
         await manager.apply(manifest('busy'));
         for (let revision = 1; revision <= APPLIES; revision += 1) {
@@ -138,7 +138,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       expect(stored.metadata).to.not.have.any.keys('annotations', 'labels', 'finalizers');
     });
 
-    it('is put right after somebody edited it, and the operator follows both', async () => {
+    it('is reverted after a manual edit, and the operator follows both changes', async () => {
       await lab.addCluster('drift', skewedCluster('drift'));
       const wanted = manifest('drift', { mode: 'DryRun', tolerance: '20%' });
       await manager.apply(wanted);
@@ -164,7 +164,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       expect(await holdersOfPolicy('drift')).to.deep.equal([`${fieldManager} by Apply: spec`, OPERATOR]);
     });
 
-    it(`has a field that is not in Git ${takesOverFromKubectl ? 'reset' : 'left'} when somebody set it`, async () => {
+    it(`has a field that is not in Git ${takesOverFromKubectl ? 'reset' : 'left'} when a user set it`, async () => {
       const wanted = manifest('extra', { suspend: true });
       await manager.apply(wanted);
       await lab.kubectl(['patch', 'bpol/extra', '--type=merge', '--patch={"spec":{"maxMigrations":1}}']);
@@ -172,7 +172,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       expect(object.spec).to.include({ maxMigrations: takesOverFromKubectl ? 5 : 1 });
     });
 
-    it('acts on annotations of people, whatever becomes of them, and the operator adds none', async () => {
+    it('acts on annotations of users, whatever becomes of them, and the operator adds none', async () => {
       const cluster = await lab.addCluster('asked', skewedCluster('asked'));
       const wanted = manifest('asked', { mode: 'Approve' }, { annotations: { team: 'platform' } });
       await manager.apply(wanted);
@@ -238,7 +238,7 @@ describe('a policy that is pruned', () => {
     return { cluster, wanted, policy };
   }
 
-  it('is gone at once, and its migration runs to its end', async () => {
+  it('is gone immediately, and its migration runs to its end', async () => {
     const { cluster } = await startMigration('gone');
     // kubectl waits until it is gone, which a finalizer would keep from happening.
     await lab.kubectl(['delete', 'bpol/gone', '--timeout=60s']);
@@ -255,7 +255,7 @@ describe('a policy that is pruned', () => {
     expect(cluster.otherWrites()).to.deep.equal([]);
   });
 
-  it('and comes back under the same name takes its migration up again, and starts none twice', async () => {
+  it('and recreated under the same name resumes tracking its migration, and starts none twice', async () => {
     const { cluster, wanted, policy: before } = await startMigration('back');
     await lab.kubectl(['delete', 'bpol/back', '--timeout=60s']);
     await manager.apply(wanted);

@@ -98,7 +98,7 @@ describe('Argo CD shows no difference after an apply of', function () {
     });
   }
 
-  it('nothing that somebody changed meanwhile', async () => {
+  it('nothing that a user changed meanwhile', async () => {
     const index = applied.findIndex(({ object }) => object.kind === 'BalancePolicy');
     const object = applied[index]?.object;
     const found = live[index];

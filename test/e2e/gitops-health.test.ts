@@ -43,7 +43,7 @@ async function judge(object: StoredPolicy | StoredCluster | StoredMaintenance): 
   return [kstatus(object), status, fluxJudgement(object, EXPRESSIONS[object.kind])];
 }
 
-describe('who judges our objects by their status', () => {
+describe('a GitOps health check', () => {
   let lab: Lab;
   let calm: LabCluster;
   let moving: LabCluster;
@@ -67,13 +67,13 @@ describe('who judges our objects by their status', () => {
   const clusterThat = (name: string, ready: string) =>
     lab.clusterWhen(name, `is ${ready}`, (cluster) => stateOf(cluster, 'Ready') === ready);
 
-  it('sees that no operator has looked at them yet', async () => {
+  it('sees that no operator has reconciled them yet', async () => {
     expect(await judge(await lab.policy('dry'))).to.deep.equal(UNSEEN);
     expect(await judge(await lab.clusterWhen('calm', 'is there', () => true))).to.deep.equal(UNSEEN);
     lab.startOperator();
   });
 
-  it('sees that a cluster is in order', async () => {
+  it('sees that a cluster is healthy', async () => {
     expect(await judge(await clusterThat('calm', 'True Succeeded'))).to.deep.equal(IN_ORDER);
   });
 
@@ -94,14 +94,14 @@ describe('who judges our objects by their status', () => {
   ];
 
   for (const [index, [what, ready, spec, judgements = IN_ORDER]] of good.entries()) {
-    it(`sees that a policy is in order when it is ${what}`, async () => {
+    it(`sees that a policy is healthy when it is ${what}`, async () => {
       const name = `good-${index}`;
       await addPolicy(name, { cluster: 'calm', ...spec });
       expect(await judge(await policyThat(name, ready))).to.deep.equal(judgements);
     });
   }
 
-  it('sees that a policy is in order while it migrates, and not while a change waits for that', async () => {
+  it('sees that a policy is healthy while it migrates, and not while a change waits for that', async () => {
     await addPolicy('moving', { interval: '1h' });
     const migrating = await lab.policyWhen(
       'moving',
@@ -124,7 +124,7 @@ describe('who judges our objects by their status', () => {
     expect(await judge(waiting)).to.deep.equal(UNSEEN);
   });
 
-  it('sees that a policy is in order when the migration is over', async () => {
+  it('sees that a policy is healthy when the migration is over', async () => {
     moving.clock.leap(3_660_000);
     // Which of two policies of one age has the cluster is chance, so `Ready` may have another reason.
     const balanced = await lab.policyWhen(
@@ -174,12 +174,12 @@ describe('who judges our objects by their status', () => {
     });
   }
 
-  it('sees that a person must act on a policy', async () => {
+  it('sees that a user must act on a policy', async () => {
     await addPolicy('astray', { cluster: 'nowhere' });
     expect(await judge(await policyThat('astray', 'False ClusterNotFound'))).to.deep.equal(STALLED);
   });
 
-  it('sees that a person must act on a cluster', async () => {
+  it('sees that a user must act on a cluster', async () => {
     const { proxy } = calm;
     const tls = { caRef: { kind: 'ConfigMap', name: 'calm-ca' } };
     const spec = { endpoints: [proxy.url], tls, probeInterval: '10s' };
@@ -203,7 +203,7 @@ describe('who judges our objects by their status', () => {
     }
   });
 
-  it('sees that objects are being deleted, where a finalizer of somebody keeps them', async () => {
+  it('sees that objects are being deleted while a foreign finalizer keeps them', async () => {
     const finalizers = ['example.com/wait'];
     await addPolicy('going', { cluster: 'calm', mode: 'DryRun' }, { finalizers });
     await policyThat('going', 'True DryRun');
@@ -227,7 +227,7 @@ describe('who judges our objects by their status', () => {
     await lab.patch(PVE_CLUSTERS, 'lacking', { metadata: { finalizers: null } });
   });
 
-  it('sees that a cluster is out of order for a while, and its policies with it', async () => {
+  it('sees that a cluster is unhealthy for a while, and its policies with it', async () => {
     calm.simulator.control.setQuorate(false);
     expect(await judge(await clusterThat('calm', 'False NotQuorate'))).to.deep.equal(RETRIED);
     expect(await judge(await policyThat('dry', 'False ClusterNotReady'))).to.deep.equal(RETRIED);

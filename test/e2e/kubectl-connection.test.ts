@@ -197,7 +197,7 @@ describe('kubectl cslb, with the kubeconfigs of kubectl,', () => {
     return hello === 'hello' ? { plugin: [hello, JSON.parse(rest.join(' '))] } : { authorization, ...others };
   }
 
-  it('shows itself to the same server as the same person', async () => {
+  it('connects to the same server as the same user', async () => {
     const kubectl = join(await ensureControlPlane(process.env), 'kubectl');
     for (const [index, { what, files, env = {}, sees }] of cases().entries()) {
       const [theirs = '', ours = ''] = ['kubectl', 'cslb'].map((program) => {

@@ -18,7 +18,7 @@ import { waitFor } from '../support/processes/wait-for.ts';
 
 const PRINTED_COMMAND = /kubectl (?:cslb|get|annotate) [^\n]*/g;
 
-describe('kubectl cslb, with an operator at work,', () => {
+describe('kubectl cslb, with an operator running,', () => {
   let lab: Lab;
   let operator: OperatorProcess;
   const shells = new Map<Person, PluginShell>();
@@ -65,7 +65,7 @@ describe('kubectl cslb, with an operator at work,', () => {
     await lab.close();
   });
 
-  it('lets whoever may view look at everything, and change nothing', async () => {
+  it('lets a viewer read everything and change nothing', async () => {
     const status = await answer('viewer', 'status');
     expect(status).to.include('pve1  Source');
     expect(status.match(PRINTED_COMMAND)).to.deep.equal([
@@ -85,7 +85,7 @@ describe('kubectl cslb, with an operator at work,', () => {
     expect((await lab.policy('lab')).metadata.generation).to.equal(1);
   });
 
-  it('knows from GuestReports why each guest stays; they are stored anew only when something changes', async () => {
+  it('reads why each guest stays from GuestReports, which are rewritten only on changes', async () => {
     const get = (output: string) => lab.kubectl(['get', 'guestreports', `--output=${output}`]);
     const reports = await waitFor(
       'there is a report',
@@ -116,7 +116,7 @@ describe('kubectl cslb, with an operator at work,', () => {
     expect(await get('jsonpath={.items[*].metadata.resourceVersion}')).to.equal(metadata.resourceVersion);
   });
 
-  it('lets nobody but the operator write GuestReports', async () => {
+  it('lets only the operator write GuestReports', async () => {
     const { controlPlane, namespace } = lab;
     const may = (name: Person, verb: string) =>
       isAllowed(controlPlane, { namespace, name }, `${verb} guestreports.pve-cslb.io`, namespace);
@@ -126,7 +126,7 @@ describe('kubectl cslb, with an operator at work,', () => {
     }
   });
 
-  it('tells a stranger in one sentence that they may not look', async () => {
+  it('gives an unauthorized user a one-sentence error', async () => {
     for (const words of ['status', 'plan', 'why 101', 'history', 'undo 101', 'run', 'stop --all']) {
       const { code, stdout, stderr } = await as('stranger', words);
       expect({ code, stdout }, words).to.deep.equal({ code: 2, stdout: '' });
@@ -134,7 +134,7 @@ describe('kubectl cslb, with an operator at work,', () => {
     }
   });
 
-  it('lets whoever may edit approve a plan with the command that is printed, and see what came of it', async () => {
+  it('lets an editor approve a plan with the printed command, and see the outcome', async () => {
     const approved = await paste('editor', await answer('editor', 'plan'));
     expect(approved).to.include('Approved plan');
     await lab.policyWhen('lab', 'has migrated', ({ status }) => status?.history?.length === 1);
@@ -147,7 +147,7 @@ describe('kubectl cslb, with an operator at work,', () => {
     expect(await answer('editor', 'resume')).to.include('no longer suspended');
   });
 
-  it('stops everything within reach, and lists what goes on', async () => {
+  it('suspends everything that the user may change, and lists what still runs', async () => {
     await lab.addCluster('slow', skewedCluster('slow', { migrationBandwidth: '2Mi' }));
     await lab.addPolicy('slow');
     await lab.policyWhen('slow', 'migrates', ({ status }) => status?.migrations?.[0]?.state === 'Running');

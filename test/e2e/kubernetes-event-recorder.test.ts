@@ -55,7 +55,7 @@ describe('the event recorder, on a real API server', () => {
     return result.stdout;
   }
 
-  it('shows events where people look for them, with their count', async () => {
+  it('shows events where users look for them, with their count', async () => {
     recorder.record(widget, failed);
     await recorder.stop(10_000);
     const second = createEventRecorder({
@@ -92,7 +92,7 @@ describe('the event recorder, on a real API server', () => {
     expect(described.match(/Step \d+\./g)).to.deep.equal(steps);
   });
 
-  it('stores the longest message and name there may be', async () => {
+  it('stores a message and a name of maximum length', async () => {
     const object = newWidget(`a${'n'.repeat(252)}`);
     const longest = await connection.client.create(
       WIDGET,
@@ -105,7 +105,7 @@ describe('the event recorder, on a real API server', () => {
     expect(await kubectl('get', 'events', '--output', 'jsonpath={.items[0].message}')).to.match(/^ü{510}…$/);
   });
 
-  it('drops the events of an object whose namespace takes none, with a log line', async () => {
+  it('drops and logs the events that a namespace rejects', async () => {
     const elsewhere = { ...widget, metadata: { ...widget.metadata, namespace: 'does-not-exist' } };
     recorder.record(elsewhere, failed);
     await recorder.stop(10_000);

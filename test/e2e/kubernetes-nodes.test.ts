@@ -149,7 +149,7 @@ describe('the operator that may evict pods', () => {
     await kubeConfig.close();
   });
 
-  it('empties a Kubernetes node as its rights allow, and makes it usable again', async () => {
+  it('drains a Kubernetes node as its permissions allow, and makes it usable again', async () => {
     const name = `${lab.namespace}-worker`;
     const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: 'web', controller: true };
     const containers = [{ name: 'web', image: 'web' }];

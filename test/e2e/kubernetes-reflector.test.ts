@@ -62,7 +62,7 @@ describe('the reflector, on a real API server', () => {
   const size = (reflector: Reflector<Widget>, name: string) =>
     reflector.get(`${namespace}/${name}`)?.spec?.size;
 
-  it('sees what a person does with kubectl', async () => {
+  it('sees what a user does with kubectl', async () => {
     await apply('a', 1);
     const { reflector, changes } = await start();
     await apply('b', 1);
@@ -73,7 +73,7 @@ describe('the reflector, on a real API server', () => {
     expect(changes).to.deep.equal(['Added a 1', 'Added b 1', 'Updated a 2', 'Deleted a 2']);
   });
 
-  it('outlives an API server that is killed and restarted, and misses nothing', async () => {
+  it('survives an API server that is killed and restarted, and misses nothing', async () => {
     await apply('kept', 1);
     await apply('gone', 1);
     const { reflector, changes, logger } = await start();

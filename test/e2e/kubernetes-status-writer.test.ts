@@ -92,7 +92,7 @@ describe('the status writer, on a real API server', () => {
     expect(written.status).to.deep.equal({ entries: ['ours'] });
   });
 
-  it('tells a status that breaks the schema from one that may be sent again', async () => {
+  it('distinguishes an invalid status from a retryable failure', async () => {
     const error = await caught(write(await create('a'), { size: 5_000 }));
     expect(isOperatorError(error, 'ApiServerRefused')).to.equal(true);
     expect(error).to.have.property('message').that.includes('status.size').and.includes('1000');
@@ -107,7 +107,7 @@ describe('the status writer, on a real API server', () => {
     expect((await read('a'))?.status).to.equal(undefined);
   });
 
-  it('stores a change past what others wrote and through a restart of the API server', async () => {
+  it('stores a change despite concurrent writes and an API server restart', async () => {
     const object = await create('a');
     await write(object, { entries: ['theirs'] });
     await controlPlane.killApiServer();

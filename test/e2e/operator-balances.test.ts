@@ -189,7 +189,7 @@ describe('the operator balances a cluster and', () => {
     expect(output).to.include('condition met');
   });
 
-  it('tells what it did in events on the policy and the cluster', async () => {
+  it('reports what it did in events on the policy and the cluster', async () => {
     const events = await waitFor(
       'events of what was done',
       async () => {
@@ -215,7 +215,7 @@ describe('the operator balances a cluster and', () => {
     }
   });
 
-  it('asks Proxmox no more than it may: at most 9 + N calls for an inventory', () => {
+  it('stays within 9 + N Proxmox calls for an inventory', () => {
     const count = (path: RegExp) => pve.simulator.requests().filter((each) => path.test(each.path)).length;
     // Only inventories read the HA manager's status, and read it once.
     const inventories = count(/^\/cluster\/ha\/status\/manager_status$/);
@@ -228,7 +228,7 @@ describe('the operator balances a cluster and', () => {
     expect(ofInventories / inventories).to.be.within(6, 9 + 6);
   });
 
-  it('needs no more rights than its account has', () => {
+  it('needs no more permissions than its account has', () => {
     const calls = operator.logs().filter(({ msg }) => msg === 'Called the Kubernetes API');
     expect(calls.length).to.be.greaterThan(10);
     expect(calls.filter(({ status }) => status === 401 || status === 403)).to.deep.equal([]);

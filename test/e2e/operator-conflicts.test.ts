@@ -16,7 +16,7 @@ import { waitFor } from '../support/processes/wait-for.ts';
 
 const never = new AbortController().signal;
 
-describe('when somebody else writes a policy at the same time, the operator', () => {
+describe('when another client writes a policy at the same time, the operator', () => {
   let lab: Lab;
 
   before(async () => {

@@ -5,7 +5,7 @@ import { type Lab, openLab } from '../support/lab/lab.ts';
 import { holdMigrateRequest } from '../support/lab/operator-requests.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
-describe('a migration that comes to nothing', () => {
+describe('an unsuccessful migration', () => {
   let lab: Lab;
 
   before(async () => {
@@ -18,7 +18,7 @@ describe('a migration that comes to nothing', () => {
   const outcomesOf = (status: StoredPolicy['status']) =>
     status?.history?.map(({ vmid, outcome }) => `${vmid} ${outcome}`);
 
-  it('because its task failed is in the history as Failed, and the others go on; the history keeps to its limit', async () => {
+  it('because its task failed is in the history as Failed, and the others continue; the history respects its limit', async () => {
     const cluster = await lab.addCluster('failed', skewedCluster('failed', { hotNodes: 2 }));
     cluster.simulator.control.failNextMigration(101, 'migration aborted', 'no space left on the moon');
     await lab.addPolicy('failed', {

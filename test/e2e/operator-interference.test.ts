@@ -39,7 +39,7 @@ describe('when a user interferes with a migration', () => {
     return cluster;
   }
 
-  it('and wipes the status, the running migration is adopted and no other is made of it', async () => {
+  it('and wipes the status, the running migration is adopted and not duplicated', async () => {
     const cluster = await startMigration('wiped', 1);
     const [task] = cluster.migrations();
     await waitFor('the status is wiped', () => wipeStatus('wiped'), Boolean);

@@ -90,7 +90,7 @@ describe('the operator, killed with SIGKILL and started again,', () => {
     expect(status?.totals).to.deep.equal({ succeeded: 0, failed: 0 });
   });
 
-  it('after the request, before its task was written down: finds the task and follows it to its end', async () => {
+  it('after the request, before its task was recorded: finds the task and follows it to its end', async () => {
     const upid = sent.migrations()[0]?.upid;
     const running = await lab.policyWhen(
       'sent',
@@ -104,13 +104,13 @@ describe('the operator, killed with SIGKILL and started again,', () => {
     expectOneTask(sent);
   });
 
-  it('after the end, before it was written down: writes it down once', async () => {
+  it('after the end, before it was recorded: records it once', async () => {
     const { status } = await expectOneOutcome('ended', 'Succeeded');
     expect(status?.totals).to.deep.equal({ succeeded: 1, failed: 0 });
     expectOneTask(ended);
   });
 
-  it('after the end was written down, before it knew: does not write it down again', async () => {
+  it('after the end was recorded, before it knew: does not record it again', async () => {
     const { status } = await expectOneOutcome('recorded', 'Succeeded');
     expect(status?.totals).to.deep.equal({ succeeded: 1, failed: 0 });
     expectOneTask(recorded);

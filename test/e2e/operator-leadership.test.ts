@@ -68,7 +68,7 @@ describe('two operators', () => {
     expect((await scrape(second)).get(series)).to.equal(0);
   });
 
-  it('never both migrate: a leader that freezes right before its POST ends without it when it wakes up', async () => {
+  it('never both migrate: a leader that freezes right before its POST exits without sending it', async () => {
     const intent = holdIntent(lab.proxy, 'lab');
     await lab.addPolicy('lab', { maxMigrations: 1 });
     const write = await intent;
@@ -100,7 +100,7 @@ describe('two operators', () => {
     expect(begun.length).to.be.greaterThan(0);
   });
 
-  it('tell what happened: the metrics of the one that leads now', async () => {
+  it("expose what happened in the current leader's metrics", async () => {
     const policy = `namespace="${lab.namespace}"`;
     // What is read from statuses is as old as the operator's watch: the last write may still be on its way.
     const samples = await waitFor(
@@ -137,7 +137,7 @@ describe('two operators', () => {
     );
   });
 
-  it('hand over at once when the leader is stopped', async () => {
+  it('hand over immediately when the leader is stopped', async () => {
     const third = await start('Waiting for the lease');
     expect(await second.stop()).to.equal(0);
     expect(second.logs().map(({ msg }) => msg)).to.include('Released the lease');
@@ -147,7 +147,7 @@ describe('two operators', () => {
     expect(await holder()).to.equal('');
   });
 
-  it('end at once at the second signal, whatever is under way', async () => {
+  it('end immediately at the second signal, whatever is in flight', async () => {
     const other = await lab.addCluster('other', skewedCluster('other'));
     await lab.addPolicy('other', { maxMigrations: 1 });
     const request = holdMigrateRequest(other.proxy, 101);

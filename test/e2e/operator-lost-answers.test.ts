@@ -7,7 +7,7 @@ import { holdMigrateRequest } from '../support/lab/operator-requests.ts';
 import { BAD_GATEWAY } from '../support/outages/fault-effects.ts';
 
 // Each answer is lost on a cluster of its own, all at the same time.
-describe('a migrate request whose answer is lost is not sent again', () => {
+describe('a migrate request whose response is lost is not sent again', () => {
   let lab: Lab;
   let cutBefore: LabCluster;
   let cutAfter: LabCluster;

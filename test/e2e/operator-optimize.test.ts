@@ -86,7 +86,7 @@ describe('the operator with the strategy Optimize', () => {
 
   after(() => lab.close());
 
-  it('restores rules, drains a node and evens out two resources, without a wrong moment', async () => {
+  it('restores rules, drains a node and evens out two resources, without a transient violation', async () => {
     const pve = await lab.addCluster('lab', scenario('lab'));
     for (const spread of spreads(pve)) expect(spread).to.be.above(TOLERANCE);
     await lab.addPolicy('lab', {
@@ -177,7 +177,7 @@ describe('the operator with the strategy Optimize', () => {
     expect(totals).to.deep.equal({ succeeded: 1, failed: 0 });
   });
 
-  it('goes on beside a rule that cannot be kept, and tells of it', async () => {
+  it('continues beside a rule that cannot be kept, and reports it', async () => {
     const pve = await lab.addCluster('conflict', scenario('conflict'));
     await lab.addPolicy('conflict', {
       strategy: 'Optimize',

@@ -121,7 +121,7 @@ for (const { version, placement } of PROFILES) {
       expect(pve.simulator.cluster.violations()).to.deep.equal([]);
     });
 
-    it('copies local disks and keeps to its limit where the policy says so, beside a node that is slow and one that is off', async () => {
+    it('copies local disks and respects its limit if the policy says so, beside a node that is slow and one that is off', async () => {
       const guest = first({ disks: [{ storage: 'local', size: '1Gi' }] });
       const base = skewedCluster('disks', { guests: [guest] });
       const off = { name: 'pve5', cpus: 16, memory: '32Gi' };
@@ -178,7 +178,7 @@ describe('the operator on Proxmox VE 9.2', () => {
     expect(movesOf(pve)).to.deep.equal(['qmigrate 102 balancer pve2 OK']);
   });
 
-  it('starts nothing more without quorum, and goes on when it is back', async () => {
+  it('starts nothing more without quorum, and continues when it is back', async () => {
     const pve = await lab.addCluster('quorum', {
       ...skewedCluster('quorum', { hotNodes: 2, migrationBandwidth: '2Mi' }),
       cluster: { name: 'quorum', version: '9.2' },

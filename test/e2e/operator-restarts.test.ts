@@ -42,7 +42,7 @@ describe('during a migration', () => {
     expect(cluster.migrations()).to.have.length(1);
   }
 
-  it('the operator stops on SIGTERM with exit code 0 once it wrote down what it began, and goes on later', async () => {
+  it('the operator stops on SIGTERM with exit code 0 once it recorded what it started, and continues later', async () => {
     const running = await add('running');
     await lab.policyWhen('running', 'is migrating', isRunning);
     const beginning = await startHeld('beginning');

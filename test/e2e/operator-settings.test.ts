@@ -30,7 +30,7 @@ describe('the operator does what a policy says:', () => {
     );
   }
 
-  it('DryRun plans and moves nothing, and a changed spec is taken up at once', async () => {
+  it('DryRun plans and moves nothing, and a changed spec is taken up immediately', async () => {
     const cluster = await lab.addCluster('dry', skewedCluster('dry'));
     await lab.addPolicy('dry', { mode: 'DryRun', interval: '1h' });
     const first = await lab.policyWhen('dry', 'has a plan', ({ status }) => status?.plan !== undefined);
@@ -59,7 +59,7 @@ describe('the operator does what a policy says:', () => {
     expect(cluster.simulator.cluster.nodeOf(101)).to.equal('pve2');
   });
 
-  it('suspend holds what is to come, follows what is under way, and ends when it is taken back', async () => {
+  it('suspend holds pending migrations, tracks those in flight, and can be lifted', async () => {
     const scenario = skewedCluster('suspended', { hotNodes: 2, migrationBandwidth: '2Mi' });
     const cluster = await lab.addCluster('suspended', scenario);
     const migration = { containers: 'Restart', concurrency: { total: 1 } } as const;

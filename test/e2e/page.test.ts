@@ -19,7 +19,7 @@ import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.t
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { addPeople, type Person } from '../support/lab/people.ts';
 
-describe('the page, in a real browser,', () => {
+describe('the web UI, in a real browser,', () => {
   let browser: Browser;
   let folder: string;
 
@@ -69,7 +69,7 @@ describe('the page, in a real browser,', () => {
     await page.close();
   });
 
-  it('is one file when it is to be sent to somebody, in which odd names stay text', async () => {
+  it('can be saved as one file, in which odd names stay text', async () => {
     const odd = '</script><img src=x onerror="document.title=1"><b>&amp;';
     const snapshot = JSON.stringify(SKEWED.snapshot).replaceAll('"vm-107"', JSON.stringify(odd));
     expect(snapshot).to.include('onerror');
@@ -88,7 +88,7 @@ describe('the page, in a real browser,', () => {
     expect(faults).to.deep.equal([]);
   });
 
-  it('speaks of no policy where a cluster has none', async () => {
+  it('speaks of no policy if a cluster has none', async () => {
     const metadata = { namespace: 'proxmox', name: 'lab', uid: 'c', resourceVersion: '1' };
     const status = { conditions: [{ type: 'Ready', status: 'True', reason: 'Succeeded' }] };
     // Only what the page reads.
@@ -103,7 +103,7 @@ describe('the page, in a real browser,', () => {
     expect(faults).to.deep.equal([]);
   });
 
-  it('shows 100 nodes at one look, and finds any of 10,000 guests', async () => {
+  it('shows 100 nodes at a glance, and finds any of 10,000 guests', async () => {
     const state = largeState();
     const [cluster] = state.clusters;
     const guests = { [cluster?.id ?? '']: largeReports() };
@@ -124,7 +124,7 @@ describe('the page, in a real browser,', () => {
     expect(faults).to.deep.equal([]);
   });
 
-  describe('with an operator at work,', () => {
+  describe('with an operator running,', () => {
     let lab: Lab;
     let people: Readonly<Record<Person, string>>;
     const shown: ShownPage[] = [];
@@ -149,7 +149,7 @@ describe('the page, in a real browser,', () => {
       await lab?.close();
     });
 
-    it('lets whoever may edit watch a plan appear, approve it, see it carried out, and stop everything', async () => {
+    it('lets an editor watch a plan appear, approve it, see it run, and stop everything', async () => {
       const { page, faults } = await openAs('editor');
       await headline(page, 'lab has a plan for you: 1 migration.');
       const step = page.getByRole('listitem').filter({ hasText: 'guest-101' });
@@ -178,7 +178,7 @@ describe('the page, in a real browser,', () => {
       expect(faults).to.deep.equal([]);
     });
 
-    it('shows whoever may only view the same, and says at each button which right is missing', async () => {
+    it('shows a viewer the same, and names the missing permission at each button', async () => {
       const { page, faults } = await openAs('viewer');
       await headline(page, /suspended/);
       const { generation } = (await lab.policy('lab')).metadata;
@@ -212,7 +212,7 @@ describe('the page, in a real browser,', () => {
       expect(await live.close()).to.equal(0);
     });
 
-    it('says since when its figures are old while the API server is away, and goes on after that', async () => {
+    it('shows the age of its data while the API server is down, and then recovers', async () => {
       const { page } = await openAs('viewer');
       await headline(page, /suspended/);
       await lab.killApiServer();
@@ -224,7 +224,7 @@ describe('the page, in a real browser,', () => {
       await headline(page, /^lab(?!.*suspended)/);
     });
 
-    it('tells a stranger in one sentence that they may not look', async () => {
+    it('gives an unauthorized user a one-sentence error', async () => {
       const refused = await openAs('stranger').catch((error: Error) => error.message);
       expect(refused).to.match(
         /^cslb: you may not look at the BalancePolicies of namespace .* role view there\.\n$/,

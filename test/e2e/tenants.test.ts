@@ -82,7 +82,7 @@ describe('a tenant of another namespace', () => {
     expect(migrateRequests()).to.equal(1);
   });
 
-  it('cannot have a bound Secret sent to whoever answers at its endpoint', async () => {
+  it('cannot have a bound Secret sent to an impostor at its endpoint', async () => {
     const { simulator } = await lab.simulate(skewedCluster('bound'));
     const impostor = await startImpostor({ scenario: skewedCluster('bound') }, simulator.identity.authority);
     closing.push(() => impostor.stop());
@@ -103,7 +103,7 @@ describe('a tenant of another namespace', () => {
     expect(impostor.requests()).to.deep.equal([]);
   });
 
-  it('cannot read the answers of servers that only the operator can reach', async () => {
+  it('cannot read the responses of servers that only the operator can reach', async () => {
     const secret = 'root-password-is-hunter2';
     const server = await startLoopbackServer({
       handler: (_request, response) => {

@@ -74,7 +74,7 @@ describe('the time zones of windows', () => {
     expect(refused.filter(isTimeZone)).to.deep.equal([]);
   });
 
-  it('are judged by the API server as offline, in every spelling', async () => {
+  it('are validated alike by the API server and offline, in every spelling', async () => {
     const controlPlane = await sharedControlPlane();
     const namespace = await createTestNamespace('zones');
     await installCrds(controlPlane);

@@ -35,7 +35,7 @@ function shapeOf(output: string): string {
   );
 }
 
-describe('docs/operations/troubleshooting.md tells', () => {
+describe('docs/operations/troubleshooting.md explains', () => {
   let lab: Lab;
   let shell: PluginShell;
   let cluster: LabCluster;

@@ -83,7 +83,7 @@ for (const release of readReleases()) {
       await expectReadyAsBefore();
     });
 
-    it('carries out a plan that was approved before', async () => {
+    it('executes a plan that was approved before', async () => {
       const { status } = await open('approved');
       const approved = (status?.plan?.migrations ?? []).map((move) => `${moveOf(move)} OK`);
       await world.pass(10 * MINUTE, () => tasks(world).some((task) => task.endsWith('OK')));
@@ -93,7 +93,7 @@ for (const release of readReleases()) {
       await expectReadyAsBefore();
     });
 
-    it('lets guests rest as long as they were to', async () => {
+    it("preserves the guests' cooldowns", async () => {
       const before = await open('resting');
       await world.pass(3 * MINUTE);
       const policy = await read<StoredPolicy>(BALANCE_POLICIES);
@@ -105,7 +105,7 @@ for (const release of readReleases()) {
     });
 
     if (!release.situations.maintained) return;
-    it('empties and reboots the node that a maintenance has left, and no other', async () => {
+    it('drains and reboots the node that a maintenance has left, and no other', async () => {
       await open('maintained');
       const { status } = await read<StoredMaintenance>(NODE_MAINTENANCES, 'kernel');
       const left = (status?.nodes ?? []).filter(({ state }) => state !== 'Done');

@@ -82,7 +82,7 @@ describe('a container of the image', () => {
     expect(await usage('kubectl-cslb')).to.match(/^kubectl cslb /);
   });
 
-  it('helps, with the command and with each of its subcommands', async () => {
+  it('prints help for the command and each subcommand', async () => {
     const { stdout, code } = await cslb(() => ['--help']);
     expect(code).to.equal(0);
     const commands = [...stdout.matchAll(/^ {2}(\w+) {2,}/gm)].map(([, name = '']) => name);

@@ -44,7 +44,7 @@ describe('the image', () => {
     });
   });
 
-  it('tells by labels what it is', () => {
+  it('describes itself in labels', () => {
     const { version, description, license } = readJson<Record<string, string>>('package.json');
     const prefix = 'org.opencontainers.image.';
     const labels = Object.entries(image.config.Labels)

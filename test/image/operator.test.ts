@@ -41,7 +41,7 @@ describe('the operator in a container of the image', () => {
     expect(pve.simulator.cluster.violations()).to.deep.equal([]);
   });
 
-  it('answers probes and serves metrics, those of its process included', async () => {
+  it('responds to probes and serves metrics, those of its process included', async () => {
     const get = (path: string) => fetch(`http://127.0.0.1:${operator.portOf(path)}${path}`);
     expect((await get('/healthz')).status).to.equal(200);
     await waitFor(

@@ -43,7 +43,7 @@ describe('the reaper of the control plane', () => {
     expect(await text(parent.stdout)).to.equal('watching');
   });
 
-  it('removes the folder when asked to reap', async () => {
+  it('removes the directory when asked to reap', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'reaper-'));
     const parent = startParent(directory, 'await reaper.reap();');
     expect(await text(parent.stdout)).to.equal('watching');

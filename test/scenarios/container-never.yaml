@@ -1,4 +1,4 @@
-title: A container stays where the policy does not allow its restart
+title: A container stays if the policy does not allow its restart
 proxmox: {guests: {"101": {type: lxc}}}
 steps:
   - wait: {within: 1m, plan: [102 pve1 pve2], blocked: {ContainerNeedsRestart: 1}}

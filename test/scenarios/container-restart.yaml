@@ -1,4 +1,4 @@
-title: A container moves by restart where the policy allows it
+title: A container moves by restart if the policy allows it
 proxmox: {guests: {"101": {type: lxc}}}
 policies: {lab: {migration: {containers: Restart}}}
 steps:

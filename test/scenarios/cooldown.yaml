@@ -1,4 +1,4 @@
-title: A guest that was moved rests, though moving it again would help
+title: A guest that was moved is in cooldown, though moving it again would help
 policies: {lab: {stabilization: {guestCooldown: 10m}}}
 steps:
   - wait: {within: 3m, conditions: {Balanced: True Balanced}, resting: [101]}

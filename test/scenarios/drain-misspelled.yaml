@@ -1,4 +1,4 @@
-title: A misspelled node to be drained is named, and nobody takes it for empty
+title: A misspelled node to be drained is named, and not reported as empty
 proxmox: {guests: {"401": {node: pve4, memory: 16Gi, demand: {cpu: 0.5, memory: 12Gi}}}}
 policies: {lab: {strategy: Optimize, tolerance: 100%, interval: 30s, exclusions: {nodes: [pve3]}, placement: {drainNodes: [PVE4]}}}
 steps:

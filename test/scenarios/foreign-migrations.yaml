@@ -1,4 +1,4 @@
-title: Nothing moves while somebody else migrates with the operator's token
+title: Nothing moves while another client migrates with the operator's token
 steps:
   - task: {type: qmigrate, vmid: 401, node: pve4, user: operator, duration: 5m}
   - wait: {within: 1m, conditions: {Ready: False ForeignMigrations}}

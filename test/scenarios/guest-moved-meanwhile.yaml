@@ -1,4 +1,4 @@
-title: A guest that somebody moved meanwhile is not moved any more
+title: A guest that a user moved meanwhile is not moved any more
 policies: {lab: {mode: Approve}}
 steps:
   - wait: {within: 1m, conditions: {Ready: True AwaitingApproval}, plan: [101 pve1 pve2]}

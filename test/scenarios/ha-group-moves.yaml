@@ -1,4 +1,4 @@
-title: Optimize moves guests that HA keeps together by one migration, and all of them rest afterwards
+title: Optimize moves guests that HA keeps together by one migration, and all of them are in cooldown afterwards
 proxmox:
   cluster: {version: "9.1"}
   guests:

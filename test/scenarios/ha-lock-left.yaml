@@ -1,4 +1,4 @@
-title: A guest of HA whose migration was killed is given up with its lock, and the policy goes on
+title: A guest of HA whose migration was killed is given up with its lock, and the policy continues
 proxmox:
   guests: {"101": {haState: started}}
   events: [{at: 0s, failNextMigration: {vmid: 101, exitStatus: unexpected status}}]

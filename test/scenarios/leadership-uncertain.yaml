@@ -1,4 +1,4 @@
-title: A leader that cannot renew its lease begins nothing more, and ends; the next one goes on
+title: A leader that cannot renew its lease starts nothing more, and ends; the next one continues
 leaderElection: true
 proxmox: {guests: {"101": {lock: snapshot}, "102": {lock: snapshot}, "103": {lock: snapshot}}}
 steps:

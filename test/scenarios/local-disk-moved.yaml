@@ -1,4 +1,4 @@
-title: A guest moves with its local disk where the policy allows it
+title: A guest moves with its local disk if the policy allows it
 proxmox:
   storages:
     - {name: ceph-vm, type: rbd, content: "images,rootdir", shared: true, size: 1Ti}

@@ -1,4 +1,4 @@
-title: A request at HA whose answer was lost is found by the task that handed it over
+title: A request at HA whose response was lost is found by the task that handed it over
 proxmox:
   guests: {"101": {haState: started}}
   events: [{at: 0s, fault: {method: POST, path: migrate, effect: loseAnswer}}]

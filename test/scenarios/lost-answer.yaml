@@ -1,4 +1,4 @@
-title: A migration whose answer was lost is found and sent only once
+title: A migration whose response was lost is found and sent only once
 proxmox: {events: [{at: 0s, fault: {method: POST, path: migrate, effect: loseAnswer}}]}
 steps:
   - wait: {within: 1m, migrations: {"101": Pending}}

@@ -1,4 +1,4 @@
-title: A migration whose request never arrived is not begun, and planned again
+title: A migration whose request never arrived is not started, and planned again
 proxmox: {events: [{at: 0s, fault: {method: POST, path: migrate, effect: loseRequest}}]}
 steps:
   - wait: {within: 1m, migrations: {"101": Pending}}

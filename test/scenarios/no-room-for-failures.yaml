@@ -1,4 +1,4 @@
-title: Where the guests of a lost node have no room, the policy names the node
+title: If the guests of a lost node fit nowhere, the policy names the node
 proxmox:
   guests:
     "501": {node: pve2, memory: 24Gi, demand: {cpu: 0.5, memory: 20Gi}}

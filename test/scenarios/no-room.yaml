@@ -1,4 +1,4 @@
-title: A guest stays where no target has room for its memory
+title: A guest stays if no target has room for its memory
 proxmox:
   nodes:
     pve1: {memory: 64Gi}

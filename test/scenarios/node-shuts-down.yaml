@@ -1,4 +1,4 @@
-title: A policy sends no guest to a node that somebody is shutting down
+title: A policy sends no guest to a node that a user is shutting down
 proxmox:
   judge: {}
   guests: {"301": {shutdown: 170s}, "302": {node: pve3, shutdown: 170s, memory: 1Gi, demand: {cpu: 0.1, memory: 500Mi}, config: {startup: "order=1"}}, "303": {node: pve3, shutdown: 170s, memory: 1Gi, demand: {cpu: 0.1, memory: 500Mi}, config: {startup: "order=2"}}}

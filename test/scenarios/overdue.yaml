@@ -1,4 +1,4 @@
-title: A migration that takes too long is left running, and nothing is begun beside it
+title: A migration that takes too long is left running, and nothing is started beside it
 proxmox: {migrationBandwidth: 2Mi}
 policies: {lab: {migration: {timeout: 2m}}}
 steps:

@@ -1,4 +1,4 @@
-title: A deleted policy begins nothing more and aborts nothing
+title: A deleted policy starts nothing more and aborts nothing
 proxmox: {hotNodes: 2, migrationBandwidth: 64Mi}
 policies: {lab: {migration: {containers: Restart, concurrency: {total: 1}}}}
 steps:

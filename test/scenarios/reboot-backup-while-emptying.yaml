@@ -1,4 +1,4 @@
-title: A backup begins while a node is emptied and takes longer than that may, and the node reboots after it
+title: A backup starts while a node is drained and takes longer than the drain timeout, and the node reboots after it
 proxmox:
   judge: {}
   migrationBandwidth: 20Mi

@@ -1,4 +1,4 @@
-title: A node that does not come back stops the maintenance, until a person has mended it
+title: A node that does not come back stops the maintenance, until a user has fixed it
 proxmox:
   judge: {}
   nodes: {pve2: {newKernel: 6.17.9-1-pve}, pve4: {newKernel: 6.17.9-1-pve}}

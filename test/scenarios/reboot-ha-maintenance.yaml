@@ -1,4 +1,4 @@
-title: A node that somebody has put into HA's maintenance mode, as the message says, is rebooted and stays in it
+title: A node that a user has put into HA's maintenance mode, as the message says, is rebooted and stays in it
 proxmox:
   judge: {}
   nodes: {pve2: {newKernel: 6.17.9-1-pve}}

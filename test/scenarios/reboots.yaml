@@ -1,4 +1,4 @@
-title: Nodes with a newer kernel are emptied and rebooted one after the other, while the policy pauses
+title: Nodes with a newer kernel are drained and rebooted one after the other, while the policy pauses
 proxmox:
   judge: {}
   nodes: {pve2: {newKernel: 6.17.9-1-pve}, pve3: {newKernel: 6.17.9-1-pve}}

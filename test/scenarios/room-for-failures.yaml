@@ -1,4 +1,4 @@
-title: The policy says whether there is room for the guests of any lost node
+title: The policy says whether there is capacity for the guests of any lost node
 proxmox: {guests: {"301": {demand: {cpu: 0.5, memory: 1Gi}}}}
 policies: {lab: {mode: DryRun, placement: {failures: 1}}}
 steps:

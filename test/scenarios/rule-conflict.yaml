@@ -1,4 +1,4 @@
-title: A rule that cannot be kept is named, and everything else goes on
+title: A rule that cannot be kept is named, and everything else continues
 policies: {lab: {interval: 30s, placement: {rules: [{name: gone, type: Pin, guests: {vmids: [401]}, nodes: [pve9]}]}}}
 steps:
   - wait: {within: 1m, conditions: {Ready: False RuleConflict, Stalled: True RuleConflict, Balanced: False Migrating}, message: "rule 'gone' has nodes that are not in the cluster"}

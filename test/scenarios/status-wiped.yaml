@@ -1,4 +1,4 @@
-title: With the status wiped a migration that has only just begun is adopted
+title: With the status wiped a migration that has only just started is adopted
 proxmox: {migrationBandwidth: 64Mi}
 steps:
   - wait: {within: 1m, migrations: {"101": Running}}

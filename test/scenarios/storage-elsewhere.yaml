@@ -1,4 +1,4 @@
-title: A guest stays where no target has its storage
+title: A guest stays if no target has its storage
 proxmox:
   storages: [{name: ceph-vm, type: rbd, content: images, shared: true, size: 1Ti}, {name: ceph-edge, type: rbd, content: images, shared: true, nodes: [pve1], size: 1Ti}]
   guests: {"101": {disks: [{storage: ceph-edge, size: 8Gi}]}}

@@ -1,4 +1,4 @@
-title: A suspended policy plans, and moves once it goes on
+title: A suspended policy plans, and moves once it continues
 policies: {lab: {suspend: true}}
 steps:
   - wait: {within: 1m, conditions: {Ready: True Suspended, Balanced: False Imbalanced}, plan: [101 pve1 pve2]}

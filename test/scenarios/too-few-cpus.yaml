@@ -1,4 +1,4 @@
-title: A VM stays where no target has as many CPUs as it has vCPUs
+title: A VM stays if no target has as many CPUs as it has vCPUs
 proxmox:
   nodes: {pve1: {cpus: 20}}
   guests: {"101": {cpus: 18}}

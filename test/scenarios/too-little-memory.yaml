@@ -1,4 +1,4 @@
-title: A guest stays where no target has the memory that it is configured with
+title: A guest stays if no target has the memory that it is configured with
 proxmox:
   nodes: {pve1: {memory: 34Gi}}
   guests: {"101": {memory: 33Gi}}

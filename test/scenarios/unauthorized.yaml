@@ -1,4 +1,4 @@
-title: A revoked token stops everything until a person acts
+title: A revoked token stops everything until a user acts
 steps:
   - wait: {within: 3m, conditions: {Balanced: True Balanced}}
   - pve: {revokeToken: balancer@pve!operator}

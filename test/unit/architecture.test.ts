@@ -197,7 +197,7 @@ describe('the architecture', () => {
   const files = globSync(['**/*.{ts,tsx}', '../simulator/**/*.ts'], { cwd: SRC });
   const imports = files.flatMap(importsOf);
 
-  it('is judged by files and imports that are really there', () => {
+  it('is checked against the actual files and imports', () => {
     expect(files).to.include('main.ts');
     expect(new Set(files.map(partOf)))
       .to.include('lib')
@@ -210,7 +210,7 @@ describe('the architecture', () => {
     expect(PARTS).to.include.members(files.map(partOf));
   });
 
-  it('has no circle of imports, nor have the simulator, the benchmarks and the scripts', () => {
+  it('has no import cycles, nor do the simulator, the benchmarks and the scripts', () => {
     const beside = globSync('../{bench,scripts}/**/*.{ts,mjs}', { cwd: SRC });
     expect(circlesOf([...imports, ...beside.flatMap(importsOf)])).to.deep.equal([]);
     const circle = [
@@ -227,7 +227,7 @@ describe('the architecture', () => {
     expect(wrong.map(({ from, specifier }) => `${from} imports ${specifier}`)).to.deep.equal([]);
   });
 
-  it('has every room import only those below it', () => {
+  it('lets each layer import only those below it', () => {
     const found = Map.groupBy(
       files.flatMap((file) => [roomOf(file) ?? []]).filter(([, room]) => room !== undefined),
       ([folder]) => folder,
@@ -251,7 +251,7 @@ describe('the architecture', () => {
     expect(named.filter((file) => !files.includes(file))).to.deep.equal([]);
   });
 
-  it('speaks of metrics to their library in one part only', () => {
+  it('uses the metrics library in one part only', () => {
     const users = files.filter((file) => /from\s*'prom-client'/.test(readFileSync(join(SRC, file), 'utf8')));
     expect(new Set(users.map(partOf))).to.deep.equal(new Set(['metrics']));
   });

@@ -19,7 +19,7 @@ describe('scenarios', () => {
     expect(Object.keys(BLOCK_REASONS).filter((reason) => !seen.has(reason))).to.deep.equal([]);
   });
 
-  it('are refused with the place of each mistake', () => {
+  it('are rejected with the place of each mistake', () => {
     const text =
       'title: x\nsteps:\n  - wait: {within: soon, conditions: {Ready: True Fine}}\nexpect: {tasks: []}\n';
     expect(() => readScenario('odd.yaml', text))

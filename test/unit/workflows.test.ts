@@ -62,11 +62,11 @@ describe('the workflows', () => {
         for (const checkout of checkouts) expect(checkout.with?.['persist-credentials']).to.equal(false);
       });
 
-      it('lets no text of an event into a shell', () => {
+      it('never interpolates event text into a shell', () => {
         for (const { run = '' } of steps(each)) expect(run).to.not.include('${{');
       });
 
-      it('calls what there is', () => {
+      it('calls only what exists', () => {
         const { scripts } = JSON.parse(read('package.json'));
         const commands = steps(each)
           .map(({ run = '' }) => run)
@@ -141,7 +141,7 @@ describe('the workflows', () => {
     expect(matchesGlob('pve-cslb~pve-cslb-operator~A1B2C3.dockerbuild', pattern)).to.equal(false);
   });
 
-  it('put the Node into them that a checksum pins, with its license', () => {
+  it('bundle a checksum-pinned Node, with its license', () => {
     const job = workflow('release').jobs.executables;
     const setup = job?.steps?.find(({ uses }) => uses?.startsWith('actions/setup-node@'));
     const { packages } = JSON.parse(read('package-lock.json'));
@@ -163,7 +163,7 @@ describe('the workflows', () => {
     for (const name of names) expect(read('Dockerfile')).to.match(new RegExp(`^ARG ${name}=`, 'm'));
   });
 
-  it('release the charts that there are', () => {
+  it('release the charts that exist', () => {
     const charts = globSync('helm/*/Chart.yaml', { cwd: PROJECT }).map((path) => path.split('/')[1]);
     expect(workflow('release').jobs.charts?.strategy?.matrix.chart).to.have.members(charts);
   });

@@ -123,7 +123,7 @@ for (const { version, name, install } of CASES) {
       }
     });
 
-    it('is the tool that it replaces, by that name', async () => {
+    it('also runs under the name of the tool that it replaces', async () => {
       expect(await run('pve-cslb', ['--help'], searchPath)).to.match(/^Usage: cslb balance/);
     });
 

@@ -64,7 +64,7 @@ describe('cslb snapshot --anonymise', () => {
   }
 
   for (const release of ['8.4', '9.1', '9.2'] as const) {
-    it(`leaves the plan of the example answers of ${release} the same`, async () => {
+    it(`leaves the plan of the example responses of ${release} the same`, async () => {
       for (const strategy of ['Cslb', 'Optimize']) {
         const spec = `{clusterRef: {name: lab}, mode: DryRun, strategy: ${strategy}, tolerance: 1%,
           migration: {containers: Restart, localDisks: true}, placement: {drainNodes: [pve1]}}`;

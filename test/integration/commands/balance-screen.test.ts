@@ -56,7 +56,7 @@ describe('cslb balance on a terminal', () => {
     );
   });
 
-  it('has no colours where nobody wants them', async () => {
+  it('has no colours if they are disabled', async () => {
     for (const [args, env] of [
       [[...ARGS, '--no-color'], {}],
       [ARGS, { NO_COLOR: '1' }],
@@ -68,7 +68,7 @@ describe('cslb balance on a terminal', () => {
     expect((await run(await labs.start(), openTerminal())).stdout).to.match(COLOUR);
   });
 
-  it('draws nothing for a program, a log, or somebody who wants to be left alone', async () => {
+  it('draws nothing for a script, a log or a quiet run', async () => {
     for (const [args, env, stdout] of [
       [['--quiet'], {}, /^$/],
       [['--output', 'json'], {}, /^\{/],

@@ -77,7 +77,7 @@ describe('cslb balance', () => {
     expect(readdirSync(labs.folder)).not.to.include('state');
   });
 
-  it('names its own options where it gives advice', async () => {
+  it('names its own options if it gives advice', async () => {
     const lab = await labs.start();
     const between = await run(lab, [...ARGS, '--exclude-node', 'pve2', '--exclude-vmid', '999']);
 
@@ -138,7 +138,7 @@ describe('cslb balance', () => {
     expect((await call('--version')).stdout).to.match(/^cslb \d/);
   });
 
-  it('writes all of a long answer into a pipe', async () => {
+  it('writes long output to a pipe without truncating it', async () => {
     const idle = { type: 'lxc', cpus: 1, memory: '16Mi', demand: { cpu: 0, memory: '1Mi' } } as const;
     const containers = {
       count: 900,
@@ -161,7 +161,7 @@ describe('cslb balance', () => {
     expect(JSON.parse(answer).plan.skipped).to.have.lengthOf.above(800);
   });
 
-  it('migrates although the disk of its log is full, and says so', async () => {
+  it('migrates although the disk of its log is full, and reports it', async () => {
     const lab = await labs.start();
     const { binary, args, environment } = checkoutProgram([]);
     const toFullDisk = ['-c', 'exec "$0" "$@" >/dev/full', binary];
@@ -186,7 +186,7 @@ describe('cslb balance', () => {
     }),
   };
   for (const [what, text] of Object.entries(records)) {
-    it(`says what to do about a record with ${what}`, async () => {
+    it(`explains what to do about a record with ${what}`, async () => {
       const lab = await labs.start();
       const { code, stderr } = await run(lab, [...ARGS, '--state', labs.save('state.json', text)]);
 

@@ -7,7 +7,7 @@ import { everythingScenario } from '../../support/simulator/everything.ts';
 describe('cslb check', () => {
   const labs = liveLabs();
 
-  it('answers for a live cluster as for its snapshot', async () => {
+  it('gives the same result for a live cluster and its snapshot', async () => {
     const { env } = await labs.start(everythingScenario('9.2'));
     const file = join(labs.folder, 'lab.json');
     await runCslb(['snapshot', file], { env });

@@ -56,7 +56,7 @@ describe('how commands connect to a cluster', () => {
     expect(await plan(env)).to.deep.equal(byOptions);
   });
 
-  it('asks for a password that is not given, and warns of one that everybody sees', async () => {
+  it('prompts for a missing password, and warns of one on the command line', async () => {
     const lab = await labs.start({ users: [{ name: USER, password: PASSWORD, acl: ACL }] });
     const env = withoutToken(lab);
     const asked = await plan(env, ['--proxmox-user', USER], PASSWORD);
@@ -68,7 +68,7 @@ describe('how commands connect to a cluster', () => {
     expect(await plan(env, ['--proxmox-user', USER])).to.deep.include({ code: 2, stdout: '' });
   });
 
-  it('says which fingerprint to pin, and then accepts it', async () => {
+  it('reports which fingerprint to pin, and then accepts it', async () => {
     const lab = await labs.start();
     const refused = await plan(withoutCa(lab));
     const pin = /--fingerprint \S+/.exec(refused.stderr)?.[0] ?? '';
@@ -140,7 +140,7 @@ describe('how commands connect to a cluster', () => {
     expect(stderr).to.include('/cluster/resources').and.not.to.include(OPERATOR_TOKEN.secret);
   });
 
-  describe('answers with one line and exit code', () => {
+  describe('fails with one line and exit code', () => {
     interface Mistake {
       readonly what: string;
       readonly args?: readonly string[];
@@ -244,7 +244,7 @@ describe('how commands connect to a cluster', () => {
     });
   });
 
-  it('needs no right to migrate where it only looks, and says what it could not see', async () => {
+  it('needs no migration privilege to read, and reports what it could not see', async () => {
     // Those of the role PVEAuditor that matter here.
     const lab = await labWith('Sys.Audit', 'VM.Audit', 'Datastore.Audit', 'Pool.Audit');
     const { env } = lab;

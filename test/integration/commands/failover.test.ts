@@ -118,7 +118,7 @@ describe('the failover verdict', () => {
     expect([await cslb('check'), await evaluate()]).to.deep.equal(before);
   });
 
-  it('is no yes before HA has recovered the guests of a failed node', async () => {
+  it('is not yes until HA has recovered the guests of a failed node', async () => {
     const { simulator, advance, evaluate } = await start({
       nodes: nodesOf(64, 64, 64, 64, 64),
       guests: [vm(500, 8, { ha: {} })],
@@ -130,7 +130,7 @@ describe('the failover verdict', () => {
     expect(await evaluate()).to.match(/^Yes: .*HA restarts 1/);
   });
 
-  it('takes a live migration for no boot, but a restart after it', async () => {
+  it('counts a restart after a live migration as a boot, but not the migration itself', async () => {
     const { simulator, client, advance, cslb, evaluate } = await start({
       guests: [vm(100, 40, { demand: { cpu: 0.2, memory: '2Gi' } }), vm(200, 35), vm(101, 35)],
     });

@@ -8,7 +8,7 @@ describe('cslb place', () => {
   const labs = liveLabs();
 
   for (const release of ['8.4', '9.2'] as const) {
-    it(`answers for Proxmox VE ${release} as for its snapshot`, async () => {
+    it(`gives the same result for Proxmox VE ${release} and its snapshot`, async () => {
       const { env } = await labs.start(everythingScenario(release));
       const file = join(labs.folder, 'lab.json');
       await runCslb(['snapshot', file], { env });

@@ -105,7 +105,7 @@ describe('cslb through pvesh', function () {
     });
   });
 
-  it('ends its migration with pvesh, where nobody detaches that', async () => {
+  it('loses its migration with pvesh if that is not detached', async () => {
     const words = ['create', '/nodes/pve1/qemu/101/migrate', '--target', 'pve3', '--online', '1'];
     const pvesh = spawn('pvesh', [...words, '--output-format', 'json'], {
       env: { ...on.node.env, PVE_NODE: 'pve1' },

@@ -44,7 +44,7 @@ describe('cslb snapshot', () => {
   }
 
   for (const release of ['8.4', '9.1', '9.2'] as const) {
-    it(`has Proxmox VE ${release} planned from the file as on the live cluster`, async () => {
+    it(`yields the same plan as the live cluster on Proxmox VE ${release}`, async () => {
       const lab = await labs.start(everythingScenario(release));
       const { live, recorded } = await plans(lab);
 
@@ -78,7 +78,7 @@ describe('cslb snapshot', () => {
     expect(statSync(file).mode & 0o777).to.equal(0o600);
   });
 
-  it('refuses a second file, and one that cannot be written', async () => {
+  it('rejects a second file, and one that cannot be written', async () => {
     const { env } = await labs.start();
 
     expect(await runCslb(['snapshot', 'a', 'b'], { env })).to.deep.include({ code: 2, stdout: '' });

@@ -45,7 +45,7 @@ describe('the demo on a machine that cannot download its tools', () => {
     for (const set of DEMO_TOOLS) expect(findTools(set, given.env)).to.be.a('string');
   });
 
-  it('says at once what to install where they cannot be built either, and balances all the same', async () => {
+  it('says immediately what to install if they cannot be built either, and balances anyway', async () => {
     const interrupted = new AbortController();
     let written = '';
     const given = audience((text) => {

@@ -94,7 +94,7 @@ async function balance(
 describe("the demo's scenario", () => {
   // The operator's interval of 10 s, faster and much slower, in the time of the cluster.
   for (const seconds of [180, 200, 220, 400, 900]) {
-    it(`is badly skewed and balanced after 6 to 12 live migrations, judged every ${seconds} s`, () =>
+    it(`is badly skewed and balanced after 6 to 12 live migrations, evaluated every ${seconds} s`, () =>
       inWorld(async (world) => {
         const plans = await balance(world, seconds);
         const migrations = plans.flatMap((plan) => plan.migrations);

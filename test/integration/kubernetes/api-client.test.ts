@@ -78,14 +78,14 @@ describe('the API client', () => {
     await server.goDown();
   });
 
-  it('reads an object as plain JSON, and undefined where there is none', async () => {
+  it('reads an object as plain JSON, and undefined if there is none', async () => {
     server.script('other', json({ ...widget, extra: { nested: [1] } }), status(404));
     expect(await get()).to.deep.equal({ ...widget, extra: { nested: [1] } });
     expect(await get()).to.equal(undefined);
     expect(server.requests[0]?.path).to.equal('/apis/test.pve-cslb.io/v1/namespaces/lab/widgets/a');
   });
 
-  it('keeps nothing of who owns which field', async () => {
+  it('drops managedFields', async () => {
     const managedFields = [{ manager: 'kubectl', fieldsV1: { 'f:spec': { 'f:size': {} } } }];
     server.script('other', json({ ...widget, metadata: { ...widget.metadata, managedFields } }));
     expect(await get()).to.deep.equal(widget);
@@ -130,7 +130,7 @@ describe('the API client', () => {
     });
   });
 
-  it('sends each write as the sort of request it is', async () => {
+  it('sends each write with the right request type', async () => {
     server.script('other', json(widget));
     await apply();
     await client.create(WIDGET, newWidget('a'), never);
@@ -168,7 +168,7 @@ describe('the API client', () => {
     expect(list?.headers.accept).to.include('as=PartialObjectMetadataList');
   });
 
-  it('tells its observer of every request, answered or not', async () => {
+  it('reports every request to its observer, with or without a response', async () => {
     const seen: string[] = [];
     const observed = createApiClient({
       kubeConfig,
@@ -207,7 +207,7 @@ describe('the API client', () => {
     [504, 'write', 'ApiServerUnavailable', true],
   ];
   for (const [code, sort, expected, mayHaveTakenEffect] of answers) {
-    it(`makes ${code} to a ${sort} ${expected}, with the server's words`, async () => {
+    it(`maps ${code} for a ${sort} to ${expected}, with the server's message`, async () => {
       server.script('other', status(code, 'the server says why'));
       const error = await caught(sort === 'read' ? get() : apply());
       expect(error).to.include({ code: expected, status: code, mayHaveTakenEffect });
@@ -310,7 +310,7 @@ describe('the API client', () => {
     }
   });
 
-  it('does not trust it either where Node is told to trust everybody', async () => {
+  it("does not trust it even if Node's certificate verification is disabled", async () => {
     const caFile = join(directory, 'other.crt');
     await writeFile(caFile, (await newServerIdentity()).authority.certificate);
     const careful = server.kubeConfig({ caFile });
@@ -324,7 +324,7 @@ describe('the API client', () => {
     }
   });
 
-  it('shows a token that was renewed', async () => {
+  it('sends a renewed token', async () => {
     const tokenFile = join(directory, 'token');
     await writeFile(tokenFile, 'old');
     const rotating = server.kubeConfig({ tokenFile });
@@ -343,7 +343,7 @@ describe('the API client', () => {
     ]);
   });
 
-  it('gives a person more time to log in than a server to answer', async () => {
+  it('gives a user more time to log in than a server to respond', async () => {
     const clock = createVirtualClock();
     const login = { ...kubeConfig, prepare: () => clock.sleep(120_000).then(kubeConfig.prepare) };
     const options = { userAgent: 'test', requestTimeoutMs: 15_000, clock, logger: silentLogger };
@@ -357,7 +357,7 @@ describe('the API client', () => {
     expect(await Promise.all(answers)).to.deep.equal([widget, 'too late']);
   });
 
-  it('says so when credentials cannot be read, and sends nothing', async () => {
+  it('reports when credentials cannot be read, and sends nothing', async () => {
     const rotating = server.kubeConfig({ tokenFile: join(directory, 'missing') });
     const error = await caught(
       connect(rotating).applyStatus(WIDGET, { ...widget, status: {} }, 'manager', never),

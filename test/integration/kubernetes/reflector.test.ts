@@ -79,7 +79,7 @@ describe('the reflector, over a connection', () => {
   const versions = () =>
     server.requests.filter(({ sort }) => sort === 'watch').map(({ query }) => query.get('resourceVersion'));
 
-  it('lists and watches with bookmarks and a time limit, as the kubeconfig user', async () => {
+  it('lists and watches with bookmarks and a timeout, as the kubeconfig user', async () => {
     server.script('list', list('10', storedWidget('a', '5')));
     server.script('watch', stream([added('b', '11')]));
     const { reflector, changes, start } = reflect();
@@ -99,7 +99,7 @@ describe('the reflector, over a connection', () => {
     expect(Number(watching?.query.get('timeoutSeconds'))).to.be.within(300, 600);
   });
 
-  it('puts events together that come in pieces, inside a character too', async () => {
+  it('reassembles fragmented events, even if split inside a character', async () => {
     const line = Buffer.from(added('müsli', '11'));
     const inside = line.indexOf(Buffer.from('ü')) + 1;
     server.script('list', list('10'));
@@ -132,7 +132,7 @@ describe('the reflector, over a connection', () => {
     });
   }
 
-  it('goes on from the last version when the server ends the stream, advanced by bookmarks', async () => {
+  it('continues from the last version when the server ends the stream, advanced by bookmarks', async () => {
     server.script('list', list('10'));
     server.script('watch', stream([added('a', '11')], 'end'), stream([bookmark('50')], 'end'), stream([]));
     const { start } = reflect();
@@ -142,7 +142,7 @@ describe('the reflector, over a connection', () => {
     expect(server.count('list')).to.equal(1);
   });
 
-  it('watches a quiet cluster without a word, and ends each watch that the server forgets', async () => {
+  it('watches an idle cluster silently, and ends each watch that the server forgets', async () => {
     server.script('list', list('10'));
     // In one chunk, so that with the change the bookmark has arrived.
     server.script('watch', stream([added('a', '11') + bookmark('30')]), stream([added('b', '31')]));
@@ -185,7 +185,7 @@ describe('the reflector, over a connection', () => {
     ['a page of a proxy', text('<html>Log in</html>')],
   ];
   for (const [what, fault] of broken) {
-    it(`goes on after ${what} on a watch, from where it was`, async () => {
+    it(`continues after ${what} on a watch, from where it was`, async () => {
       server.script('list', list('10'));
       server.script('watch', fault, fault, stream([added('a', '11')]));
       const { changes, start } = reflect();
@@ -197,7 +197,7 @@ describe('the reflector, over a connection', () => {
     });
   }
 
-  it('passes over events of an unknown type', async () => {
+  it('skips events of an unknown type', async () => {
     server.script('list', list('10'));
     server.script('watch', stream(['{"type":"NEW","object":{}}\n', added('a', '11')]));
     const { changes, start } = reflect();
@@ -230,7 +230,7 @@ describe('the reflector, over a connection', () => {
     });
   }
 
-  it('outlives a server that goes away, refuses connections and comes back', async () => {
+  it('survives a server that goes away, refuses connections and comes back', async () => {
     server.script('list', list('10'));
     server.script('watch', stream([added('a', '11')]), stream([added('b', '12')]));
     const { changes, start } = reflect();
@@ -261,7 +261,7 @@ describe('the reflector, over a connection', () => {
     ['the opening of a watch', [list('10')], [silence]],
     ['a watch', [list('10')], [stream([added('a', '11')])]],
   ] as const) {
-    it(`stops during ${moment}, ends what is under way and asks for nothing more`, async () => {
+    it(`stops during ${moment}, ends what is in flight and asks for nothing more`, async () => {
       server.script('list', ...lists);
       server.script('watch', ...watches);
       const { changes, start } = reflect();

@@ -59,7 +59,7 @@ describe('the API server that a tenant names in kubernetesClusters', () => {
     expect(await read(endless())).to.include(REJECTED);
   });
 
-  it('gives no part of a list, and no word of an error', async () => {
+  it('yields neither a partial list nor error text', async () => {
     const result = await read(endless(node()), status(500, 'internal page'));
     expect(result).to.include('HTTP 500').and.not.include('internal page');
   });

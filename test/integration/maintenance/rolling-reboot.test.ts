@@ -30,7 +30,7 @@ describe('the maintenance of a simulated cluster', () => {
     expect(world.operators.faults()).to.deep.equal([]);
   }).timeout(1_800_000);
 
-  it('shuts guests down that cannot leave where it may, and has all of them running again afterwards', async () => {
+  it('shuts down guests that cannot leave, if allowed, and restarts them all afterwards', async () => {
     const { guests = [], ...cluster } = rebootCluster({}, ['VM.PowerMgmt']);
     const bound: readonly GuestDocument[] = [
       {
@@ -60,7 +60,7 @@ describe('the maintenance of a simulated cluster', () => {
     expect(world.operators.faults()).to.deep.equal([]);
   }).timeout(1_800_000);
 
-  it('starts the guests also when somebody deletes it during the reboot, and the operator dies', async () => {
+  it('starts the guests even if a user deletes it during the reboot, and the operator dies', async () => {
     const config = { hostpci0: '0000:01:00.0', onboot: 0 };
     const scenario = rebootCluster(
       { guests: [{ ...BOUND, vmid: 900, type: 'qemu', config }], judge: { mayStop: [900] } },

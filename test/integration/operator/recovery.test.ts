@@ -38,7 +38,7 @@ describe('after a short outage of Proxmox', () => {
     return (milliseconds ?? Number.POSITIVE_INFINITY) / 1_000;
   }
 
-  it('a refused token is tried again within seconds, and a policy with migrations under way goes on', async () => {
+  it('a rejected token is tried again within seconds, and a policy with migrations in flight continues', async () => {
     await open();
     await world.pass(MINUTE_MS, () => world.status().migrations?.[0]?.upid !== undefined);
     spoilAll(REFUSED);
@@ -51,7 +51,7 @@ describe('after a short outage of Proxmox', () => {
     expect(world.status().history?.map(({ outcome }) => outcome)).to.deep.equal(['Succeeded']);
   });
 
-  it('a wrong certificate is looked at again within seconds', async () => {
+  it('a wrong certificate is checked again within seconds', async () => {
     await open();
     await world.pass(MINUTE_MS, () => world.status().migrations?.[0]?.upid !== undefined);
     const end = await world.impersonate();
@@ -75,7 +75,7 @@ describe('after a short outage of Proxmox', () => {
     expect(await recovery()).to.be.lessThan(10);
   });
 
-  it('a token that stays refused is Stalled and rarely tried, and a new Secret is tried within a minute', async () => {
+  it('a token that stays rejected is Stalled and rarely tried, and a new Secret is tried within a minute', async () => {
     const { id, secret } = OPERATOR_TOKEN;
     await open({ credentials: { tokenId: id, tokenSecret: `0${secret.slice(1, -1)}0` } });
     await world.pass(HOUR_MS);
@@ -87,7 +87,7 @@ describe('after a short outage of Proxmox', () => {
     expect(await recovery()).to.be.lessThan(70);
   });
 
-  it('hardly shows where 9 % of all reads are spoiled', async () => {
+  it('readiness barely drops if 9 % of all reads fail', async () => {
     await open();
     const { policy, cluster } = await readyShares({ seed: 1, hours: 2, spoiled: 0.09 });
     expect(policy).to.be.greaterThan(0.95);

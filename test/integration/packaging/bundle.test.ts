@@ -90,7 +90,7 @@ describe('the built program', () => {
     expect(loaded).to.not.match(/sqlite/i);
   });
 
-  it('says which Node it needs, and nothing else, where Node is too old', async () => {
+  it('reports which Node it needs, and nothing else, if Node is too old', async () => {
     const preload = `data:text/javascript,${encodeURIComponent(OLD_NODE)}`;
     const args = ['--import', preload, join(folder, 'cslb.mjs'), 'plan'];
     const { code, stdout, stderr } = await runCommand(process.execPath, args, process.env);

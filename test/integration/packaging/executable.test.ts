@@ -29,13 +29,13 @@ describe('the single executable file, without Node on the PATH', () => {
   const run = (name: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
     runCommand(join(folder, name), args, { PATH: '/nowhere', ...env });
 
-  it('says its version, and nothing of Node', async () => {
+  it('prints its version, and no Node warnings', async () => {
     const { stdout, stderr, code } = await run('cslb', ['--version']);
     expect({ stderr, code }).to.deep.equal({ stderr: '', code: 0 });
     expect(stdout).to.match(/^cslb \d+\.\d+\.\d+\n$/);
   });
 
-  it('is the command that it is called by', async () => {
+  it('selects the command by its invocation name', async () => {
     expect((await run('pve-cslb', ['--help'])).stdout).to.match(/^Usage: cslb balance/);
     expect((await run('kubectl-cslb', ['--help'])).stdout).to.match(/^kubectl cslb /);
   });

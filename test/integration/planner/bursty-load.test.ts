@@ -141,7 +141,7 @@ describe('Optimize under bursty CPU load', () => {
     const job = (step: number) => during(-100, -90, 9.3)(step) + during(1, 99, 9.3)(step);
     const trace = traceOf(6, [...times(2, [0, job]), [1, during(-100, -90, 10)], [2, steady(3)]]);
 
-    it('relieves it at once, to the target that can absorb the peaks', async () => {
+    it('relieves it immediately, to the target that can absorb the peaks', async () => {
       const { moves } = await run(trace, { stabilization: { window: '1h' } });
       expect(moves).to.have.lengthOf(1);
       expect(moves[0]).to.include({ step: DAY + 1, source: 'pve1', target: 'pve3' });
@@ -191,7 +191,7 @@ describe('Optimize under bursty CPU load', () => {
     });
   });
 
-  it('evens out memory at once during a wider CPU burst, and moves the steady guest', async () => {
+  it('evens out memory immediately during a wider CPU burst, and moves the steady guest', async () => {
     const vms: Vm[] = [
       [0, hourly(6), 14],
       [0, steady(0), 15],
@@ -213,7 +213,7 @@ describe('Optimize under bursty CPU load', () => {
 describe('maxMigrationsPerDay', () => {
   const uneven = times(6, [0, steady(0), 12]);
 
-  it('limits any 24 hours, across restarts and without a history, and says when it goes on', async () => {
+  it('limits any 24 hours, across restarts and without a history, and says when it continues', async () => {
     const result = await run(
       traceOf(DAY + 2, uneven),
       { maxMigrationsPerDay: 3, maxMigrations: 2, historyLimit: 0 },

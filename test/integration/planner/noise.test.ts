@@ -54,7 +54,7 @@ describe('Optimize with loads that vary by a tenth over two days', () => {
   }
 });
 
-describe('Cslb, planning again and again for two days', () => {
+describe('Cslb, planning repeatedly for two days', () => {
   const defaults = settings({ tolerance: 0.2, minimumGain: 0.01 });
 
   it('does not let one of four equal VMs travel between three nodes, however loads vary', async () => {
@@ -64,7 +64,7 @@ describe('Cslb, planning again and again for two days', () => {
     }
   });
 
-  it('comes to an end on clusters of few guests, and takes no plan back', () => {
+  it('converges on clusters of few guests, and reverts no plan', () => {
     let migrations = 0;
     for (let seed = 1; seed <= 100; seed += 1) {
       const start = smallCluster(seed);

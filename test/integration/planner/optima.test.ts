@@ -34,7 +34,7 @@ describe('Optimize beside the exact optimum (bench/planner/exact)', () => {
     );
   });
 
-  it('does all that is asked for in each, and never for less than what is proven to be needed', () => {
+  it('meets every requirement in each, and never undercuts the proven optimum', () => {
     for (const { plannerCase, optimum, score: reached } of results) {
       const { name } = plannerCase;
       expect(reached.withinTolerance, name).to.equal(true);

@@ -59,7 +59,7 @@ describe('Optimize on the recorded clusters', () => {
     }
   });
 
-  it('never makes a rule worse, exceeds the room of a target, or moves what may not move', () => {
+  it('never makes a rule worse, exceeds the capacity of a target, or moves what may not move', () => {
     for (const { shared, score } of results) {
       const { worsened, overRoom, forbidden } = score.verdict;
       expect({ worsened, overRoom, forbidden }, shared.name).to.deep.equal({

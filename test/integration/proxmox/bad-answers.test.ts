@@ -99,7 +99,7 @@ function withUnknown(good: string, node: string): string {
   return good.replace(/^(\w+) (\w+) (\w+)/, (states) => states.split(' ').with(index, 'Unknown').join(' '));
 }
 
-describe('answers that are none, to each read of the operator', () => {
+describe('invalid responses to each read of the operator', () => {
   const clock = createVirtualClock(START);
   const closing: (() => Promise<void>)[] = [];
 
@@ -141,7 +141,7 @@ describe('answers that are none, to each read of the operator', () => {
   });
 
   for (const version of ['8.4', '9.1'] as const) {
-    it(`are told as what they are, and the next one is read as ever (${version})`, async () => {
+    it(`are reported as such, and do not affect the next read (${version})`, async () => {
       const simulator = await start(version);
       const answer = await connect(simulator).startMigration(MOVING, signal, () => true);
       if (answer.kind !== 'Accepted') expect.fail(JSON.stringify(answer));

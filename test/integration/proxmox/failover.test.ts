@@ -85,7 +85,7 @@ describe('Proxmox cluster through the endpoints of several nodes, against the si
     for (const close of closing.splice(0)) await close();
   });
 
-  it('follows a task through another endpoint when the one that began it dies', async () => {
+  it('follows a task through another endpoint when the one that started it dies', async () => {
     const { simulator, cluster } = await withToken(['pve3', 'pve2', 'pve1']);
     const upid = await migrate(cluster);
     await clock.advance(10_000);
@@ -100,7 +100,7 @@ describe('Proxmox cluster through the endpoints of several nodes, against the si
     expect(asked(simulator, 'POST', /migrate$/)).to.deep.equal(['pve3']);
   });
 
-  it('does not take a task for gone because the node that runs it is, and finds it again', async () => {
+  it('does not treat a task as gone while its node is down, and finds it again', async () => {
     const { simulator, cluster } = await withToken(['pve3', 'pve2']);
     const upid = await migrate(cluster);
     await clock.advance(10_000);
@@ -199,7 +199,7 @@ describe('Proxmox cluster through the endpoints of several nodes, against the si
     const byPassword = () =>
       start(['pve1', 'pve2', 'pve3'], { kind: 'Password', ...LOGIN }, { users: [PASSWORD_USER] });
 
-    it('shows another endpoint the ticket of the first, and renews it there', async () => {
+    it("reuses the first endpoint's ticket at another, and renews it there", async () => {
       const { simulator, cluster, ours } = await byPassword();
       const upid = await migrate(cluster);
       await powerOff(simulator, 'pve3');

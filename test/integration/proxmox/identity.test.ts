@@ -64,7 +64,7 @@ describe('the identity of a cluster', () => {
     }
   });
 
-  it('is not proven through a proxy that reads along', async () => {
+  it('is not proven through a TLS-terminating proxy', async () => {
     const simulator = await simulators.start();
     const proxy = await startApiProxy(simulator);
     closing.push(() => proxy.close());

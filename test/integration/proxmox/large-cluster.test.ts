@@ -11,7 +11,7 @@ const NODES = Array.from({ length: 100 }, (_, index) => `hypervisor-${String(ind
 const GUESTS = 10_000;
 
 describe('a cluster of 100 nodes and 10,000 guests', () => {
-  it('is read with half of the memory that its answers may take, which is used until it was evaluated', async () => {
+  it('is read within half of the response memory budget, which is held until the evaluation ends', async () => {
     const scenario = labScenario({
       nodes: NODES.map((name) => ({ name, cpus: 256, memory: '4Ti' })),
       pools: [{ name: 'production' }],

@@ -100,7 +100,7 @@ describe('a migration in the simulator', () => {
     expect(guest).to.deep.include({ status: 'paused', lock: undefined });
   });
 
-  it('of a container through HA ends well, and only the start on the target tells why it is down', async () => {
+  it('of a container through HA succeeds, and only the start on the target reports why it is down', async () => {
     await start({
       guests: [{ vmid: 200, type: 'lxc', node: 'pve1', cpus: 1, memory: '1Gi', ha: { maxRestart: 10 } }],
     });

@@ -72,7 +72,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     });
   }
 
-  it('sends the request once, whatever becomes of the answer', async () => {
+  it('sends the request once, whatever becomes of the response', async () => {
     const [simulator, power] = await start();
     const sent = () => simulator.requests().filter(({ method }) => method === 'POST').length;
     expect((await power.rebootNode('pve2', signal, () => false)).kind).to.equal('NotSent');
@@ -84,7 +84,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     expect(sent()).to.equal(2);
   });
 
-  it('needs Sys.PowerMgmt, and says so', async () => {
+  it('needs Sys.PowerMgmt, and reports it', async () => {
     const [, power] = await start({}, PRIVILEGES);
     expect(await power.missingPowerPrivileges(signal)).to.deep.equal(['Sys.PowerMgmt on /nodes']);
     const answer = await power.rebootNode('pve2', signal, () => true);
@@ -94,7 +94,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     expect(await allowed.missingPowerPrivileges(signal)).to.deep.equal([]);
   });
 
-  it('tells what else the cluster loses with the node', async () => {
+  it('reports what else the cluster loses with the node', async () => {
     const [simulator, power] = await start({ options: { ha: { shutdown_policy: 'migrate' } } });
     const task = { node: 'pve2', user: 'root@pam', durationMs: 60_000 };
     expect(await power.readStake('pve2', signal)).to.deep.equal({
@@ -155,7 +155,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     expect(await power.readRebootLock(signal)).to.equal(undefined);
   });
 
-  it('keeps its own lock when somebody has put guests into that pool, which Proxmox then does not delete', async () => {
+  it('keeps its own lock when a user has put guests into that pool, which Proxmox then does not delete', async () => {
     const { guests = [] } = labScenario();
     const comment = "pve2 reboots. NodeMaintenance 'lab/kernel', uid-1";
     const [, power] = await start(
@@ -254,7 +254,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     expect(await objections(three, 'pve2', 'pve3')).to.deep.equal([]);
   });
 
-  it('tells what speaks against it in Ceph', async () => {
+  it("reports Ceph's obstacles to a reboot", async () => {
     const pools = [
       { name: 'vm', size: 2, minSize: 2 },
       { name: 'ct', size: 2, minSize: 1 },

@@ -44,7 +44,7 @@ describe('Proxmox cluster against the simulator', () => {
   });
 
   describe('probe', () => {
-    it('says who and how the cluster is', async () => {
+    it("reports the cluster's identity and health", async () => {
       const [simulator, cluster] = await start();
 
       const found = await cluster.probe(signal);
@@ -82,7 +82,7 @@ describe('Proxmox cluster against the simulator', () => {
       expect(await partial.seesAllGuests(signal)).to.equal(false);
     });
 
-    it('names it also when it may not even look', async () => {
+    it('names them even if the token may not read', async () => {
       const acl = [{ path: '/vms', privileges: ['VM.Audit'] }];
       const [, cluster] = await start({ users: [userWithToken(OPERATOR_TOKEN, acl)] });
 
@@ -204,7 +204,7 @@ describe('Proxmox cluster against the simulator', () => {
       expect(inventory.apiCalls).to.be.at.most(9 + 3);
     });
 
-    it('goes on without a node whose status cannot be had', async () => {
+    it('continues without a node whose status is unavailable', async () => {
       const [simulator, cluster] = await start();
       const effect = { kind: 'answer', status: 596, reason: 'Connection timed out', body: '' } as const;
       simulator.control.addFault({ matches: { path: /^\/nodes\/pve2\/status/ }, times: 100, effect });
@@ -225,7 +225,7 @@ describe('Proxmox cluster against the simulator', () => {
       expect((await cluster.readInventory(signal)).cluster.guests).to.have.lengthOf(6);
     });
 
-    it('gives nothing when a cluster-wide read fails again and again', async () => {
+    it('gives nothing when a cluster-wide read fails repeatedly', async () => {
       const [simulator, cluster] = await start();
       const body = '<html>maintenance page</html>';
       const effect = { kind: 'answer', status: 200, reason: 'OK', contentType: 'text/html', body } as const;
@@ -237,7 +237,7 @@ describe('Proxmox cluster against the simulator', () => {
 
   describe('migration', () => {
     for (const migration of [VM, CONTAINER]) {
-      it(`moves a guest of type ${migration.type} and tells how it ends`, async () => {
+      it(`moves a guest of type ${migration.type} and reports how it ends`, async () => {
         const [simulator, cluster] = await start();
 
         expect(await cluster.readGuest(migration, signal)).to.deep.include({
@@ -282,7 +282,7 @@ describe('Proxmox cluster against the simulator', () => {
       });
     }
 
-    it('tells how far a VM is', async () => {
+    it("reports a VM's progress", async () => {
       const [, cluster] = await start({ migrationBandwidth: '64Mi' });
       const answer = await cluster.startMigration(VM, signal, () => true);
       if (answer.kind !== 'Accepted') expect.fail(JSON.stringify(answer));
@@ -294,7 +294,7 @@ describe('Proxmox cluster against the simulator', () => {
       expect(task.progressPercent).to.be.greaterThan(5).and.lessThan(100);
     });
 
-    it('that fails tells why', async () => {
+    it('that fails reports why', async () => {
       const [simulator, cluster] = await start();
       simulator.control.failNextMigration(100, 'migration aborted', 'the target ran away');
       const answer = await cluster.startMigration(VM, signal, () => true);
@@ -322,7 +322,7 @@ describe('Proxmox cluster against the simulator', () => {
       expect(simulator.cluster.tasks()).to.deep.equal([]);
     });
 
-    it('whose answer is lost is unknown, sent once, and found again', async () => {
+    it('whose response is lost is unknown, sent once, and found again', async () => {
       const [simulator, cluster] = await start();
       simulator.control.loseNextAnswer({ method: 'POST', path: /migrate$/ });
 

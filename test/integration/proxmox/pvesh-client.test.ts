@@ -68,7 +68,7 @@ describe('the client through pvesh', function () {
     expect(messageOf(wrong)).to.include('target: target is local node');
   });
 
-  it('is refused where systemd does not start it, and then nothing ever starts', async () => {
+  it('is refused if systemd does not start it, and then nothing ever starts', async () => {
     program('systemd-run', 'echo "System has not been booted with systemd." >&2; exit 1');
     const outcome = await client().post(PATH, FORM);
 
@@ -101,7 +101,7 @@ print "progress\\n", '["', join(' ', @ARGV), '"]', "\\n"; exit 0;`);
     expect(readFileSync(join(on.folder, 'loads'), 'utf8')).to.equal('x');
   });
 
-  it('ends its reads when nobody waits for them any more', async () => {
+  it('aborts its reads when no caller waits for them', async () => {
     const file = join(on.folder, 'pid');
     const perl = perlProgram(`open my $f, ">", "${file}"; print $f $$; close $f; sleep 600;`);
     const stop = new AbortController();
@@ -122,7 +122,7 @@ print "progress\\n", '["', join(' ', @ARGV), '"]', "\\n"; exit 0;`);
     );
   });
 
-  it('blames the node that does not answer, and no other', async () => {
+  it('blames the node that does not respond, and no other', async () => {
     const pvesh = client();
     await pvesh.get('/cluster/status');
     writeFileSync(join(on.folder, 'hosts'), '');
@@ -143,7 +143,7 @@ print "progress\\n", '["', join(' ', @ARGV), '"]', "\\n"; exit 0;`);
     expect(on.node.units()).to.deep.equal([]);
   });
 
-  it('says that it must be root, and on a node', async () => {
+  it('reports that it must be root, and on a node', async () => {
     const other = await operatorError(client({ PVE_UID: '1000' }).get('/version'));
     rmSync(join(on.folder, 'bin', 'pvesh'));
     const nowhere = await operatorError(client().get('/version'));

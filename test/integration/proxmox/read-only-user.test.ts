@@ -11,7 +11,7 @@ import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts'
 
 const signal = new AbortController().signal;
 
-it('somebody without VM.Migrate finds what binds a guest to its node in its configuration', async () => {
+it('a user without VM.Migrate finds what binds a guest to its node in its configuration', async () => {
   const simulator = await startSimulator({
     scenario: everythingScenario('9.1'),
     clock: createVirtualClock(START),

@@ -60,7 +60,7 @@ describe('guests that a reboot of their node shuts down', () => {
     for (const close of closing.splice(0)) await close();
   });
 
-  it('are down afterwards, but for those that Proxmox starts and those that somebody stopped before', async () => {
+  it('are down afterwards, but for those that Proxmox starts and those that a user stopped before', async () => {
     const [simulator, proxmox] = await start();
     const since = clock.now();
     simulator.control.runTask({
@@ -82,7 +82,7 @@ describe('guests that a reboot of their node shuts down', () => {
     });
   });
 
-  it('start in their order by one request, each once, and tell when that fails', async () => {
+  it('start in their order by one request, each once, and report when that fails', async () => {
     const [simulator, proxmox] = await start();
     const since = clock.now();
     await proxmox.rebootNode('pve2', signal, () => true);
@@ -115,7 +115,7 @@ describe('guests that a reboot of their node shuts down', () => {
     expect(await allowed.missingPowerPrivileges(signal, true)).to.deep.equal([]);
   });
 
-  it('are known by the UUID that they show their system', async () => {
+  it('are identified by their SMBIOS UUID', async () => {
     const [, proxmox] = await start();
     expect(await proxmox.readSystemUuid({ vmid: 105, type: 'qemu', node: 'pve2' }, signal)).to.equal(UUID);
   });

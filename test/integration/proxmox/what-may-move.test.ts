@@ -173,7 +173,7 @@ describe('what may move in a simulated cluster', () => {
     expect(found).to.deep.equal({ 101: 'pve2 pve3', 102: '' });
   });
 
-  it('to an older node only where its QEMU knows the machine of the VM', async () => {
+  it('to an older node only if its QEMU knows the machine of the VM', async () => {
     const nodes = scenario('9.1', []).nodes.map((node) =>
       node.name === 'pve2' ? { ...node, version: '8.4' } : node,
     );
@@ -193,7 +193,7 @@ describe('what may move in a simulated cluster', () => {
     expect(found).to.deep.equal({ 100: 'pve3', 101: 'pve1 pve3', 102: 'pve2 pve3', 200: 'pve2 pve3' });
   });
 
-  it('where the node has CPUs, memory and bridges for the guest', async () => {
+  it('to nodes that have CPUs, memory and bridges for the guest', async () => {
     const nodes = scenario('9.1', []).nodes.map((node) =>
       node.name === 'pve2' ? { ...node, cpus: 4, memory: '32Gi' } : node,
     );
@@ -305,7 +305,7 @@ describe('what may move in a simulated cluster', () => {
     });
   });
 
-  it('leaves HA guests to PVE where it rebalances them itself', async () => {
+  it('leaves HA guests to PVE if it rebalances them itself', async () => {
     const guests = [
       vm(100, { disks: disk('shared'), ha: { state: 'started' } }),
       vm(101, { disks: disk('shared') }),

@@ -65,7 +65,7 @@ describe('logging in to the simulator', () => {
     expect(simulator.requests().at(-1)).to.include({ user: 'admin@pve' });
   });
 
-  it('takes the realm by itself, and refuses what is wrong in one way', async () => {
+  it('accepts a separate realm, and rejects all wrong logins alike', async () => {
     const simulator = await start();
     expect((await login(simulator, { username: 'admin', realm: 'pve', password: 'sesame' })).status).to.equal(
       200,
@@ -143,7 +143,7 @@ describe('logging in to the simulator', () => {
     expect(answer.status).to.equal(200);
   });
 
-  it('holds a refusal back for three seconds, that of a login as well', async () => {
+  it('delays a rejection by three seconds, also for a login', async () => {
     const simulator = await running.start({ users: USERS }, { unauthorizedDelayMs: 3_000 });
     let answered = false;
     const answer = login(simulator, { username: 'admin@pve', password: 'x' }).finally(() => {

@@ -154,7 +154,7 @@ const ELSEWHERE = [
   '596_node_hangs',
 ];
 
-describe('the simulator refuses', () => {
+describe('the simulator rejects', () => {
   let clock: VirtualClock;
   let simulator: Simulator;
   let identity: ClusterIdentity | undefined;
@@ -234,7 +234,7 @@ describe('the simulator refuses', () => {
     expect(Object.keys(JSON.parse(answer.body).errors).sort()).to.deep.equal(['type', 'x']);
   });
 
-  it('a task of somebody else without Sys.Audit, and shows the own one', async () => {
+  it('a task of another user without Sys.Audit, and shows the own one', async () => {
     const upid = simulator.control.runTask({
       node: 'pve1',
       type: 'vzdump',
@@ -280,7 +280,7 @@ describe('the simulator refuses', () => {
 describe('a simulated node that is asked without TLS', () => {
   const running = runningSimulators();
 
-  it('says where it would answer', async () => {
+  it('redirects to HTTPS', async () => {
     const simulator = await running.start();
     for (const [method, status] of [
       ['GET', 301],

@@ -24,7 +24,7 @@ const MOST_ROUNDS = 20;
 describe("The simulator's HA", () => {
   const recordings = readHaRecordings();
 
-  it('finds the same rules at fault as Proxmox', () => {
+  it('finds the same conflicting rules as Proxmox', () => {
     for (const recording of recordings) {
       const { ha } = worldOf(recording);
       const expected = recording.rules.filter(({ errors }) => errors !== undefined).map(({ rule }) => rule);
@@ -32,7 +32,7 @@ describe("The simulator's HA", () => {
     }
   });
 
-  it('answers every recorded request as Proxmox did, and moves the same guests afterwards', () => {
+  it('responds to every recorded request as Proxmox did, and moves the same guests afterwards', () => {
     for (const recording of recordings) {
       const cluster = worldOf(recording);
       // Of equal nodes HA takes the one with fewer guests that run. A recording does not tell that of guests in other states.

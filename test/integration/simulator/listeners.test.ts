@@ -23,7 +23,7 @@ describe('a simulated cluster with a port for every node', () => {
     throw new Error('the call was answered');
   }
 
-  it('answers from each of them, which knows which one it is', async () => {
+  it('responds on each port as the corresponding node', async () => {
     const simulator = await start();
     expect(Object.keys(simulator.urls)).to.deep.equal(['pve1', 'pve2', 'pve3']);
     expect(simulator.url).to.equal(simulator.urls.pve1);
@@ -38,7 +38,7 @@ describe('a simulated cluster with a port for every node', () => {
     );
   });
 
-  it('refuses where a node is off, and answers there again when it is on', async () => {
+  it('refuses connections to a node that is off, and accepts them once it is on', async () => {
     const simulator = await start();
     simulator.control.setNodeOffline('pve1');
     await simulator.settled();
@@ -73,7 +73,7 @@ describe('a simulated cluster with a port for every node', () => {
     expect((await ask(simulator, 'pve2', '/version')).status).to.equal(200);
   });
 
-  it('takes the port it is given, and refuses events about ports that nobody has', async () => {
+  it('listens on the given port, and rejects events about unknown ports', async () => {
     const port = await freePort();
     const simulator = await running.start(
       { listen: 'perNode', nodes: labScenario().nodes.slice(0, 1), guests: [] },

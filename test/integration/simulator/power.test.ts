@@ -28,7 +28,7 @@ describe('the simulator, asked for the power of nodes and guests,', () => {
     return status === 200 ? String(data) : `${status} ${errors ? JSON.stringify(errors) : message.trim()}`;
   }
 
-  it('reboots a node for whoever may, without a task of the request', async () => {
+  it('reboots a node for an authorized user, without creating a task', async () => {
     await start({ guests: [] });
     expect(await post('/nodes/pve2/status', { command: 'reboot' }, OPERATOR_TOKEN)).to.equal(
       '403 Permission check failed (/nodes/pve2, Sys.PowerMgmt)',
@@ -49,7 +49,7 @@ describe('the simulator, asked for the power of nodes and guests,', () => {
     expect(simulator.cluster.violations()).to.deep.equal([]);
   });
 
-  it('tells which kernels are installed and which one runs', async () => {
+  it('reports which kernels are installed and which one runs', async () => {
     const { nodes } = labScenario();
     await start({ nodes: nodes.map((node) => ({ ...node, newKernel: '6.17.4-1-pve' })) });
     const read = async () => {

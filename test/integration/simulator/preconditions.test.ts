@@ -7,7 +7,7 @@ import { fixtureScenario } from '../../support/simulator/fixture-scenario.ts';
 import { pveGet, pvePost, pveRequest } from '../../support/simulator/pve-request.ts';
 import { runningSimulators } from '../../support/simulator/running-simulators.ts';
 
-describe('preconditions of a migration, as the simulator tells them', () => {
+describe('preconditions of a migration, as the simulator reports them', () => {
   const running = runningSimulators();
 
   function start(release: Release = '9.1', more: object = {}): Promise<Simulator> {

@@ -72,7 +72,7 @@ describe('the releases that are simulated', () => {
     });
   }
 
-  it('answer each for itself in a cluster that is being upgraded', async () => {
+  it('respond individually in a cluster that is being upgraded', async () => {
     const nodes = fixtureScenario('8.4').nodes.map((node) =>
       node.name === 'pve2' ? { ...node, version: '9.1' } : node,
     );
@@ -98,7 +98,7 @@ describe('the releases that are simulated', () => {
     expect((await pveGet(simulator, '/nodes/pve2/version')).release).to.equal('9.1');
   });
 
-  it('say the same in the form of ExtJS, always with status 200', async () => {
+  it('return the same in ExtJS format, always with status 200', async () => {
     const simulator = await start('9.1');
     const ask = async (path: string, options: Parameters<typeof pveRequest>[2] = {}) => {
       const answer = await pveRequest(simulator, `/../extjs${path}`, options);
@@ -115,7 +115,7 @@ describe('the releases that are simulated', () => {
     });
   });
 
-  it('keep an hour of figures of every node, and none of the time it was off', async () => {
+  it('keep an hour of statistics of every node, and none of the time it was off', async () => {
     const simulator = await start('9.1');
     for (let minute = 0; minute < 10; minute += 1) {
       await running.clock.advance(60_000);
@@ -131,7 +131,7 @@ describe('the releases that are simulated', () => {
     expect(known[0]).to.include({ maxcpu: 16, memtotal: 128 * 1024 ** 3 });
   });
 
-  it('export figures of all nodes that can be asked, with their time', async () => {
+  it('export statistics of all nodes that can be asked, with their time', async () => {
     const simulator = await start('9.1');
     simulator.control.setNodeOffline('pve3');
     await running.clock.advance(10_000);

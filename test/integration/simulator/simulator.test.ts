@@ -115,7 +115,7 @@ describe('a simulated cluster', () => {
     expect(answer.status).to.equal(200);
   });
 
-  it('acts on a request whose answer is lost, or does not, as told', async () => {
+  it('acts on a request whose response is lost, or does not, as told', async () => {
     const simulator = await start();
     simulator.control.loseNextAnswer(MIGRATE);
     expect(await failureOf(pvePost(simulator, '/nodes/pve1/qemu/100/migrate', TO_PVE2))).to.equal(
@@ -132,7 +132,7 @@ describe('a simulated cluster', () => {
     expect(simulator.requests().map(({ status }) => status)).to.deep.equal([undefined, undefined]);
   });
 
-  it('acts on a request that it never answers', async () => {
+  it('acts on a request to which it never responds', async () => {
     const simulator = await start();
     simulator.control.hangNextAnswer(MIGRATE);
     let answered = false;
@@ -146,7 +146,7 @@ describe('a simulated cluster', () => {
     expect(await failureOf(hanging)).to.equal('ECONNRESET');
   });
 
-  it('answers late, in its own time, or something else, as told', async () => {
+  it('responds late or differently, as configured', async () => {
     const simulator = await start();
     simulator.control.addFault({
       matches: { path: /^\/version$/ },
@@ -238,7 +238,7 @@ describe('a simulated cluster', () => {
     expect(await quorateOf()).to.equal(1);
   });
 
-  it('does not answer while the node that is asked is off', async () => {
+  it('does not respond while the node that is asked is off', async () => {
     const simulator = await start();
     expect(await pveGet(simulator, '/nodes/localhost/status')).to.have.property('uptime');
     simulator.control.setNodeOffline('pve1');
@@ -247,7 +247,7 @@ describe('a simulated cluster', () => {
     expect(await pveGet(simulator, '/version')).to.have.property('release', '9.1');
   });
 
-  it('carries out the events of its scenario', async () => {
+  it('executes the events of its scenario', async () => {
     const simulator = await start({
       events: [
         { at: '30s', nodeOffline: 'pve3' },
@@ -311,7 +311,7 @@ describe('a simulated cluster', () => {
     expect(await failureOf(untrusted)).to.equal('UNABLE_TO_VERIFY_LEAF_SIGNATURE');
   });
 
-  it('can be cut off and come back, and goes on meanwhile', async () => {
+  it('can be cut off and come back, and continues meanwhile', async () => {
     const simulator = await start();
     await pvePost(simulator, '/nodes/pve1/qemu/100/migrate', TO_PVE2);
     await simulator.setReachable(false);
@@ -321,7 +321,7 @@ describe('a simulated cluster', () => {
     expect(await pveGet(simulator, '/nodes/pve2/qemu/100/status/current')).to.include({ status: 'running' });
   });
 
-  it('compresses what is long, for who takes it', async () => {
+  it('compresses long responses if the client accepts it', async () => {
     const simulator = await start();
     const plain = await pveRequest(simulator, '/cluster/resources');
     const packed = await new Promise<Buffer>((resolve, reject) => {

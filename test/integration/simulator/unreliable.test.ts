@@ -26,7 +26,7 @@ describe('an unreliable simulated cluster', () => {
     return watched;
   }
 
-  it('gives up on a node that takes longer than 30 s, which acts all the same', async () => {
+  it('gives up on a node that takes longer than 30 s, which acts anyway', async () => {
     const simulator = await running.start();
     simulator.control.setSlow('pve2', 60_000);
     const begun = running.clock.now();
@@ -47,7 +47,7 @@ describe('an unreliable simulated cluster', () => {
     expect((await pveRequest(simulator, '/nodes/pve2/status')).status).to.equal(200);
   });
 
-  it('shows frozen figures of a node whose statistics hang, and forgets them after five minutes', async () => {
+  it('shows frozen values for a node whose statistics hang, and forgets them after five minutes', async () => {
     const simulator = await running.start();
     await running.clock.advance(20_000);
     simulator.control.freezeStatistics('pve1', true);
@@ -67,7 +67,7 @@ describe('an unreliable simulated cluster', () => {
     expect((await listed()).status).to.equal('online');
   });
 
-  it('spoils answers in every way there is', async () => {
+  it('corrupts responses in every supported way', async () => {
     const simulator = await running.start();
     const spoilt = async (effect: 'html' | 'truncated' | 'nullData' | 'stringNumbers') => {
       simulator.control.addFault({ matches: { path: /^\/cluster\/status$/ }, effect: { kind: effect } });
@@ -85,7 +85,7 @@ describe('an unreliable simulated cluster', () => {
     expect(await pveGet(simulator, '/cluster/status')).to.have.length(4);
   });
 
-  it('sends a body without end, until nobody listens', async () => {
+  it('sends an endless body until the client disconnects', async () => {
     const simulator = await running.start();
     simulator.control.addFault({ matches: { path: /resources/ }, effect: { kind: 'endless' } });
     const received = await new Promise<number>((resolve, reject) => {
@@ -116,7 +116,7 @@ describe('an unreliable simulated cluster', () => {
     expect(await pveGet(simulator, '/cluster/status')).to.have.length(4);
   });
 
-  it('carries out every kind of event', async () => {
+  it('executes every kind of event', async () => {
     const at = '10s';
     const events: EventDocument[] = [
       { at, slowNode: { node: 'pve3', delay: '1s' } },

@@ -53,7 +53,7 @@ for (const { release } of PROFILES) {
       return JSON.parse(answer.body).data;
     }
 
-    it('answers every endpoint as PVE does, at rest', async () => {
+    it('responds to every endpoint as PVE does, at rest', async () => {
       await start();
       const answers = await expectValid();
       const refused = answers
@@ -161,7 +161,7 @@ for (const { release } of PROFILES) {
       expect((await pveGet(simulator, '/nodes/pve2/version')).release).to.equal(other);
     });
 
-    it('for somebody without any privilege', async () => {
+    it('for a user without any privilege', async () => {
       await start();
       const answers = await expectValid(STRANGER);
       const statuses = new Set(answers.map(({ status }) => status));
@@ -201,7 +201,7 @@ for (const { release } of PROFILES) {
       }
     });
 
-    it('tells the operator’s token no less than root', async () => {
+    it("shows the operator's token as much as root", async () => {
       await start();
       await pvePost(simulator, '/nodes/pve1/qemu/100/migrate', { target: 'pve2', online: '1' });
       await expectValid(OPERATOR_TOKEN);

@@ -74,7 +74,7 @@ function settle(start: Cluster, settings: BalanceSettings): Cluster {
 }
 
 describe('a cluster under steady load', () => {
-  it('comes to rest, whatever pulls its guests, and again after a node was drained and came back', () => {
+  it('converges, whatever pulls its guests, and again after a node was drained and came back', () => {
     fc.assert(
       fc.property(anyCase, ({ guests, maxMigrations, memoryMark }) => {
         const settings = wishes(maxMigrations, memoryMark);

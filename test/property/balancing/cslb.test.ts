@@ -170,7 +170,7 @@ describe('whatever the cluster, planCslb', () => {
     });
   });
 
-  it('only moves guests to where they have room', () => {
+  it('only moves guests to where they have capacity', () => {
     alwaysHolds((plan, cluster) => {
       for (const { guest, target } of movesOf(plan, cluster)) {
         const { memoryTotalBytes, memoryUsedBytes, memoryFreeBytes } = target.figures;
@@ -185,7 +185,7 @@ describe('whatever the cluster, planCslb', () => {
     });
   });
 
-  it('moves nothing where it finds balance, or cannot judge, and says why where it finds nothing to move', () => {
+  it('moves nothing if it finds balance, or cannot evaluate, and says why if it finds nothing to move', () => {
     alwaysHolds((plan) => {
       expect(plan.balanced === undefined).to.equal(plan.undecided !== undefined);
       expect(plan.exhausted !== undefined).to.equal(plan.balanced === false && plan.migrations.length === 0);
@@ -194,7 +194,7 @@ describe('whatever the cluster, planCslb', () => {
     });
   });
 
-  it('only says finite numbers', () => {
+  it('yields only finite numbers', () => {
     alwaysHolds((plan) => {
       for (const { value, mean, deviation } of [plan.imbalance, plan.predicted]) {
         expect([value ?? 0, mean, deviation].every(Number.isFinite)).to.equal(true);
@@ -247,7 +247,7 @@ describe('whatever the cluster, planCslb', () => {
     );
   });
 
-  it('does not change what it is given', () => {
+  it('does not mutate its input', () => {
     fc.assert(
       fc.property(anyCluster(realistic), anySettings, (cluster, settings) => {
         const before = structuredClone({ cluster, settings });

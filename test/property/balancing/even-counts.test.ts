@@ -58,7 +58,7 @@ describe('the guests of a Spread', () => {
     );
   });
 
-  it('may come from elsewhere to where the difference does not grow', () => {
+  it('may enter from outside if the skew does not grow', () => {
     fc.assert(
       fc.property(anyCounts, anySkew, fc.nat({ max: 3 }), (counts, maxSkew, at) => {
         const move = { guests: 1, source: -1, target: at % counts.length };

@@ -12,7 +12,7 @@ import {
 } from '../../support/balancing/cluster-arbitraries.ts';
 
 describe('whatever the cluster, the explanation of each guest', () => {
-  it('has an obstacle for each node that the planner refuses, except for want of room, and no other', () => {
+  it('has an obstacle for each node that the planner refuses, except for lack of capacity, and no other', () => {
     fc.assert(
       fc.property(anyCluster(realistic), anySettings, anyPlacement, (cluster, any, placement) => {
         const settings = { ...any, placement };

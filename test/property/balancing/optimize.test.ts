@@ -40,7 +40,7 @@ function alwaysHolds(
 
 describe('whatever the cluster, Optimize', () => {
   for (const [kind, cases] of CASES) {
-    it(`never makes a rule worse, exceeds the room of a target, or moves what may not move, on ${kind}`, () => {
+    it(`never makes a rule worse, exceeds the capacity of a target, or moves what may not move, on ${kind}`, () => {
       alwaysHolds(cases, 20, (one) => {
         const { worsened, overRoom, forbidden } = judge(one.cluster, one.settings, plan(one).migrations);
         expect({ worsened, overRoom, forbidden }).to.deep.equal({

@@ -4,7 +4,7 @@ import { apiError } from '../../support/kubernetes/fake-api-client.ts';
 import { createLeaseElection } from '../../support/kubernetes/lease-election.ts';
 
 describe('the leader elector', () => {
-  it('never lets two be certain at once, whoever is paused and whatever fails', async () => {
+  it('never confirms two leaders at the same time, despite pauses and failures', async () => {
     const names = ['a', 'b', 'c'] as const;
     const step = fc.record({
       who: fc.nat(names.length - 1),

@@ -150,7 +150,7 @@ describe('foreign JSON', () => {
   );
 
   for (const [what, { read, good }] of Object.entries(READS)) {
-    it(`${what}: any answers give sound numbers or an OperatorError`, async () => {
+    it(`${what}: any responses give sound numbers or an OperatorError`, async () => {
       const answers = fc.record(Object.fromEntries(Object.keys(good).map((path) => [path, anything])));
       await fc.assert(
         fc.asyncProperty(answers, (found) => mustBeSoundOrRefused(read, (path) => found[path])),
@@ -158,7 +158,7 @@ describe('foreign JSON', () => {
       );
     });
 
-    it(`${what}: so does any value in any place of good answers`, async () => {
+    it(`${what}: so does any value in any place of good responses`, async () => {
       const place = fc.constantFrom(...placesIn(good));
       await fc.assert(
         fc.asyncProperty(place, anything, (at, replacement) => {

@@ -38,7 +38,7 @@ describe('the CRDs', () => {
     expect(offenders(isBound)).to.deep.equal([]);
   });
 
-  it('key the conditions and the rules, which may have several writers: every other list has one', () => {
+  it('use map lists only for conditions and rules, which may have several writers', () => {
     const lists = FIELDS.filter(({ schema }) => schema.type === 'array');
     for (const { path, schema } of lists) {
       const isKeyed = path.endsWith('.status.conditions') || path.endsWith('.spec.placement.rules');
@@ -47,7 +47,7 @@ describe('the CRDs', () => {
     }
   });
 
-  it('fill nothing into lists of a spec: a tool that compares them with Git would see a difference for ever', () => {
+  it('have no defaults inside spec lists, which would cause permanent GitOps drift', () => {
     const items = FIELDS.filter(({ path }) => /\.spec\..*\[\]/.test(path));
     expect(items).to.not.be.empty;
     for (const { path, schema } of items) expect(schema.default, path).to.equal(undefined);
@@ -60,7 +60,7 @@ describe('the CRDs', () => {
       expect(message, rule).to.match(/^must .*such as|^cannot be changed/);
   });
 
-  it('give every default to a field that may be left out', () => {
+  it('have defaults only for optional fields', () => {
     for (const { path, schema } of FIELDS) {
       for (const key of schema.required ?? []) {
         expect(schema.properties?.[key]?.default, `${path}.${key}`).to.equal(undefined);

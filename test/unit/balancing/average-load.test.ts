@@ -41,7 +41,7 @@ function movesOf({ migrations }: Plan): readonly string[] {
 }
 
 describe('average loads', () => {
-  it('are compared instead of the present ones, which are told beside them', () => {
+  it('are compared instead of the current ones, which are reported beside them', () => {
     const model = loaded(NODES, [vm(101, 'pve1', 10, 16), vm(102, 'pve2', 10, 0)]);
     const history = [LONG_AGO, ...[3, 2, 1].map((ago) => sample(ago, { 101: [0, 10], 102: [0, 10] }))];
     const plan = makePlan(withAverageLoads(model, history, WINDOW), optimize({ tolerance: 0.2 }));
@@ -54,7 +54,7 @@ describe('average loads', () => {
     expect(makePlan(model, optimize({ tolerance: 0.2 })).balanced).to.equal(false);
   });
 
-  it('go with a guest to its new node at once', () => {
+  it('go with a guest to its new node immediately', () => {
     const there = loaded(NODES, [vm(101, 'pve2', 10, 8, { settling: true }), vm(102, 'pve2', 10, 0)]);
     const history = [LONG_AGO, sample(2, { 101: [8, 10], 102: [0, 10], pve1: [0, 0], pve2: [0, 0] })];
 
@@ -66,7 +66,7 @@ describe('average loads', () => {
     ]);
   });
 
-  it('forget what was before the window, and are the present ones with a window of 0', () => {
+  it('forget what was before the window, and are the current ones with a window of 0', () => {
     const model = loaded(NODES, [vm(101, 'pve1', 10, 8), vm(102, 'pve2', 10, 0)]);
     const history = [sample(16, { 101: [0, 10], 102: [0, 10] })];
 

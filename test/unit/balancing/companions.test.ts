@@ -58,7 +58,7 @@ function saying(dependents: readonly string[]): { readonly examination: GuestExa
 }
 
 describe('guests that HA keeps together', () => {
-  it('are one migration where all of them may move', () => {
+  it('are one migration if all of them may move', () => {
     const { migrations } = plan(model({ 101: saying(['vm:103', 'vm:102']) }));
     expect(migrations).to.have.lengthOf(1);
     expect(migrations[0]?.companions.map(({ vmid }) => vmid)).to.deep.equal([102, 103]);
@@ -97,14 +97,14 @@ describe('guests that HA keeps together', () => {
     ],
   ];
   for (const [what, traits, reason] of held) {
-    it(`stay where ${what}`, () => {
+    it(`stay if ${what}`, () => {
       const found = plan(model(traits));
       expect(found.migrations).to.deep.equal([]);
       expect(reasonsOf(found)).to.include(reason);
     });
   }
 
-  it('leave behind whom HA does not manage', () => {
+  it('leave behind guests that HA does not manage', () => {
     const { migrations } = plan(model({ 103: { ha: undefined }, 101: saying(['vm:102']) }));
     expect(
       migrations.map(({ vmid, companions }) => [vmid, ...companions.map((each) => each.vmid)]),
@@ -148,7 +148,7 @@ describe('guests that HA keeps together', () => {
     });
   }
 
-  it('stay where they are more than the record of a migration has room for', () => {
+  it("stay if they are too many for a migration's record", () => {
     const vmids = Array.from({ length: 18 }, (_, index) => 101 + index);
     const small = { ha: haService(), memoryBytes: gib(3), cpuUsedShare: 0 };
     const group = (count: number): Cluster => {
@@ -206,7 +206,7 @@ describe('guests that HA keeps together', () => {
     ],
   ];
   for (const [what, reason, state, traits] of looks) {
-    it(`when ${what}, at the last look: ${reason ?? 'may begin'}`, () => {
+    it(`when ${what}, at the preflight check: ${reason ?? 'may begin'}`, () => {
       const policy = settings({ strategy: 'Optimize', containers: 'Restart' });
       expect(whyNoLongerPossible({ ...LEAD, ...traits }, state, policy)).to.equal(reason);
     });

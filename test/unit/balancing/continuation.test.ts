@@ -9,13 +9,13 @@ describe('a run that evens out the load', () => {
   const whole = { balanced: false, evensOut: 'Wholly' } as const;
   const none = { balanced: false, evensOut: 'No' } as const;
 
-  it('continues after the first plan that goes a part of the way, once that is carried out', () => {
+  it('continues after the first plan that goes a part of the way, once that is executed', () => {
     expect(continuesAfter(part, false, ACTS)).to.equal(true);
     expect(continuesAfter(part, false, WAITS)).to.equal(false);
     expect(continuesAfter(none, false, ACTS)).to.equal(false);
   });
 
-  it('goes on while there are plans for it, also when they have to wait', () => {
+  it('continues while there are plans for it, even if they have to wait', () => {
     expect(continuesAfter(part, true, WAITS)).to.equal(true);
     expect(continuesAfter(whole, true, WAITS)).to.equal(true);
     expect(continuesAfter({ ...part, balanced: true }, true, ACTS)).to.equal(true);
@@ -26,7 +26,7 @@ describe('a run that evens out the load', () => {
     expect(continuesAfter(whole, false, ACTS)).to.equal(false);
   });
 
-  it('ends when nothing is left to do, but not because guests rest or too little is known', () => {
+  it('ends when nothing is left to do, but not because of cooldowns or missing data', () => {
     expect(continuesAfter({ ...none, balanced: true }, true, WAITS)).to.equal(false);
     expect(continuesAfter(none, true, { acts: false, resting: true })).to.equal(true);
     expect(continuesAfter({ ...none, balanced: undefined }, true, WAITS)).to.equal(true);

@@ -86,7 +86,7 @@ describe('planCslb', () => {
     expect(plan.predicted.tolerance).to.equal(0.05);
   });
 
-  it('predicts what is, where nothing moves', () => {
+  it('predicts the current state if nothing moves', () => {
     const plan = planCslb(skewed(), settings({ tolerance: 1 }));
     expect(plan.predicted).to.equal(plan.imbalance);
   });
@@ -130,7 +130,7 @@ describe('planCslb', () => {
     expect(movesOf(planCslb(many, settings({ maxMigrations: 1 })))).to.have.length(1);
   });
 
-  it('passes over a target without room for the next lightest', () => {
+  it('skips a target without capacity for the next lightest', () => {
     const cases: readonly (readonly [string, NodeTraits])[] = [
       ['memory.free is not more than the guest uses', { memoryFreeBytes: gib(1) }],
       ['it was started less than five minutes ago', { uptimeSeconds: 299 }],
@@ -141,7 +141,7 @@ describe('planCslb', () => {
     expect(movesOf(planCslb(skewed({ uptimeSeconds: 300 }), settings()))).to.deep.equal(['102 pve1 pve2']);
   });
 
-  it('takes the next lightest guest where no target may take the lightest', () => {
+  it('takes the next lightest guest if no target may take the lightest', () => {
     const pinned = withGuests({ replicationTargets: ['pve9'] }, 102);
     const others = { ...pinned, guests: [...pinned.guests, guest(106, 'pve1', { memoryBytes: gib(3) })] };
     const plan = planCslb(others, settings());
@@ -165,12 +165,12 @@ describe('planCslb', () => {
     );
   });
 
-  it('passes over a target that may not take the guest', () => {
+  it('skips a target that may not take the guest', () => {
     const replicated = withGuests({ replicationTargets: ['pve3', 'pve4'] }, 102);
     expect(movesOf(planCslb(replicated, settings()))).to.deep.equal(['102 pve1 pve3']);
   });
 
-  it('does not take another guest where the lightest has no room anywhere', () => {
+  it('does not take another guest if the lightest fits nowhere', () => {
     const large = withGuests({ memoryHostBytes: gib(90) }, 102);
     expect(movesOf(planCslb(large, settings()))).to.deep.equal([]);
     expect(blocksOf(planCslb(large, settings()))).to.deep.equal([
@@ -182,7 +182,7 @@ describe('planCslb', () => {
     ]);
   });
 
-  it('does not say that a guest had no room where another source took the only target', () => {
+  it('does not report a lack of capacity if another source took the only target', () => {
     const plan = planCslb(
       cluster({
         nodes: [node('pve1', { load: 14 }), node('pve2', { load: 14 }), node('pve3')].concat(
@@ -199,7 +199,7 @@ describe('planCslb', () => {
     expect(blocksOf(plan)).to.deep.equal([]);
   });
 
-  it('names why no node takes guests, where none does', () => {
+  it('names why no node takes guests, if none does', () => {
     const young = skewed({ uptimeSeconds: 10 });
     const all = { ...young, nodes: young.nodes.map((each) => ({ ...each, uptimeSeconds: 10 })) };
     const blocks = blocksOf(planCslb(all, settings()));
@@ -217,7 +217,7 @@ describe('planCslb', () => {
     expect(blocksOf(plan)).to.deep.equal(['900 Template: is a template']);
   });
 
-  it('counts what a guest occupies on its host, and what is under way, against the room', () => {
+  it('counts what a guest occupies on its host, and what is in flight, against the capacity', () => {
     const large = withGuests({ memoryHostBytes: gib(20) }, 102);
     const movesBeside = (bytes: number) =>
       movesOf(planCslb({ ...large, incoming: [{ node: 'pve2', vmid: 900, bytes }] }, settings()));
@@ -276,13 +276,13 @@ describe('planCslb', () => {
     });
   });
 
-  describe('judges only with enough nodes known', () => {
+  describe('evaluates only with enough nodes known', () => {
     const online = (...names: readonly string[]) => names.map((name) => node(name, { load: 1 }));
     const unknown = (...names: readonly string[]) => names.map((name) => absentNode(name, 'Unknown'));
     const decide = (nodes: Parameters<typeof cluster>[0]['nodes'], traits: SettingsTraits = {}) =>
       planCslb(cluster({ ...(nodes && { nodes }) }), settings(traits));
 
-    it('cannot judge when fewer than two are known', () => {
+    it('cannot evaluate when fewer than two are known', () => {
       const plan = decide([...online('pve1'), ...unknown('pve2')]);
       expect(plan.balanced).to.equal(undefined);
       expect(plan.migrations).to.deep.equal([]);
@@ -292,7 +292,7 @@ describe('planCslb', () => {
       );
     });
 
-    it('cannot judge when under half are known', () => {
+    it('cannot evaluate when under half are known', () => {
       const nodes = [...online('pve1', 'pve2'), ...unknown('pve3', 'pve4')];
       expect(decide(nodes).undecided).to.equal(undefined);
       expect(decide([...nodes, ...unknown('pve5')]).undecided).to.match(
@@ -340,7 +340,7 @@ describe('planCslb', () => {
     });
   });
 
-  describe('says why nothing moves', () => {
+  describe('explains why nothing moves', () => {
     it('between two nodes', () => {
       const two = cluster({ nodes: [node('pve1', { load: 15 }), node('pve2')], guests: [] });
       expect(planCslb(two, settings()).exhausted).to.equal(
@@ -348,7 +348,7 @@ describe('planCslb', () => {
       );
     });
 
-    it('where no node stands out', () => {
+    it('if no node stands out', () => {
       const pairs = cluster({
         nodes: ['pve1', 'pve2', 'pve3', 'pve4'].map((name, index) =>
           node(name, { load: index < 2 ? 12 : 0 }),
@@ -360,7 +360,7 @@ describe('planCslb', () => {
       );
     });
 
-    it('where the heavy node has too few guests that may move', () => {
+    it('if the heavy node has too few guests that may move', () => {
       const plan = planCslb(withGuests({ lock: 'backup' }, 101), settings());
       expect(plan.exhausted).to.equal(
         'CSLB finds no node to take guests from: pve1 has only 1 guest that may move (1 × locked (backup)), ' +
@@ -369,12 +369,12 @@ describe('planCslb', () => {
       expect(rolesOf(plan).pve1).to.equal('Neutral');
     });
 
-    it('where Optimize could do nothing either, without naming it', () => {
+    it('if Optimize could do nothing either, without naming it', () => {
       const locked = planCslb(withGuests({ lock: 'backup' }, 101, 102), settings());
       expect(locked.exhausted).to.match(/pve1 has no guest that may move .* fewer than two$/);
     });
 
-    it('where a move would only carry the load elsewhere', () => {
+    it('if a move would only carry the load elsewhere', () => {
       const large = withGuests({ memoryHostBytes: gib(60) }, 101, 102);
       const plan = planCslb(large, settings());
       expect(movesOf(plan)).to.deep.equal([]);
@@ -384,7 +384,7 @@ describe('planCslb', () => {
       );
     });
 
-    it('where no node may receive any', () => {
+    it('if no node may receive any', () => {
       const { nodes, guests } = skewed();
       const fresh = nodes.map((each) => ({ ...each, uptimeSeconds: 10 }));
       expect(planCslb(cluster({ nodes: fresh, guests }), settings()).exhausted).to.equal(

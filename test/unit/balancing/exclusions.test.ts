@@ -46,7 +46,7 @@ describe('exclusions and rules by tag', () => {
     });
   }
 
-  it('leave a guest alone that was told to be ignored in capitals', () => {
+  it('leave a guest alone whose ignore tag is in capitals', () => {
     expect(excluded(skewed({ tags: ['PVE-cslb-ignore'] }), {})).to.deep.equal([101]);
   });
 });
@@ -79,7 +79,7 @@ describe('a guest with the tag pve-cslb-stay', () => {
 describe('an exclusion that matches nothing', () => {
   const model = skewed({ tags: ['web'], pool: 'Shop' });
 
-  it('is no problem of one that matches', () => {
+  it('does not affect one that matches', () => {
     const exclusions = {
       nodes: ['pve2'],
       vmids: [101],

@@ -28,7 +28,7 @@ function only({ guests }: { readonly guests: readonly ExplainedGuest[] }): Expla
 }
 
 describe('the explanation of each guest', () => {
-  it('says of a guest that nothing keeps where it could not go, however full the nodes are', () => {
+  it("lists a movable guest's forbidden targets, regardless of node load", () => {
     const full = { ...node('pve2', { memoryUsedGib: 99 }) };
     const explained = explain([guest(101, 'pve1', { tags: ['web'] })], settings(), {
       nodes: [node('pve1'), full, node('pve3', { cpuThreads: 2 })],
@@ -48,7 +48,7 @@ describe('the explanation of each guest', () => {
     });
   });
 
-  it('has the words of the plan for guests that may not migrate, with their particulars', () => {
+  it("uses the plan's messages and details for blocked guests", () => {
     const { guests } = explain(
       [
         guest(101, 'pve1', { lock: 'backup' }),
@@ -134,7 +134,7 @@ describe('the explanation of each guest', () => {
     expect(above.explained).to.deep.equal(within.explained);
   });
 
-  it('is the same for other loads, also where the plan finds another node the emptiest', () => {
+  it('is the same for other loads, even if the plan finds another node the emptiest', () => {
     const large = { memoryBytes: gib(60), memoryMaxBytes: gib(80), cpuCount: 1 };
     const loaded = (pve2: number, pve3: number) =>
       explain(

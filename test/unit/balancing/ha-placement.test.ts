@@ -198,10 +198,10 @@ describe('HA moves others to the node that a guest leaves', () => {
   }
   const wanted = nodeRule({ pve1: 0 }, { vmids: [102] });
 
-  it('where one is wanted there and was kept off', () => expect(followers([wanted])).to.deep.equal([102]));
-  it('not where none is wanted there', () => expect(followers([])).to.deep.equal([]));
+  it('if one is wanted there and was kept off', () => expect(followers([wanted])).to.deep.equal([102]));
+  it('not if none is wanted there', () => expect(followers([])).to.deep.equal([]));
   it('not without failback', () => expect(followers([wanted], noFailback)).to.deep.equal([]));
-  it('without failback where a strict rule forbids its node', () =>
+  it('without failback if a strict rule forbids its node', () =>
     expect(followers([{ ...wanted, ...strict }], noFailback)).to.deep.equal([102]));
-  it('not where it does not run', () => expect(followers([wanted], { state: 'stopped' })).to.deep.equal([]));
+  it('not if it does not run', () => expect(followers([wanted], { state: 'stopped' })).to.deep.equal([]));
 });

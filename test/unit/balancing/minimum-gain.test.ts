@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { cluster, gib, guest, node, settings } from '../../support/balancing/cluster-model.ts';
 
-describe('the least gain of a plan', () => {
+describe('the minimum gain of a plan', () => {
   const model = cluster({
     nodes: [
       node('pve1', { load: 11.5, memoryUsedGib: 80 }),
@@ -12,7 +12,7 @@ describe('the least gain of a plan', () => {
     guests: [guest(101, 'pve1'), guest(102, 'pve1'), guest(103, 'pve1')],
   });
 
-  it('keeps a plan of Cslb from being made that gains less', () => {
+  it('suppresses a Cslb plan that gains less', () => {
     const plan = makePlan(model, settings());
     const gain = (plan.imbalance.value ?? 0) - (plan.predicted.value ?? 0);
 
@@ -57,7 +57,7 @@ describe('the least gain of a plan', () => {
     expect((plan.imbalance.value ?? 0) - (plan.predicted.value ?? 0)).to.be.below(0.01);
   });
 
-  it('says nothing where nothing is to be gained', () => {
+  it('says nothing if nothing is to be gained', () => {
     expect(makePlan(model, settings({ tolerance: 5, minimumGain: 1 }))).to.deep.include({
       balanced: true,
       exhausted: undefined,

@@ -26,7 +26,7 @@ describe('the weight of a node', () => {
     expect(weigh([{ cpuMhz: 0, load: 8 }])).to.deep.equal(weigh([{ cpuMhz: 2_000, load: 8 }]));
   });
 
-  it('takes logical CPUs where cores could not be counted (ARM)', () => {
+  it('takes logical CPUs if cores could not be counted (ARM)', () => {
     const arm = { cpuCores: 1, cpuSockets: 4, cpuThreads: 80, load: 40 };
     expect(weigh([arm])).to.deep.equal([{ weight: 140, overloaded: false }]);
     expect(weigh([{ ...arm, cpuCores: 0, cpuSockets: 0 }])[0]?.weight).to.equal(140);
@@ -53,7 +53,7 @@ describe('the weight of a node', () => {
       expect(full).to.deep.equal({ weight: heavy?.weight, overloaded: true });
     });
 
-    it('is not so by a resource that does not count', () => {
+    it('ignores a resource with no weight', () => {
       expect(weigh([{ load: 40, memoryUsedGib: 50 }], weightShares({ cpu: 0, memory: 1 }))).to.deep.equal([
         { weight: 200, overloaded: false },
       ]);

@@ -59,7 +59,7 @@ describe('the memory that guests are configured with', () => {
     expect(planned(1.1).migrations).to.have.length.above(0);
   });
 
-  it('may become as much on every node as it is on the most overcommitted one', () => {
+  it('may reach the overcommit ratio of the most overcommitted node on every node', () => {
     const guests = [...AFTER_A_START, grown(305, 'pve3', 1, 30, { lock: 'backup' })];
 
     expect(targetsOf(guests, { memoryOvercommitShare: 1 })).to.satisfy((targets: readonly string[]) =>
@@ -67,7 +67,7 @@ describe('the memory that guests are configured with', () => {
     );
   });
 
-  describe('where every node is overcommitted', () => {
+  describe('if every node is overcommitted', () => {
     const DAY_SECONDS = 86_400;
     const overcommitted = (uptimeSeconds: number) =>
       [...Array(24).keys()].map((at) =>
@@ -99,7 +99,7 @@ describe('the memory that guests are configured with', () => {
     }
   });
 
-  it('says of guests on a hot node that this keeps them there', () => {
+  it('is given as the reason why guests stay on a hot node', () => {
     const { skipped } = makePlan(
       loaded(THREE, AFTER_A_START),
       optimize({ placement: { memoryOvercommitShare: 1 } }),
@@ -113,7 +113,7 @@ describe('the memory that guests are configured with', () => {
     ]);
   });
 
-  it('is exceeded to drain a node, but only where no other has room', () => {
+  it('is exceeded to drain a node, but only if no other has capacity', () => {
     const drained = { memoryOvercommitShare: 1, drainNodes: ['pve1'] };
     const guests = [
       grown(101, 'pve1', 5, 40),
@@ -138,7 +138,7 @@ describe('the memory that guests are configured with', () => {
     expect(targetsOf(guests, { memoryOvercommitShare: 1, rules })).to.have.length(1);
   });
 
-  it('is exceeded to relieve a full node, but only where no other has room', () => {
+  it('is exceeded to relieve a full node, but only if no other has capacity', () => {
     const planned = (guests: readonly Guest[]) =>
       makePlan(
         loaded(THREE, guests),

@@ -82,7 +82,7 @@ describe('a required rule of the policy', () => {
 });
 
 describe('a broken Affinity', () => {
-  it('is not made worse by moves of Cslb together that each alone would do no harm', () => {
+  it('is not made worse by a combination of individually harmless Cslb moves', () => {
     // Of four guests two are on either hot node: the first may leave one pair, the second would leave the other.
     const names = [...NODES, 'pve4', 'pve5', 'pve6'];
     const hot = ['pve1', 'pve2'].flatMap((name, at) => [
@@ -105,7 +105,7 @@ describe('a broken Affinity', () => {
 });
 
 describe('a placement', () => {
-  it('makes no target of a node to be drained', () => {
+  it('never targets a drained node', () => {
     expect(blocksOf(101, [], undefined, { drainNodes: ['*3'] })).to.deep.include({
       pve2: undefined,
       pve3: 'TargetUnavailable',
@@ -118,7 +118,7 @@ describe('a placement', () => {
     expect(blocksOf(101, [], guests, { memoryReserveShare: 0.21 }).pve2).to.equal('NoRoom');
   });
 
-  it('means guests by any of VMID, tags and pools, but no templates', () => {
+  it('selects guests by VMID, tags or pools, but no templates', () => {
     const guests = [
       vm(101, 'pve1', 1),
       vm(102, 'pve1', 1, 0, { tags: ['web', 'db-1'] }),

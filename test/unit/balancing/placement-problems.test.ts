@@ -49,7 +49,7 @@ const ROOMS = [
 ];
 
 describe('the problems of a placement', () => {
-  it('are none where everything can be had', () => {
+  it('are empty if everything can be satisfied', () => {
     const rules = [rule('AntiAffinity', [101, 102, 103]), rule('Pin', [101], { nodes: ['pve1'] })];
     expect(problemsOf({ rules, drainNodes: [] })).to.deep.equal([]);
     // Even where one of the guests has to be, and where HA keeps no more together than another node may have.
@@ -241,7 +241,7 @@ describe('the problems of a placement', () => {
     });
   });
 
-  it('are told the same in whatever order Proxmox lists the rules of HA', () => {
+  it('are reported the same in whatever order Proxmox lists the rules of HA', () => {
     const placement = { rules: [rule('Affinity', [101, 102], { name: 'x' })] };
     const rules = ['a', 'b'].map((name) => ({ ...resourceAffinity('Negative'), name }));
     expect(problemsOf(placement, rules)).to.deep.equal([
@@ -250,7 +250,7 @@ describe('the problems of a placement', () => {
     expect(problemsOf(placement, rules.toReversed())).to.deep.equal(problemsOf(placement, rules));
   });
 
-  it('are told the same in whatever order Proxmox lists its nodes', () => {
+  it('are reported the same in whatever order Proxmox lists its nodes', () => {
     const model = loaded(['pve1', 'pve2', 'pve3', 'pve4'], [vm(101, 'pve1', 1), vm(102, 'pve2', 1)]);
     const wanted = optimize({
       exclusions: { nodes: ['pve1', 'pve2'] },
@@ -263,7 +263,7 @@ describe('the problems of a placement', () => {
     expect(makePlan({ ...model, nodes: model.nodes.toReversed() }, wanted)).to.deep.equal(plan);
   });
 
-  it('are none of rules that are only preferred, but where nothing is meant at all', () => {
+  it('exclude preferred rules, unless these match nothing', () => {
     const preferred = { enforcement: 'Preferred' } as const;
     const rules = [
       rule('Affinity', [101, 102], { ...preferred, name: 'a' }),

@@ -45,7 +45,7 @@ describe('the load that a plan leads to', () => {
     expect(first?.planned?.memoryUsedShare).to.be.closeTo(0.5 - 0.1 * plan.migrations.length, 1e-9);
   });
 
-  it('is told only where the plan changes it', () => {
+  it('is reported only if the plan changes it', () => {
     const plan = makePlan(loaded(['pve1', 'pve2'], []), optimize());
     expect(changed(plan)).to.deep.equal([]);
   });

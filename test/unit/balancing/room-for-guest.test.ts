@@ -19,7 +19,7 @@ function roomFor(memoryGib: number, cluster: Cluster, traits: OptimizeTraits = {
   return room && [...room.migrations.map(({ guest, target }) => `${guest.vmid} to ${target}`), room.node];
 }
 
-describe('room for a new guest that fits nowhere', () => {
+describe('capacity for a new guest that fits nowhere', () => {
   // 60 GiB of each node are in use, in guests of 30.
   const full = loaded(
     THREE,
@@ -32,7 +32,7 @@ describe('room for a new guest that fits nowhere', () => {
     expect(roomFor(30, full)).to.deep.equal(['pve1']);
   });
 
-  it('does not exist where other nodes would become too full', () => {
+  it('does not exist if other nodes would become too full', () => {
     expect(roomFor(95, full)).to.equal(undefined);
     expect(roomFor(101, full)).to.equal(undefined);
   });

@@ -33,7 +33,7 @@ function planned(model: Cluster, placement: Partial<Placement>) {
 }
 
 describe('a Spread', () => {
-  it('shares out more guests than there are nodes, with no more migrations than needed', () => {
+  it('distributes more guests than there are nodes, with no more migrations than needed', () => {
     const { plan, counts } = planned(loaded(NODES, replicas([5, 1, 0])), { rules: [spread()] });
     expect(counts).to.deep.equal([2, 2, 2]);
     expect(plan.migrations).to.have.length(3);
@@ -43,7 +43,7 @@ describe('a Spread', () => {
     );
   });
 
-  it('allows the difference that it is told', () => {
+  it('allows the configured skew', () => {
     const { plan } = planned(loaded(NODES, replicas([3, 1, 1])), { rules: [spread({ maxSkew: 2 })] });
     expect(plan).to.deep.include({ migrations: [], balanced: true });
   });
@@ -74,7 +74,7 @@ describe('a Spread', () => {
     expect(plan.unmet.after).to.equal(0);
   });
 
-  it('counts by room across domains, and leaves alone who is elsewhere', () => {
+  it('counts by domain, and ignores guests outside the domains', () => {
     const model = loaded([...NODES, 'pve4', 'pve5'], replicas([2, 2, 0, 0, 1]));
     const { plan, counts } = planned(model, {
       domains: ROOMS,
@@ -130,7 +130,7 @@ describe('a Spread', () => {
 describe('an AntiAffinity across domains', () => {
   const rules = [rule('AntiAffinity', [101, 102], { name: 'db', acrossDomains: true })];
 
-  it('separates guests that are on two nodes of one room', () => {
+  it('separates guests that are on two nodes of one domain', () => {
     const model = loaded([...NODES, 'pve4'], [vm(101, 'pve1', 1), vm(102, 'pve2', 1)]);
     const { plan } = planned(model, { domains: ROOMS, rules });
     expect(plan.migrations).to.have.length(1);
@@ -138,7 +138,7 @@ describe('an AntiAffinity across domains', () => {
     expect(plan.migrations[0]?.reason).to.match(/^rule 'db' keeps it apart from others in room-a/);
   });
 
-  it('keeps them apart whatever the balance, but lets them go to other nodes of their room', () => {
+  it('keeps them apart whatever the balance, but lets them move within their domain', () => {
     const model = loaded([...NODES, 'pve4'], [vm(101, 'pve1', 30), vm(102, 'pve3', 1), vm(103, 'pve1', 30)]);
     const { plan } = planned(model, { domains: ROOMS, rules });
     const moved = plan.migrations.find(({ vmid }) => vmid === 101);

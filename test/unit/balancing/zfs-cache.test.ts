@@ -23,12 +23,12 @@ function migrationsTo(model: Cluster, more: Parameters<typeof optimize>[0] = {})
 }
 
 describe('the cache of ZFS', () => {
-  it('is room for guests', () => {
+  it('is capacity for guests', () => {
     expect(migrationsTo(cachingCluster(96, 0))).to.equal(0);
     expect(migrationsTo(cachingCluster(96, 94))).to.equal(2);
   });
 
-  it('is room in the last look before a migration, too', () => {
+  it('is capacity in the preflight check before a migration, too', () => {
     const model = cachingCluster(96, 94);
     const [migration] = makePlan(model, optimize()).migrations;
     if (!migration) throw new Error('there is something to migrate');
@@ -39,7 +39,7 @@ describe('the cache of ZFS', () => {
     );
   });
 
-  it('is no load', () => {
+  it('does not count as load', () => {
     const shares = (model: Cluster) =>
       makePlan(model, settings()).nodes.map(({ memoryUsedShare = 0 }) => Math.round(memoryUsedShare * 100));
 
@@ -47,7 +47,7 @@ describe('the cache of ZFS', () => {
     expect(shares(cachingCluster(50, 40))).to.deep.equal([82, 13]);
   });
 
-  it('is as large as the policy says where the node does not tell', () => {
+  it('is as large as the policy says if the node does not report', () => {
     expect(migrationsTo(cachingCluster(96, undefined))).to.equal(0);
     expect(migrationsTo(cachingCluster(96, undefined), { zfsCacheBytes: gib(94) })).to.equal(2);
     expect(migrationsTo(cachingCluster(96, 0), { zfsCacheBytes: gib(94) })).to.equal(0);

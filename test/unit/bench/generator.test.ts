@@ -8,7 +8,7 @@ const SIZE = { nodes: 8, guests: 120 };
 
 describe('the generator of planner cases', () => {
   for (const family of FAMILIES) {
-    it(`makes the same case of the same seed, another of another, out of balance (${family.name})`, () => {
+    it(`is deterministic for each seed, and yields an imbalanced case (${family.name})`, () => {
       const made = generateCase(family, SIZE, 1);
       expect(generateCase(family, SIZE, 1)).to.deep.equal(made);
       expect(generateCase(family, SIZE, 2)).to.not.deep.equal(made);
@@ -34,7 +34,7 @@ describe('the generator of planner cases', () => {
     });
   }
 
-  it('keeps rules or breaks them, empties a node or fills it, as the family says', () => {
+  it('keeps rules or breaks them, drains a node or fills it, as the family says', () => {
     const violations = (name: string) => {
       const { cluster, settings } = generateCase(findFamily(name), SIZE, 1);
       return judge(cluster, settings, []).violations.before;
@@ -57,7 +57,7 @@ describe('the generator of planner cases', () => {
     }
   });
 
-  it('is met by a greedy whose every guest moves once, to where it may', () => {
+  it('has a greedy baseline that moves each guest once, to an allowed node', () => {
     const made = generateCase(findFamily('rules-broken'), SIZE, 1);
     const { forbidden, violations, again } = judge(made.cluster, made.settings, planGreedily(made));
     expect(again).to.equal(0);

@@ -70,7 +70,7 @@ function haRuled(rule: Partial<HaRule>): Cluster {
   return { ...state, guests, ha: { ...NO_HA, rules: [full] } };
 }
 
-describe('the judge of plans', () => {
+describe('the plan oracle', () => {
   it('lets guests that HA keeps together move by one migration, and by no other', () => {
     const state = haRuled({ affinity: 'Positive', vmids: [101, 102] });
     const together = judged(state, [{ ...MIGRATION, companions: [{ vmid: 102 }] }]);
@@ -129,12 +129,12 @@ describe('the judge of plans', () => {
     expect(judged(world(), [], excluded).spreads.before.memory).to.be.closeTo(0.1, 1e-9);
   });
 
-  it('takes what a guest occupies on its host along, its own figure where the host says nothing', () => {
+  it("moves a guest's host memory, or its own value if the host reports none", () => {
     expect(judged(world({ memoryHostBytes: gib(12) })).memoryBytes).to.equal(gib(12));
     expect(judged(world({ memoryHostBytes: 0 })).memoryBytes).to.equal(gib(10));
   });
 
-  it('sees a target without room, and that a guest which left before has made it', () => {
+  it('detects a full target, and the capacity that an earlier migration freed', () => {
     const full = world(
       {},
       {
@@ -147,7 +147,7 @@ describe('the judge of plans', () => {
     expect(judged(full, inOrder.toReversed()).overRoom.map(({ position }) => position)).to.deep.equal([0]);
   });
 
-  it("counts reserve, memory on its way, and the larger of a guest's two figures as taken room", () => {
+  it("counts the reserve, incoming memory and the larger of a guest's two values as used", () => {
     const nodes = [node('a', { memoryUsedGib: 40 }), node('b', { memoryUsedGib: 85 })];
     const state = world({}, { nodes });
     expect(judged(state).overRoom).to.deep.equal([]);

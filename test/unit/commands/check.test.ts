@@ -23,7 +23,7 @@ describe('cslb check', () => {
     return runCslb(['check', '--snapshot', snapshot, ...args]);
   }
 
-  it('answers in its first line, names the largest guests without a place, and exits with 3', async () => {
+  it('prints the verdict first, names the largest guests without a place, and exits with 3', async () => {
     const { code, stdout, stderr } = await run(full);
 
     expect([code, stderr]).to.deep.equal([3, '']);
@@ -47,7 +47,7 @@ c          6  no          0        4     2`,
     expect(stdout).to.match(/^Unknown: .* whose configuration has not been read\./);
   });
 
-  it('answers for other nodes and guests than there are', async () => {
+  it('evaluates hypothetical nodes and guests', async () => {
     expect((await run(full, '--with-node', 'memory=64Gi,cpus=16')).code).to.equal(0);
     expect((await run(roomy, '--growth', '200%')).code).to.equal(3);
     const without = await run(full, '--without', 'b,c', '-o', 'json');
@@ -99,7 +99,7 @@ c          6  no          0        4     2`,
     [['-o', 'html'], /'html': must be one of table, json, yaml/],
   ];
   for (const [args, message] of mistakes) {
-    it(`refuses ${args.join(' ')} in one sentence`, async () => {
+    it(`rejects ${args.join(' ')} in one sentence`, async () => {
       const { code, stdout, stderr } = await run(full, ...args);
       expect([code, stdout]).to.deep.equal([2, '']);
       expect(stderr)

@@ -27,7 +27,7 @@ describe('the command line', () => {
     expect(await run('arguments', 'a', 'b')).to.deep.equal({ code: 3, stdout: '', stderr: '' });
   });
 
-  it('takes a terminal that reports no size for one of 80 columns and 24 rows', async () => {
+  it('assumes 80 columns and 24 rows if a terminal reports no size', async () => {
     const sizes: unknown[] = [];
     const measure = {
       ...entry('measure', async () => 0),
@@ -77,7 +77,7 @@ describe('the command line', () => {
     expect(await run('version')).to.deep.equal(await run('--version'));
   });
 
-  it('answers an unknown command with one sentence and 2', async () => {
+  it('rejects an unknown command with one sentence and exit code 2', async () => {
     expect(await run('balanse')).to.deep.equal({
       code: 2,
       stdout: '',
@@ -86,7 +86,7 @@ describe('the command line', () => {
     });
   });
 
-  it('exits with 2 where the user must act, else with 1', async () => {
+  it('exits with 2 if the user must act, else with 1', async () => {
     expect(await run('usage')).to.deep.equal({ code: 2, stdout: '', stderr: 'cslb: not so.\n' });
     expect(await run('untrusted')).to.deep.equal({ code: 2, stdout: '', stderr: 'cslb: pin it.\n' });
     expect(await run('unreachable')).to.deep.equal({
@@ -125,7 +125,7 @@ describe('the command line', () => {
     expect(await Promise.all(['-dv', '-vd', '-d', '-ov'].map(call))).to.deep.equal([3, 3, 0, 0]);
   });
 
-  it('asks for a report of what nobody foresaw', async () => {
+  it('asks for a bug report after an unexpected error', async () => {
     expect(await run('bug'))
       .to.deep.include({ code: 1 })
       .and.to.have.property('stderr')

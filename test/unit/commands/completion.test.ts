@@ -155,7 +155,7 @@ describe('cslb completion', () => {
     expect(scripts[2]).to.include("-d 'tells a guest\\'s story'").and.include("-d 'not \\'now\\' \\\\'");
   });
 
-  it('refuses a shell that it does not know', async () => {
+  it('rejects a shell that it does not know', async () => {
     for (const args of [[], ['tcsh'], ['bash', 'zsh']]) {
       expect(await runCslb(['completion', ...args])).to.deep.equal({
         code: 2,

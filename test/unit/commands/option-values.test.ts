@@ -7,7 +7,7 @@ import { place } from '../../../src/commands/place.ts';
 
 const GIB = 2 ** 30;
 
-describe('values as people type them', () => {
+describe('values as users type them', () => {
   it('are sizes in binary units', () => {
     for (const text of ['16G', '16g', '16GB', '16Gi', '16GiB', '16 GiB', ' 16gb ', '16384M', '16.0G']) {
       expect(parseSize(text), text).to.equal(16 * GIB);

@@ -19,7 +19,7 @@ describe('cslb place', () => {
     return runCslb(['place', '--snapshot', snapshot, ...args]);
   }
 
-  it('answers in its first line, and says below what is against the other nodes', async () => {
+  it('prints the result first, and then why the other nodes lose', async () => {
     expect(await run('--memory', '16Gi', '--cpus', '4')).to.deep.equal({
       code: 0,
       stderr: '',
@@ -34,7 +34,7 @@ Not in the snapshot and assumed to be harmless: /cluster/replication.
     });
   });
 
-  it('minds the policy', async () => {
+  it('respects the policy', async () => {
     const { stdout } = await run('--like', '104', '--policy', folder.save('policy.yaml', APART));
 
     expect(stdout).to.match(/^pve03 is the best node\..*\n/);
@@ -86,7 +86,7 @@ Not in the snapshot and assumed to be harmless: /cluster/replication.
       .and.to.match(/\nb .*\nc /);
   });
 
-  it('says how many of several guests go to each node', async () => {
+  it('reports how many of several guests go to each node', async () => {
     const file = folder.save('several.json', fieldSnapshot('place-several-new-guests'));
     const wanted = ['place', '--snapshot', file, '--memory', '16Gi', '--cpus', '4', '--count'];
 
@@ -116,7 +116,7 @@ for some guests.
     });
   });
 
-  it('says for how many of them there is room, also once all stopped guests run', async () => {
+  it('says for how many of them there is capacity, also once all stopped guests run', async () => {
     const file = folder.save('several.json', fieldSnapshot('place-several-new-guests'));
     const { code, stdout } = await runCslb([
       'place',
@@ -154,7 +154,7 @@ for some guests.
     });
   });
 
-  it('says so when no migrations make room', async () => {
+  it('reports when no migrations make room', async () => {
     const file = folder.save('full.json', fieldSnapshot('place-on-full-nodes'));
     const wanted = ['place', '--snapshot', file, '--cpus', '4', '--make-room', '--memory', '50Gi'];
     const { code, stdout, stderr } = await runCslb([...wanted, '-o', 'json']);
@@ -163,7 +163,7 @@ for some guests.
     expect(stderr).to.include('No migrations were found that make enough room.');
   });
 
-  it('says where Proxmox can clone a template with local disks', async () => {
+  it('reports where Proxmox can clone a template with local disks', async () => {
     const file = folder.save('template.json', fieldSnapshot('place-clone-of-local-template'));
     const { stdout } = await runCslb(['place', '--snapshot', file, '--like', '901']);
 
@@ -204,7 +204,7 @@ for some guests.
     [['--like', '104', '--proxmox-node', 'pve1'], /exclude each other/],
   ];
   for (const [args, message] of mistakes) {
-    it(`refuses ${args.join(' ')} in one sentence`, async () => {
+    it(`rejects ${args.join(' ')} in one sentence`, async () => {
       const { code, stdout, stderr } = await run(...args);
       expect([code, stdout]).to.deep.equal([2, '']);
       expect(stderr)

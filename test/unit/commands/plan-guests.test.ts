@@ -9,7 +9,7 @@ describe('cslb plan', () => {
   });
   after(() => folder.remove());
 
-  describe('looks at the guests that the snapshot has answers for', () => {
+  describe('examines the guests that the snapshot has responses for', () => {
     const guest = '/nodes/pve01/qemu/104';
     const config = { cores: 2, cpu: 'host', scsi0: 'elsewhere:vm-104-disk-0,size=8G' };
     const precondition = {
@@ -36,7 +36,7 @@ describe('cslb plan', () => {
       expect(stderr).to.not.contain('configuration');
     });
 
-    it('and passes over a target that Proxmox does not allow', async () => {
+    it('and skips a target that Proxmox does not allow', async () => {
       const { report } = await planWith(withPrecondition({ allowed_nodes: ['pve03'] }));
       expect(report.migrations[0]).to.include({ vmid: 104, target: 'pve03' });
     });

@@ -34,7 +34,7 @@ describe('cslb plan', () => {
       return runPlan(['--snapshot', files[0], '--policy', files[1], ...args]);
     };
 
-    it('tells in its table of spreads in the place of weights', async () => {
+    it('shows spreads instead of weights in its table', async () => {
       const { code, stdout } = await optimized('20%', {});
       expect(code).to.equal(0);
       expect(stdout).to.match(/^pve01 +Source +- +77\.3% +71\.8% +8$/m);
@@ -48,7 +48,7 @@ describe('cslb plan', () => {
       );
     });
 
-    it('tells of guests that HA moves along, with the memory of all', async () => {
+    it('reports guests that HA moves along, with the memory of all', async () => {
       const responses = responsesOf(SKEWED);
       const [one, other] = responses['/cluster/resources'].filter(
         ({ type, node, status }: Record<string, unknown>) =>
@@ -92,7 +92,7 @@ describe('cslb plan', () => {
       expect(text).to.contain('drainNodes has nodes that are not in the cluster: pve99.');
     });
 
-    it('tells of what cannot be had and of what is not so yet', async () => {
+    it('reports unsatisfiable and still unmet requirements', async () => {
       const placement = {
         rules: [
           { name: 'gone', type: 'Pin', guests: { vmids: [104] }, nodes: ['pve99'] },
@@ -127,7 +127,7 @@ describe('cslb plan', () => {
       expect(json.stderr).to.contain("rule 'gone'");
     });
 
-    it('refuses a placement that contradicts itself', async () => {
+    it('rejects a placement that contradicts itself', async () => {
       const { code, stderr } = await optimized('20%', { drainNodes: ['*'] });
       expect(code).to.equal(2);
       expect(stderr).to.contain('spec.placement.drainNodes must leave nodes for the guests');

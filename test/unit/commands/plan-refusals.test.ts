@@ -19,7 +19,7 @@ describe('cslb plan', () => {
   });
   after(() => folder.remove());
 
-  describe('refuses with exit code 2 and one line', () => {
+  describe('rejects with exit code 2 and one line', () => {
     const good = () => folder.save('good.json', SKEWED.snapshot);
     const policy = () => folder.save('good.yaml', planPolicy());
     const notResponses = () => folder.save('wrong.json', { answers: {} });

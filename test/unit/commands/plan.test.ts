@@ -16,7 +16,7 @@ describe('cslb plan', () => {
   });
   after(() => folder.remove());
 
-  it('explains itself in a table that ends with the answer', async () => {
+  it('prints a table that ends with the result', async () => {
     const { code, stdout, stderr } = await folder.planOf({});
     expect(stdout).to.equal(`NODE   ROLE    WEIGHT    CPU  MEMORY  GUESTS
 pve01  Source     416  77.3%   71.8%       8
@@ -160,7 +160,7 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
       expect(stdout).to.match(/Not balanced: .*; nothing would be migrated\.\n$/);
     });
 
-    it('does not judge when too few nodes are known', async () => {
+    it('does not evaluate when too few nodes are known', async () => {
       const responses = responsesOf(SKEWED);
       delete responses['/nodes/pve01/status'];
       delete responses['/nodes/pve02/status'];

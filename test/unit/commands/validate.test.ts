@@ -49,13 +49,13 @@ describe('cslb validate', () => {
   });
 
   for (const schedule of ['0 25 * * *', '0 0 30 2 *']) {
-    it(`refuses a window with the schedule '${schedule}'`, async () => {
+    it(`rejects a window with the schedule '${schedule}'`, async () => {
       const { code, stderr } = await run(['-'], policyManifest({ windows: [{ schedule, duration: '1h' }] }));
       expect(code).to.equal(2);
       expect(stderr).to.include("BalancePolicy 'lab': `spec.windows[0]`: ").and.to.include(schedule);
     });
 
-    it(`refuses it in a NodeMaintenance too: '${schedule}'`, async () => {
+    it(`rejects it in a NodeMaintenance too: '${schedule}'`, async () => {
       const windows = [{ schedule, duration: '5h' }];
       const { code, stderr } = await run(['-'], maintenanceManifest({ action: 'Reboot', windows }));
       expect(code).to.equal(2);
@@ -84,7 +84,7 @@ describe('cslb validate', () => {
     ['0 2 * * 0', undefined],
     ['0 2 1-7 * *', undefined],
   ] as const) {
-    it(`warns of windows that are more than people mean: ${schedule}`, async () => {
+    it(`warns of windows that open more often than intended: ${schedule}`, async () => {
       const { code, stderr } = await run(['-'], policyManifest({ windows: [{ schedule, duration: '6h' }] }));
       expect(code).to.equal(0);
       if (warning === undefined) expect(stderr).to.equal('');
@@ -92,13 +92,13 @@ describe('cslb validate', () => {
     });
   }
 
-  it('accepts names in any spelling, and offsets, without a word', async () => {
+  it('accepts names in any spelling, and offsets, silently', async () => {
     const zones = ['utc', 'europe/berlin', 'Europe/Berlin', 'US/Pacific', 'GMT', '+01:00', undefined];
     const windows = zones.map((timeZone) => ({ schedule: '0 22 * * *', duration: '6h', timeZone }));
     expect(await run(['-'], policyManifest({ windows }))).to.include({ code: 0, stderr: '' });
   });
 
-  it('goes on to the other files when one cannot be used', async () => {
+  it('continues to the other files when one cannot be used', async () => {
     const broken = join(directory, 'broken.yaml');
     await writeFile(broken, 'kind: [\n');
     const missing = join(directory, 'missing.yaml');
@@ -109,7 +109,7 @@ describe('cslb validate', () => {
     expect(stdout).to.equal("standard input: BalancePolicy 'lab' is valid.\n");
   });
 
-  it('refuses a key that is there twice, as kubectl does', async () => {
+  it('rejects a key that is there twice, as kubectl does', async () => {
     const { code, stderr } = await run(['-'], 'kind: BalancePolicy\nkind: PveCluster\n');
     expect(code).to.equal(2);
     expect(stderr).to.include('Map keys must be unique at line 2');
@@ -125,12 +125,12 @@ describe('cslb validate', () => {
     expect(stderr).to.include('standard input: document 1, item 2: spec.interval must be a duration');
   });
 
-  it('says which values a field has, where it also cannot be changed', async () => {
+  it('lists the allowed values of an immutable field', async () => {
     const { stderr } = await run(['-'], maintenanceManifest({ action: 'reboot' }));
     expect(stderr).to.include("spec.action must be 'Reboot' or 'Drain'; it is 'reboot'.");
   });
 
-  it('tells an object without a name by its place', async () => {
+  it('identifies a nameless object by its position', async () => {
     const { stderr } = await run(
       ['-'],
       `---\n${policyManifest({})}\n---\n${policyManifest({}, { name: undefined })}`,
@@ -138,7 +138,7 @@ describe('cslb validate', () => {
     expect(stderr).to.include('standard input: document 2: metadata.name is required');
   });
 
-  it('takes an object with a typo in its group or kind for one of ours', async () => {
+  it('treats an object with a typo in its group or kind as ours', async () => {
     const group = await run(['-'], policyManifest({}).replace('pve-cslb.io', 'pve-cslb.com'));
     const kind = await run(['-'], policyManifest({}).replace('BalancePolicy', 'BalancingPolicy'));
     expect(group.stderr).to.include("apiVersion must be 'pve-cslb.io/v1alpha1'");

@@ -9,13 +9,13 @@ const LATER = FIRST + 60_000;
 const READY = { type: 'Ready', status: 'True', reason: 'Balanced', message: 'All is well.' } as const;
 
 describe('withConditions', () => {
-  it('adds what was not there, with the time of its beginning', () => {
+  it('adds a new condition with its transition time', () => {
     expect(withConditions(undefined, [READY], 3, FIRST)).to.deep.equal([
       { ...READY, observedGeneration: 3, lastTransitionTime: '2026-01-01T00:00:00Z' },
     ]);
   });
 
-  it('moves the time with the status, and with nothing else', () => {
+  it('updates the transition time only if the status changes', () => {
     const before = withConditions(undefined, [READY], 3, FIRST);
     const reworded = withConditions(before, [{ ...READY, reason: 'Migrating', message: 'Other.' }], 4, LATER);
     expect(reworded[0]).to.include({ lastTransitionTime: '2026-01-01T00:00:00Z', observedGeneration: 4 });
@@ -23,7 +23,7 @@ describe('withConditions', () => {
     expect(turned[0]).to.include({ lastTransitionTime: '2026-01-01T00:01:00Z' });
   });
 
-  it('is the same list when it is said again, later', () => {
+  it('is idempotent', () => {
     const before = withConditions(undefined, [READY, { ...READY, type: 'Balanced' }], 3, FIRST);
     expect(withConditions(before, [{ ...READY, type: 'Balanced' }, READY], 3, LATER)).to.deep.equal(before);
   });
@@ -60,7 +60,7 @@ describe('formatTime and shorten', () => {
     expect(shorten('abcd', 3)).to.equal('ab…');
   });
 
-  it('leave no half a character, which the API server would store as another one', () => {
+  it('never split a character, which the API server would replace', () => {
     for (const longest of [2, 3, 4, 5, 6]) {
       const short = shorten('🦑🦑🦑🦑', longest);
       expect(short.isWellFormed(), String(longest)).to.equal(true);

@@ -16,7 +16,7 @@ describe('what a controller does with an error', () => {
     });
   }
 
-  it('that nobody foresaw is to try again, and to log it as an error', () => {
+  it('that is unexpected is to retry, and to log it as an error', () => {
     expect(outcomeOfError(new TypeError('x is not a function'))).to.deep.equal({
       reason: 'ProgressingWithRetry',
       stalled: false,

@@ -64,7 +64,7 @@ describe('an API server whose CRDs are older than the operator', () => {
     };
   }
 
-  it('gets no field that it does not know, and says so in the condition Ready and in the log', async () => {
+  it('gets no field that it does not know, and reports it in the condition Ready and in the log', async () => {
     schema = olderSchema('status.activity', 'status.plan.specDigest');
     const { logger, schemas, write, stored } = await start();
     await write(STATUS);
@@ -78,7 +78,7 @@ describe('an API server whose CRDs are older than the operator', () => {
     expect(logger.lines.map(({ message }) => message).join()).to.contain('older than the operator');
   });
 
-  it('is remembered for, so that the operator reads what it wrote until somebody changes it', async () => {
+  it('has dropped fields cached, so the operator reads back what it wrote until another client changes it', async () => {
     schema = olderSchema('status.activity', 'status.plan.specDigest');
     const { read, write } = await start();
 
@@ -101,7 +101,7 @@ describe('an API server whose CRDs are older than the operator', () => {
     expect(stored()).to.equal(before);
   });
 
-  it('may have been rolled back since the last look', async () => {
+  it('may have been rolled back since the last check', async () => {
     schema = kindSchema('BalancePolicy');
     const { write, stored } = await start();
     await write(STATUS);

@@ -26,7 +26,7 @@ import { createVirtualClock, type VirtualClock } from '../../support/virtual-tim
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5', 'pve6'];
 const SECRET = credentialsSecret('lab-pve', { tokenId: 'balancer@pve!operator', tokenSecret: 'secret' });
 
-describe('what happens to objects', () => {
+describe('a change to objects', () => {
   let clock: VirtualClock;
   let client: FakeApiClient;
   let proxmox: FakeProxmoxCluster;
@@ -90,7 +90,7 @@ describe('what happens to objects', () => {
 
   const evaluations = () => proxmox.calls.filter((call) => call === 'readInventory').length;
 
-  it('is heard of in whatever order a policy, its cluster and its Secret come', async () => {
+  it('is noticed in whatever order a policy, its cluster and its Secret appear', async () => {
     putPolicy({});
     await clock.advance(1_000);
     expect(ready()).to.equal('False ClusterNotFound');
@@ -106,7 +106,7 @@ describe('what happens to objects', () => {
     expect(ready()).to.equal('True DryRun');
   });
 
-  it('calls for a probe when a person asks for it', async () => {
+  it('triggers a probe when a user asks for it', async () => {
     client.put(SECRET);
     putCluster({ probeInterval: '1h' });
     await clock.advance(1_000);
@@ -130,7 +130,7 @@ describe('what happens to objects', () => {
       expect(evaluations()).to.equal(1);
     });
 
-    it('calls for nothing when the operator itself wrote', async () => {
+    it('triggers nothing when the operator itself wrote', async () => {
       const before = client.calls.length;
       await clock.advance(50_000);
       expect(evaluations()).to.equal(1);
@@ -159,13 +159,13 @@ describe('what happens to objects', () => {
       ],
     ];
     for (const [name, act] of cases) {
-      it(`calls for an evaluation when ${name}`, async () => {
+      it(`triggers an evaluation when ${name}`, async () => {
         act();
         await clock.advance(2_000);
         expect(evaluations()).to.equal(2);
       });
 
-      it(`calls for one when ${name} while the watches are down`, async () => {
+      it(`triggers one when ${name} while the watches are down`, async () => {
         client.endWatches(apiError(503));
         act();
         client.compact();
@@ -174,7 +174,7 @@ describe('what happens to objects', () => {
       });
     }
 
-    it('tells the policy when its cluster stops being ready and is ready again', async () => {
+    it('notifies the policy when its cluster stops being ready and is ready again', async () => {
       proxmox.quorate = false;
       await clock.advance(61_000);
       expect(ready()).to.equal('False ClusterNotReady');
@@ -183,7 +183,7 @@ describe('what happens to objects', () => {
       expect(ready()).to.equal('True DryRun');
     });
 
-    it('tells the policy when its cluster is deleted and created anew', async () => {
+    it('notifies the policy when its cluster is deleted and recreated', async () => {
       client.remove('PveCluster', 'default/lab');
       await clock.advance(1_000);
       expect(ready()).to.equal('False ClusterNotFound');
@@ -192,7 +192,7 @@ describe('what happens to objects', () => {
       expect(ready()).to.equal('True DryRun');
     });
 
-    it('probes a cluster whose spec has changed, and the policy goes on with it', async () => {
+    it('probes a cluster whose spec has changed, and the policy continues with it', async () => {
       const probes = proxmox.calls.filter((call) => call === 'probe').length;
       putCluster({ requestTimeout: '10s' }, 2);
       await clock.advance(1_000);
@@ -203,7 +203,7 @@ describe('what happens to objects', () => {
     });
   });
 
-  describe('of a cluster that never answers', () => {
+  describe('of a cluster that never responds', () => {
     const DAY_MS = 24 * 3_600_000;
 
     it('ends a probe after two minutes', async () => {

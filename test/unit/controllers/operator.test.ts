@@ -150,7 +150,7 @@ describe('the operator', () => {
     expect(holder()).to.equal('a');
   });
 
-  it('keeps the lease until the steps under way have ended', async () => {
+  it('keeps the lease until the steps in flight have ended', async () => {
     const first = start('a');
     await clock.advance(1_000);
     // A reconcile reads the policy and gets no answer.
@@ -167,7 +167,7 @@ describe('the operator', () => {
     expect(holder()).to.equal('');
   });
 
-  it('ends at once with an error when the lease is lost, and does not touch it', async () => {
+  it('ends immediately with an error when the lease is lost, and does not touch it', async () => {
     const first = start('a');
     await clock.advance(1_000);
     const lease = client.read<Lease>('Lease', 'lab/pve-cslb-operator');
@@ -180,7 +180,7 @@ describe('the operator', () => {
     expect(client.calls.length).to.equal(before);
   });
 
-  it('says which kind the API server does not serve, and recovers', async () => {
+  it('reports which kind the API server does not serve, and recovers', async () => {
     client.fail('list', apiError(404), { times: 2 });
     const { operator } = start('a');
     await clock.advance(0);
@@ -218,7 +218,7 @@ describe('the operator', () => {
     expect(end()).to.equal('Stopped');
   });
 
-  it('says which fields an older CustomResourceDefinition lacks, until somebody upgrades it', async () => {
+  it('reports which fields an older CustomResourceDefinition lacks, until a user upgrades it', async () => {
     let schema = olderSchema('spec.load', 'status.activity');
     client.getDocument = publishing(() => schema);
     const { operator } = start('a');
@@ -232,7 +232,7 @@ describe('the operator', () => {
   });
 
   for (const status of [404, 403]) {
-    it(`works without the kind NodeMaintenance while the API server answers ${status}, and says so`, async () => {
+    it(`works without the kind NodeMaintenance while the API server responds ${status}, and reports it`, async () => {
       client.failKind('list', NODE_MAINTENANCES.kind, apiError(status));
       const { operator } = start('a');
       await clock.advance(60_000);
@@ -246,7 +246,7 @@ describe('the operator', () => {
     });
   }
 
-  it('probes no cluster of others when somebody deletes theirs', async () => {
+  it("does not probe other tenants' clusters when one is deleted", async () => {
     const { apiVersion, kind } = PVE_CLUSTERS;
     const spec = {
       endpoints: ['https://pve1'],

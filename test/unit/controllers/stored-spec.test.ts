@@ -45,11 +45,11 @@ describe('a policy as the API server has it', () => {
     expect(read({}, keyed('c'))).to.deep.equal({ rules: 'abc', left: undefined });
   });
 
-  it('has every rule where nobody knows who owns what', () => {
+  it('has every rule if field ownership is unknown', () => {
     expect(read()).to.deep.equal({ rules: 'abc', left: undefined });
   });
 
-  it('has no rule that was removed and is stored all the same, and says how to delete it', () => {
+  it('has no rule that was removed and is stored anyway, and says how to delete it', () => {
     const { rules, left = [] } = read(keyed('a'), keyed('c'));
     expect(rules).to.equal('ac');
     expect(left).to.deep.equal([{ name: 'b', index: 1 }]);

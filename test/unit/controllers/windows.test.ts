@@ -12,11 +12,11 @@ function stateAt(time: string, ...windows: (typeof NIGHTS)[]): string {
 }
 
 describe('windows', () => {
-  it('are always open where there are none', () => {
+  it('are always open if there are none', () => {
     expect(stateAt('2026-07-01T12:00:00Z')).to.equal('Open');
   });
 
-  it('open at their very moment and close at the end of their duration', () => {
+  it('open exactly on schedule and close after their duration', () => {
     expect(stateAt('2026-07-01T19:59:59.999Z', NIGHTS)).to.equal('Closed until 2026-07-01T20:00:00.000Z');
     expect(stateAt('2026-07-01T20:00:00Z', NIGHTS)).to.equal('Open until 2026-07-02T02:00:00.000Z');
     expect(stateAt('2026-07-02T01:59:59.999Z', NIGHTS)).to.equal('Open until 2026-07-02T02:00:00.000Z');
@@ -57,7 +57,7 @@ describe('windows', () => {
     expect(stateAt('2026-10-25T01:30:00Z', early)).to.equal('Closed until 2026-10-26T01:30:00.000Z');
   });
 
-  it('are no others when their starts are several, as a list or a range', () => {
+  it('behave the same if their starts are a list or a range', () => {
     const twice = { ...NIGHTS, schedule: '15,45 2 * * *', duration: '10m' };
     expect(stateAt('2026-03-29T00:59:00Z', twice)).to.equal('Closed until 2026-03-29T01:00:00.000Z');
     expect(stateAt('2026-03-29T01:05:00Z', twice)).to.equal('Open until 2026-03-29T01:10:00.000Z');
@@ -71,7 +71,7 @@ describe('windows', () => {
     );
   });
 
-  it('go by the hours that pass where they are hourly, and open in both of two equal ones', () => {
+  it('follow elapsed time if hourly, and open twice in a repeated hour', () => {
     const hourly = { ...NIGHTS, schedule: '0 * * * *', duration: '10m' };
     expect(stateAt('2026-10-25T00:05:00Z', hourly)).to.equal('Open until 2026-10-25T00:10:00.000Z');
     expect(stateAt('2026-10-25T01:05:00Z', hourly)).to.equal('Open until 2026-10-25T01:10:00.000Z');
@@ -94,7 +94,7 @@ describe('windows', () => {
     expect(stateAt('2026-07-01T19:59:59.500Z', daily)).to.equal('Open until 2026-07-02T02:00:00.000Z');
   });
 
-  it('are the same whatever was asked before, also when the clock is set back', () => {
+  it('are the same whatever was asked before, even if the clock is set back', () => {
     const schedules = ['0 22 * * *', '30 2 * * *', '0 */2 * * *', '15 1,2 * * *', '* * * * *', '0 4 * * 0#1'];
     const DAY = 24 * HOUR;
     fc.assert(
@@ -139,7 +139,7 @@ describe('windows', () => {
     ['a schedule that never matches', { ...NIGHTS, schedule: '0 0 31 2 *' }, 'never matches'],
     ['an unknown time zone', { ...NIGHTS, timeZone: 'Mars/Olympus' }, "there is no time zone 'Mars/Olympus'"],
   ] as const) {
-    it(`refuse ${problem}, naming which window it is`, () => {
+    it(`reject ${problem}, naming which window it is`, () => {
       expect(() => windowState([NIGHTS, window], Date.UTC(2026, 6)))
         .to.throw(text)
         .with.property('code', 'InvalidSpec');

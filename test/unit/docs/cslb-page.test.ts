@@ -15,7 +15,7 @@ describe('docs/reference/cslb.md', () => {
     expect([...known, 'help', 'verbose']).to.include.members(named);
   });
 
-  it('has every kind of fact that `kubectl cslb why` tells', () => {
+  it('has every kind of fact that `kubectl cslb why` reports', () => {
     const source = readFileSync(new URL('../../../src/commands/kubectl/why.ts', import.meta.url), 'utf8');
     const lines = source.split('\n').filter((line) => line.includes('kind: '));
     const kinds = lines.flatMap((line) => [...line.matchAll(/'([A-Z]\w+)'/g)].map(({ 1: kind }) => kind));

@@ -41,7 +41,7 @@ describe('the documented health checks', () => {
     const expressions = documentedExpressions(kind);
 
     for (const [name, updates, expected] of situations) {
-      it(`judge a ${kind} that is ${name}: ${expected.argoCd}, with kstatus ${expected.kstatus}`, async () => {
+      it(`evaluate a ${kind} that is ${name}: ${expected.argoCd}, with kstatus ${expected.kstatus}`, async () => {
         const object = objectWith(updates, name === 'suspended');
         const judgement = await argoCdJudgement(object);
         expect(judgement.status).to.equal(expected.argoCd);
@@ -89,7 +89,7 @@ describe('the documented health checks', () => {
     });
   });
 
-  it('make something of objects without any status, as with CRDs of an earlier release', async () => {
+  it('handle objects without a status, as with CRDs of an earlier release', async () => {
     const object = { metadata: { name: 'lab', generation: 1 }, spec: {} };
     expect(await argoCdJudgement(object)).to.have.property('status', 'Progressing');
   });

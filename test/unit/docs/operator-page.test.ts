@@ -48,7 +48,7 @@ describe('docs/operations/operator.md', () => {
     expect(`:${said(/port (\d+) \(`--metrics-address`/)}`).to.equal(FLAGS['metrics-address'].fallback);
   });
 
-  it('says when /healthz fails', async () => {
+  it('reports when /healthz fails', async () => {
     const lagMs = 1_000 * Number(said(/timers fire less than (\d+) s late/));
     const lateMs = 1_000 * Number(said(/within the lease duration and (\d+) s more/));
     const renewalAgeMs = DEFAULT_LEASE_TIMING.leaseDurationMs + lateMs;
@@ -58,7 +58,7 @@ describe('docs/operations/operator.md', () => {
     expect(await healthStatus(lagMs, renewalAgeMs + 1)).to.equal(503);
   });
 
-  it('has the limits of a plan and of what is read at once', () => {
+  it('has the limits of a plan and of what is read at the same time', () => {
     expect(1_000 * Number(said(/CPU time for one plan \| (\d+) seconds/))).to.equal(PLANNING_CPU_MS);
     expect(2 ** 20 * Number(said(/of one cluster at once \| (\d+) MiB/))).to.equal(WHOLE_CLUSTER_BYTES);
   });

@@ -73,7 +73,7 @@ describe('runController', () => {
     expect(clock.nextDue()).to.equal(undefined);
   });
 
-  it('comes back after the stated time, which is no failure', async () => {
+  it('requeues after the given delay, without counting a failure', async () => {
     const times: number[] = [];
     const { clock, queue } = start(async () => {
       times.push(clock.now());
@@ -86,7 +86,7 @@ describe('runController', () => {
     expect(queue.retries('lab/one')).to.equal(0);
   });
 
-  it('logs a thrown error once and tries again with growing pauses', async () => {
+  it('logs a thrown error once and tries again with exponential backoff', async () => {
     const { clock, logger, queue } = start(
       failing(new OperatorError('Unreachable', 'pve1 is not reachable')),
     );
@@ -115,7 +115,7 @@ describe('runController', () => {
     expect(queue.retries('lab/one')).to.equal(1);
   });
 
-  it('logs an unexpected error with its stack and goes on with other keys', async () => {
+  it('logs an unexpected error with its stack and continues with other keys', async () => {
     const reconciled: string[] = [];
     const { clock, logger, queue } = start((key) => {
       reconciled.push(key);
@@ -131,7 +131,7 @@ describe('runController', () => {
     expect(logger.lines[0]?.fields.err).to.be.instanceOf(TypeError);
   });
 
-  it('tells the observer how each ended, and what kept it from its job', async () => {
+  it('reports each result and its cause to the observer', async () => {
     const results: readonly (ReconcileResult | Error)[] = [
       done,
       { kind: 'RequeueAfter', milliseconds: 1_000 },
@@ -163,7 +163,7 @@ describe('runController', () => {
     ]);
   });
 
-  it('outlives a failing observer', async () => {
+  it('survives a failing observer', async () => {
     let reconciles = 0;
     const { clock, queue } = start(
       async () => {
@@ -181,7 +181,7 @@ describe('runController', () => {
     expect(reconciles).to.equal(2);
   });
 
-  it('works on several keys at once but never on one twice', async () => {
+  it('works on several keys at the same time but never on one twice', async () => {
     const running = new Set<string>();
     let most = 0;
     const { clock, queue } = start(
@@ -232,7 +232,7 @@ describe('runController', () => {
     expect(clock.nextDue()).to.equal(undefined);
   });
 
-  it('ends a reconcile whose time is up, which can still say so, and goes on with other keys', async () => {
+  it('aborts a reconcile that times out, lets it report that, and continues with other keys', async () => {
     const reasons: unknown[] = [];
     const late: boolean[] = [];
     const { clock, queue, logger } = start(
@@ -256,7 +256,7 @@ describe('runController', () => {
     expect(logger.lines.map(({ message }) => message)).to.include('Reconcile timed out');
   });
 
-  it('ends at once when it was stopped before it began', async () => {
+  it('ends immediately when it was stopped before it started', async () => {
     const queue = createWorkQueue({ clock: createVirtualClock(), random: () => 0.5 });
     queue.add('lab/a');
     await runController({

@@ -78,7 +78,7 @@ describe('the event recorder', () => {
     expect(count('create')).to.equal(1);
   });
 
-  it('begins a new Event when the last identical one is ten minutes old', async () => {
+  it('starts a new Event when the last identical one is ten minutes old', async () => {
     const { clock, recorder, events } = setUp();
     recorder.record(widget, moved);
     await clock.advance(600_001);
@@ -99,7 +99,7 @@ describe('the event recorder', () => {
     expect(events()).to.have.length(6);
   });
 
-  it('begins anew when the Event it counted in was removed by the API server', async () => {
+  it('starts over when the Event it counted in was removed by the API server', async () => {
     const { clock, client, recorder, events } = setUp();
     recorder.record(widget, moved);
     await clock.advance(0);
@@ -137,7 +137,7 @@ describe('the event recorder', () => {
     expect(events()[0]?.reportingInstance).to.have.length(128);
   });
 
-  it('lets through 25 events of an object at once, then one every five seconds', async () => {
+  it('allows a burst of 25 events per object, then one every five seconds', async () => {
     const { clock, recorder, events } = setUp();
     for (let index = 0; index < 100; index += 1)
       recorder.record(widget, { ...moved, message: `Moved ${index}` });
@@ -171,7 +171,7 @@ describe('the event recorder', () => {
     expect(events().map(({ note }) => note)).to.include('second');
   });
 
-  it('takes an Event that is there already for its own, whose answer was lost', async () => {
+  it('adopts an existing Event after a lost response', async () => {
     const { clock, client, logger, recorder, count } = setUp();
     client.fail('create', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
     recorder.record(widget, moved);
@@ -180,7 +180,7 @@ describe('the event recorder', () => {
     expect(logger.lines.filter(({ level }) => level === 'warn')).to.deep.equal([]);
   });
 
-  it('gives an event up that is refused, with a log line, and sends the next', async () => {
+  it('gives an event up that is rejected, with a log line, and sends the next', async () => {
     const { clock, client, logger, recorder, events } = setUp();
     client.fail('create', apiError(403));
     recorder.record(widget, { ...moved, message: 'first' });
@@ -212,7 +212,7 @@ describe('the event recorder', () => {
     expect(clock.nextDue()).to.equal(undefined);
   });
 
-  it('stops within its bound when the API server does not answer', async () => {
+  it('stops within its bound when the API server does not respond', async () => {
     const { clock, client, logger, recorder } = setUp();
     client.hang('create');
     recorder.record(widget, { ...moved, message: 'first' });

@@ -22,7 +22,7 @@ function policies(namespace: string, count: number): readonly string[] {
 }
 
 describe('the fair backlog', () => {
-  it('leaves workers for those who come later, however many keys one namespace has', () => {
+  it('reserves workers for other namespaces, however many keys one has', () => {
     const keys = backlog(8, ...policies('a', 5_000));
     expect(takeAll(keys)).to.have.lengthOf(4);
     for (const key of policies('b', 100)) keys.add(key);
@@ -67,7 +67,7 @@ describe('the fair backlog', () => {
     expect(takeAll(keys)).to.deep.equal(['b/x/1']);
   });
 
-  it('loses no key, gives none twice, and always serves somebody', () => {
+  it('loses no key, hands out none twice, and always makes progress', () => {
     const key = fc
       .tuple(fc.constantFrom('a', 'b', 'c'), fc.constantFrom('x', 'y'), fc.integer({ min: 0, max: 99 }))
       .map((parts) => parts.join('/'));

@@ -9,7 +9,7 @@ describe('object keys', () => {
     expect(parseKey(key)).to.deep.equal({ namespace: 'lab', name: 'a' });
   });
 
-  it('are refused without a namespace', () => {
+  it('are rejected without a namespace', () => {
     expect(() => parseKey('a')).to.throw(TypeError, "'a'");
   });
 });

@@ -3,7 +3,7 @@ import { apiError } from '../../support/kubernetes/fake-api-client.ts';
 import { createLeaseElection, leaseOf, lossOf } from '../../support/kubernetes/lease-election.ts';
 
 describe('the leader elector', () => {
-  it('takes a lease that was given back at once, and counts the transition', async () => {
+  it('immediately acquires a released lease, and counts the transition', async () => {
     const { clock, candidate, spec } = createLeaseElection();
     const first = candidate('a');
     await clock.advance(0);
@@ -22,7 +22,7 @@ describe('the leader elector', () => {
     expect(spec()).to.include({ holderIdentity: 'b' });
   });
 
-  it('does not give back what it lost, since something may run on for a moment', async () => {
+  it('does not release what it lost, since something may run on for a moment', async () => {
     const { clock, client, candidate } = createLeaseElection();
     const leader = candidate('a');
     await clock.advance(1_000);
@@ -34,7 +34,7 @@ describe('the leader elector', () => {
     expect(client.calls).to.have.lengthOf(calls);
   });
 
-  it('gives back a lease that an acquire cut short may have taken', async () => {
+  it('releases a lease that an acquire cut short may have taken', async () => {
     const { clock, client, candidate, spec } = createLeaseElection();
     const stop = new AbortController();
     client.fail('create', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
@@ -58,7 +58,7 @@ describe('the leader elector', () => {
     expect(spec()).to.include({ holderIdentity: 'b' });
   });
 
-  it('does not wait long at the stop for an API server that is away', async () => {
+  it('does not wait long at the stop for an API server that is down', async () => {
     const { clock, client, candidate } = createLeaseElection();
     const { elector } = candidate('a');
     await clock.advance(1_000);

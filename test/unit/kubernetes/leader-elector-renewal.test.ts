@@ -29,7 +29,7 @@ describe('the leader elector', () => {
     expect(other.elector.isCertain()).to.equal(true);
   });
 
-  it('goes on leading after a pause in which nobody touched the lease', async () => {
+  it('continues leading after a pause in which nobody touched the lease', async () => {
     const { clock, candidate } = createLeaseElection();
     const paused = candidate('a');
     await clock.advance(1_000);
@@ -56,7 +56,7 @@ describe('the leader elector', () => {
     expect(clock.monotonic()).to.be.below(15_000);
   });
 
-  it('outlives outages shorter than the deadline, answers that got lost among them', async () => {
+  it('survives outages shorter than the deadline, responses that got lost among them', async () => {
     const { clock, client, candidate, spec } = createLeaseElection();
     const leader = candidate('a');
     await clock.advance(1_000);
@@ -80,7 +80,7 @@ describe('the leader elector', () => {
     expect(lossOf(leader.elector)).to.contain('could not be renewed');
   });
 
-  it('makes a deleted lease anew and goes on', async () => {
+  it('recreates a deleted lease and continues', async () => {
     const { clock, client, candidate, spec } = createLeaseElection();
     const leader = candidate('a');
     await clock.advance(1_000);
@@ -90,7 +90,7 @@ describe('the leader elector', () => {
     expect(spec()).to.include({ holderIdentity: 'a' });
   });
 
-  it('ends when another made the deleted lease anew', async () => {
+  it('exits if another replica recreated the deleted lease', async () => {
     const { clock, client, candidate } = createLeaseElection();
     const leader = candidate('a');
     await clock.advance(1_000);
@@ -100,7 +100,7 @@ describe('the leader elector', () => {
     expect(lossOf(leader.elector)).to.contain('it is held by b');
   });
 
-  it('ends when somebody took the lease away by hand', async () => {
+  it('ends when a user took the lease away by hand', async () => {
     const { clock, candidate, spec, edit } = createLeaseElection();
     const leader = candidate('a');
     await clock.advance(1_000);
@@ -120,7 +120,7 @@ describe('the leader elector', () => {
     expect(spec()).to.include({ leaseTransitions: 7, renewTime: '2026-01-01T00:00:02.000000Z' });
   });
 
-  it('is moved neither forward nor back by leaps of the wall clock', async () => {
+  it('is unaffected by wall clock jumps', async () => {
     const { clock, candidate } = createLeaseElection();
     const leader = candidate('a');
     await clock.advance(0);

@@ -5,7 +5,7 @@ import { apiError } from '../../support/kubernetes/fake-api-client.ts';
 import { createLeaseElection, LEASE, LEASE_KEY, leaseOf } from '../../support/kubernetes/lease-election.ts';
 
 describe('the leader elector', () => {
-  it('makes the lease where there is none, and renews it every retry period', async () => {
+  it('creates a missing lease, and renews it every retry period', async () => {
     const { clock, client, candidate, spec } = createLeaseElection();
     const { elector, isAcquired, changes } = candidate('a');
     await clock.advance(0);
@@ -42,7 +42,7 @@ describe('the leader elector', () => {
     expect(spec()).to.include({ holderIdentity: 'a', leaseTransitions: 1 });
   });
 
-  it('waits as long as the holder said, not as long as it would itself', async () => {
+  it("waits for the holder's lease duration, not its own", async () => {
     const { clock, client, candidate } = createLeaseElection();
     client.put(leaseOf({ holderIdentity: 'slow', leaseDurationSeconds: 60 }));
     const { isAcquired } = candidate('a');
@@ -61,7 +61,7 @@ describe('the leader elector', () => {
     expect(spec()).to.include({ holderIdentity: 'a' });
   });
 
-  it('does not take a change of annotations for a sign of life', async () => {
+  it('does not mistake changed annotations for a renewal', async () => {
     const { clock, client, candidate } = createLeaseElection();
     client.put(leaseOf({ holderIdentity: 'dead', leaseDurationSeconds: 15 }));
     const { isAcquired } = candidate('a');
@@ -81,7 +81,7 @@ describe('the leader elector', () => {
     expect(client.read<Lease>('Lease', LEASE_KEY)?.metadata.labels).to.deep.equal({ team: 'infra' });
   });
 
-  it('takes its own lease, whose making got no answer, for its own', async () => {
+  it('recognizes its own lease if the create response was lost', async () => {
     const { clock, client, candidate, spec } = createLeaseElection();
     client.fail('create', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
     const { isAcquired } = candidate('a');
@@ -100,7 +100,7 @@ describe('the leader elector', () => {
     expect(isAcquired()).to.equal(true);
   });
 
-  it('refuses times that do not fit together', () => {
+  it('rejects times that do not fit together', () => {
     const { candidate } = createLeaseElection();
     const wrong: readonly Partial<LeaseTiming>[] = [
       { leaseDurationMs: 10_000 },

@@ -4,7 +4,7 @@ import { reflectedWidgets } from '../../support/kubernetes/reflected-widgets.ts'
 import { newWidget } from '../../support/kubernetes/widget.ts';
 
 describe('the reflector', () => {
-  it('slows down when a server ends watches as soon as they begin', async () => {
+  it('slows down when a server ends watches as soon as they start', async () => {
     const { client, clock, start, count } = reflectedWidgets();
     await start();
     for (let round = 0; round < 600; round += 1) {
@@ -46,7 +46,7 @@ describe('the reflector', () => {
     });
   }
 
-  it('does not list again and again as fast as it can when every version is too old', async () => {
+  it('does not list repeatedly as fast as it can when every version is too old', async () => {
     const { client, clock, start, count } = reflectedWidgets();
     client.fail('watch', apiError(410), { times: 1_000 });
     await start();
@@ -55,7 +55,7 @@ describe('the reflector', () => {
   });
 
   for (const status of [403, 429, 500, 503, undefined]) {
-    it(`tries again with growing pauses while watches fail with ${status ?? 'no answer'}, then goes on`, async () => {
+    it(`tries again with exponential backoff while watches fail with ${status ?? 'no answer'}, then continues`, async () => {
       const { client, clock, changes, logger, start, count } = reflectedWidgets();
       client.fail('watch', apiError(status), { times: 5 });
       await start();
@@ -86,7 +86,7 @@ describe('the reflector', () => {
     }
   });
 
-  it('begins with short pauses again after a healthy time', async () => {
+  it('resets its backoff after a healthy period', async () => {
     const { client, clock, start } = reflectedWidgets();
     client.fail('watch', apiError(503), { times: 4 });
     await start();
@@ -113,7 +113,7 @@ describe('the reflector', () => {
     expect(reflector.hasSynced()).to.equal(true);
   });
 
-  it('begins a paged list anew when its pages expire', async () => {
+  it('restarts a paged list when its pages expire', async () => {
     const { client, clock, reflector, start } = reflectedWidgets();
     for (let index = 0; index < 28; index += 1) client.put(newWidget(`w${index}`));
     const list = client.list.bind(client);

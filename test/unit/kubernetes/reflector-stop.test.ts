@@ -37,7 +37,7 @@ describe('the reflector', () => {
     expect(clock.nextDue()).to.equal(undefined);
   });
 
-  it('lets those who wait for the sync know of the stop, and of their own abort', async () => {
+  it('rejects sync waiters on shutdown, and on their own abort', async () => {
     const { client, clock, reflector, start, stop } = reflectedWidgets();
     client.hang('list');
     await start();

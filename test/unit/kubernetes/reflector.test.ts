@@ -21,7 +21,7 @@ describe('the reflector', () => {
     expect(reflector.list().map(({ metadata }) => metadata.name)).to.deep.equal(['a']);
   });
 
-  it('gives the state before with an update', async () => {
+  it('passes the previous state with an update', async () => {
     const { client, clock, reflector, start } = reflectedWidgets();
     const sizes: unknown[] = [];
     reflector.onChange((change) => {
@@ -63,7 +63,7 @@ describe('the reflector', () => {
     expect(times).to.deep.equal([300, 450, 600]);
   });
 
-  it('goes on at once, from the last version seen, when the server ends a watch', async () => {
+  it('continues immediately, from the last version seen, when the server ends a watch', async () => {
     const { client, clock, changes, start, count } = reflectedWidgets();
     await start();
     const { resourceVersion } = client.put(newWidget('a')).metadata;
@@ -77,7 +77,7 @@ describe('the reflector', () => {
     expect(changes).to.deep.equal(['Added a 1', 'Updated a 2']);
   });
 
-  it('advances by bookmarks where nothing happens', async () => {
+  it('advances by bookmarks if nothing happens', async () => {
     const { client, clock, start, count } = reflectedWidgets();
     await start();
     client.send({ type: 'Bookmark', resourceVersion: '5000' });
@@ -113,7 +113,7 @@ describe('the reflector', () => {
     expect(changes).to.deep.equal(['Added a 1', 'Updated a 2']);
   });
 
-  it('delivers an object that was created anew as deleted and added', async () => {
+  it('delivers an object that was recreated as deleted and added', async () => {
     const { client, clock, changes, start } = reflectedWidgets();
     client.put(newWidget('a', 1, 'first'));
     await start();
@@ -122,7 +122,7 @@ describe('the reflector', () => {
     expect(changes).to.deep.equal(['Added a 1', 'Deleted a 1', 'Added a 2']);
   });
 
-  it('goes on when a handler throws, and tells the other handlers', async () => {
+  it('continues when a handler throws, and notifies the other handlers', async () => {
     const { client, clock, logger, reflector, changes, start } = reflectedWidgets();
     reflector.onChange(() => {
       throw new Error('a bug');

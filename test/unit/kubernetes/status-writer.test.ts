@@ -43,7 +43,7 @@ describe('writeStatus', () => {
     expect(written).to.deep.equal(read());
   });
 
-  it('is refused as a conflict from a stale object, and erases nothing', async () => {
+  it('is rejected as a conflict from a stale object, and erases nothing', async () => {
     const { client, write, read } = setUp();
     const object = client.put(newWidget('a'));
     await write(object, { entries: ['theirs'] });
@@ -61,7 +61,7 @@ describe('writeStatus', () => {
 });
 
 describe('statusEquals', () => {
-  it('takes an undefined field for an absent one and ignores the order of fields', () => {
+  it('treats an undefined field as absent, and ignores field order', () => {
     expect(
       statusEquals({ a: 1, b: { c: [1, { d: 2 }] } }, { b: { c: [1, { d: 2, e: undefined }] }, a: 1 }),
     ).to.equal(true);
@@ -136,7 +136,7 @@ describe('persistStatusChange', () => {
 
   for (const call of ['get', 'applyStatus'] as const) {
     for (const status of [undefined, 503, 429, 401, 403]) {
-      it(`goes on through an outage in which ${call} is answered ${status ?? 'nothing'}`, async () => {
+      it(`continues through an outage in which ${call} is answered ${status ?? 'nothing'}`, async () => {
         const { clock, client, read } = setUp();
         const object = client.put(newWidget('a'));
         client.fail(call, apiError(status), { times: 20 });
@@ -148,7 +148,7 @@ describe('persistStatusChange', () => {
     }
   }
 
-  it('finds a write whose answer was lost and does not repeat it', async () => {
+  it('finds a write whose response was lost and does not repeat it', async () => {
     const { clock, client, read } = setUp();
     const object = client.put(newWidget('a'));
     client.fail('applyStatus', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
@@ -178,7 +178,7 @@ describe('persistStatusChange', () => {
     expect(read()?.status).to.equal(undefined);
   });
 
-  it('does not go on with a status that the API server will never take', async () => {
+  it('does not continue with a status that the API server will never take', async () => {
     const { clock, client } = setUp();
     const object = client.put(newWidget('a'));
     client.fail('applyStatus', apiError(422));

@@ -40,7 +40,7 @@ describe('the work queue', () => {
     expect(await Promise.all(taken)).to.deep.equal(['a', 'b']);
   });
 
-  it('adds later what was added for later, at the earliest of the times asked for', async () => {
+  it('adds a delayed key at the earliest requested time', async () => {
     const { clock, queue } = setUp();
     queue.addAfter('a', 5_000);
     queue.addAfter('a', 2_000);
@@ -54,13 +54,13 @@ describe('the work queue', () => {
     expect(queue.length).to.equal(0);
   });
 
-  it('adds at once what was added for now', () => {
+  it('adds a key without a delay immediately', () => {
     const { queue } = setUp();
     queue.addAfter('a', 0);
     expect(queue.length).to.equal(1);
   });
 
-  it('makes the pauses of a failing key grow up to a cap, and forgets them', async () => {
+  it('backs off a failing key up to a cap, and can reset the backoff', async () => {
     const { clock, queue } = setUp();
     const pauses: number[] = [];
     for (let failure = 0; failure < 12; failure += 1) {
@@ -80,7 +80,7 @@ describe('the work queue', () => {
     expect((clock.nextDue() ?? 0) - clock.now()).to.equal(1_000);
   });
 
-  it('spreads the pauses of keys that fail together', () => {
+  it('adds jitter for keys that fail together', () => {
     const clock = createVirtualClock();
     const values = [0, 0.999];
     const queue = createWorkQueue({ clock, random: () => values.shift() ?? 0 });

@@ -5,7 +5,7 @@ import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts'
 const REASON = new Error('stopped');
 
 describe('whenAborted', () => {
-  it('calls the listener at once when the signal is aborted already', () => {
+  it('calls the listener immediately when the signal is aborted already', () => {
     let calls = 0;
     whenAborted(AbortSignal.abort(), () => {
       calls += 1;

@@ -12,7 +12,7 @@ const MODULE = new URL('../../../src/lib/foreign-text.ts', import.meta.url).href
 const HEAP = { maxOldGenerationSizeMb: 256 };
 
 describe('foreign text', () => {
-  it('is one line that commands no terminal', () => {
+  it('becomes one line without terminal control sequences', () => {
     expect(oneLine('web\nReady True\u001b[2J\u202Etxt.exe')).to.equal('web Ready True [2J txt.exe');
     expect(oneLine('Müller — 日本 🦊')).to.equal('Müller — 日本 🦊');
   });
@@ -33,7 +33,7 @@ describe('foreign text', () => {
     );
   });
 
-  it('of nothing but escapes is cleaned in the memory that there is', async () => {
+  it('of only escapes is cleaned in bounded memory', async () => {
     const repeated = JSON.stringify(['\\n', '\\"', '\\u001b', '\u009b']);
     const clean = `import('${MODULE}').then(({ printableJson }) => {
       for (const part of ${repeated}) printableJson(Buffer.alloc(28 * 1024 ** 2, part).toString());

@@ -46,7 +46,7 @@ describe('docs/reference/metrics.md', () => {
     expect(documentedMetrics().toSorted(byName)).to.deep.equal((await registered()).toSorted(byName));
   });
 
-  it('is about names and sentences that a person can read', async () => {
+  it('has readable names and descriptions', async () => {
     for (const { name, meaning, unit, type } of await registered()) {
       expect(name).to.match(NAME);
       expect(meaning, name).to.match(/^[A-Z].{20,}\.$/);

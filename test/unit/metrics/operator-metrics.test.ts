@@ -133,7 +133,7 @@ describe('the metrics', () => {
       ]);
     });
 
-    it('show the spread of each resource, and what of the placement is not so', async () => {
+    it("show each resource's spread, and placement violations", async () => {
       const resources = [
         { name: 'cpu', spread: '23.4%' },
         { name: 'memory', spread: '0.0%' },
@@ -162,7 +162,7 @@ describe('the metrics', () => {
       expect(await seriesWith('placement_unmet{namespace="lab",policy="cslb"')).to.deep.equal([]);
     });
 
-    it('are absent where nothing is known, whatever stands in the status', async () => {
+    it('are absent if nothing is known, whatever stands in the status', async () => {
       policies = [
         policy('new'),
         policy('odd', { imbalance: { value: 'much', tolerance: '', mean: '', deviation: '' } }),
@@ -178,7 +178,7 @@ describe('the metrics', () => {
       expect(await seriesWith('plan_age')).to.deep.equal([]);
     });
 
-    it('tell how old a plan is that only says why guests stay', async () => {
+    it('report how old a plan is that only says why guests stay', async () => {
       const plan = STATUS.plan ?? expect.fail('there is none');
       policies = [policy('lab', { ...STATUS, plan: { ...plan, migrationCount: 0 } })];
       expect(await sampleOf(`pve_cslb_plan_migrations{${LAB}}`)).to.equal(0);
@@ -327,7 +327,7 @@ describe('the metrics', () => {
     expect(await sampleOf(duration)).to.equal(15.03);
   });
 
-  it('count requests to Proxmox by endpoint, for as long as somebody uses it', async () => {
+  it('count requests to Proxmox by endpoint while the endpoint is in use', async () => {
     const endpoint = 'https://pve1.example:8006';
     const { proxmoxClient } = metrics;
     proxmoxClient.opened([endpoint]);
@@ -350,7 +350,7 @@ describe('the metrics', () => {
     expect(await seriesWith(endpoint)).to.deep.equal([]);
   });
 
-  it('tell of the process itself', async () => {
+  it('describe the process itself', async () => {
     expect(await sampleOf('pve_cslb_build_info{version="1.2.3"}')).to.equal(1);
     expect(await sampleOf('pve_cslb_event_loop_lag_seconds')).to.equal(0.25);
     expect(await sampleOf('process_resident_memory_bytes')).to.be.greaterThan(1_000_000);

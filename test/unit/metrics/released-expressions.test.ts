@@ -37,11 +37,11 @@ describe('alerts and dashboards of a release', () => {
     ({ small, detailed } = await presentPages());
   });
 
-  it('get the same answers from /metrics if they were written for 0ecce1a', () => {
+  it('get the same results from /metrics if they were written for 0ecce1a', () => {
     expect(changed(second, small)).to.deep.equal([]);
   });
 
-  it('get the same answers from /metrics/detailed if they were written for 7f9d7f4', () => {
+  it('get the same results from /metrics/detailed if they were written for 7f9d7f4', () => {
     const then = { ...first, page: withoutIdleReasons(first.page) };
     expect(changed(then, withoutIdleReasons(detailed))).to.deep.equal([]);
   });

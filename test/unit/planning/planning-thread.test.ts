@@ -18,7 +18,7 @@ describe('a thread that plans', () => {
     for (const _ of [1, 2]) expect(await thread.makePlan(SMALL)).to.deep.equal(expected);
   });
 
-  it('says that a plan takes too much memory, and harms nobody else', async () => {
+  it('reports a plan that exceeds its memory limit, without affecting others', async () => {
     thread = await startPlanningThread(12);
     const { cluster, settings } = generateCase(findFamily('equal'), { nodes: 50, guests: 10_000 }, 1);
     const error = await operatorError(thread.makePlan({ cluster, settings }));
@@ -27,7 +27,7 @@ describe('a thread that plans', () => {
     expect((await operatorError(thread.makePlan(SMALL))).message).to.contain('exited unexpectedly');
   });
 
-  it('passes on what is wrong with the planner', async () => {
+  it('propagates planner errors', async () => {
     thread = await startPlanningThread();
     const broken = { ...SMALL, cluster: { ...SMALL.cluster, nodes: undefined } } as unknown as typeof SMALL;
     expect(await thread.makePlan(broken).catch((error: unknown) => error)).to.be.instanceOf(TypeError);

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { cpuTimeLimit } from '../../../src/planning/planning-time.ts';
 
 describe('the time for planning', () => {
-  it('is what this thread has used, and not what went by', async () => {
+  it("is the thread's CPU time, not wall time", async () => {
     const isOver = cpuTimeLimit(50);
     expect(isOver()).to.equal(false);
     await sleep(60);

@@ -61,7 +61,7 @@ describe('the planner of the operator', () => {
   const plan = (model = LARGE, tenant = 'lab', signal = never) =>
     planner.makePlan(model, settings(), { tenant, signal });
 
-  it('makes small plans at once, without a thread', async () => {
+  it('makes small plans immediately, without a thread', async () => {
     expect(await plan(SMALL)).to.deep.equal(makePlan(SMALL, settings()));
     expect(told).to.deep.equal([]);
   });
@@ -96,7 +96,7 @@ describe('the planner of the operator', () => {
     expect(planInline(model, optimize())).to.deep.equal(plans[0]);
   });
 
-  it('starts a thread for large ones, and ends it when nobody has needed it for a while', async () => {
+  it('starts a thread for large ones, and ends it when idle', async () => {
     const made = makePlan(SMALL, settings());
     for (const _ of [1, 2]) {
       const planned = plan();
@@ -110,7 +110,7 @@ describe('the planner of the operator', () => {
     expect(told).to.deep.equal(['start', 'plan', 'plan', 'end']);
   });
 
-  it('ends the thread of a plan that nobody wants any more, and makes the next one in another', async () => {
+  it('ends the thread of an aborted plan, and makes the next plan in another', async () => {
     const gone = new AbortController();
     const unwanted = plan(LARGE, 'lab', gone.signal);
     const other = plan(LARGE, 'other');
@@ -123,7 +123,7 @@ describe('the planner of the operator', () => {
     await other;
   });
 
-  it('keeps a fault to the plan that has it', async () => {
+  it('isolates a failure to its own plan', async () => {
     const failing = plan(LARGE, 'lab');
     const other = plan(LARGE, 'other');
     await letOthersRun();
@@ -134,7 +134,7 @@ describe('the planner of the operator', () => {
     expect((await other).balanced).to.equal(false);
   });
 
-  it('plans in the main thread where no other can be started, and says why', async () => {
+  it('plans in the main thread if no other can be started, and says why', async () => {
     canStart = false;
     expect(await plan()).to.deep.equal(makePlan(LARGE, settings()));
     expect(logger.lines).to.have.length(1);

@@ -25,7 +25,7 @@ describe('turns', () => {
     });
   }
 
-  it('give everybody one before anybody gets the next one', async () => {
+  it('are given round-robin', async () => {
     const all = Promise.all([
       ...['a1', 'a2', 'a3'].map((name) => take('a', name)),
       ...['b1', 'b2'].map((name) => take('b', name)),
@@ -40,7 +40,7 @@ describe('turns', () => {
     expect(begun).to.deep.equal(['a1', 'a2', 'b1', 'c1', 'a3', 'b2']);
   });
 
-  it('go on after work that failed, and after somebody who no longer waits', async () => {
+  it('continue after failed work, and after an aborted waiter', async () => {
     const failing = turns.take('a', never, async () => {
       throw new Error('a fault');
     });

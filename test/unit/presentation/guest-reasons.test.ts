@@ -7,7 +7,7 @@ const GUEST: ExplainedGuest = {
   ...{ rules: [], haRules: [], obstacles: [] },
 };
 
-describe('the answer to why a guest stays', () => {
+describe('the explanation of why a guest stays', () => {
   for (const [guest, why] of [
     [{}, 'db (104) stays on pve1: it may migrate, but the plan does not need it to.'],
     [

@@ -81,7 +81,7 @@ describe('the failover verdict of each node', () => {
     expect(verdicts()[1]).to.include({ answer: 'Yes', guestsDown: 1 });
   });
 
-  it('is unknown only for the node with an unread guest', async () => {
+  it('is unknown only for the node with an unreadable guest', async () => {
     world.proxmox.addGuest(900, 'pve3', { lock: 'backup' });
     world.proxmox.uncached.add(900);
     await world.run(2 * MINUTE);

@@ -47,7 +47,7 @@ const plan = {
   ],
 } as const;
 
-describe('what the page says of a cluster', () => {
+describe('what the web UI reports about a cluster', () => {
   const situations: readonly (readonly [ClusterView['sign'], string, BalancePolicyStatus, object?])[] = [
     ['Good', 'lab is balanced.', { conditions: BALANCED }],
     ['Paused', 'lab is balanced, and suspended.', { conditions: BALANCED }, { suspend: true }],
@@ -116,7 +116,7 @@ describe('what the page says of a cluster', () => {
     ]);
   });
 
-  it('that no operator has looked at a maintenance yet', () => {
+  it('that no operator has reconciled a maintenance yet', () => {
     const { maintenances } = view({ conditions: BALANCED }, {}, { maintenances: [demoMaintenance({})] });
     expect(maintenances[0]?.message).to.match(/^No operator has looked at this maintenance yet\. /);
   });
@@ -133,7 +133,7 @@ describe('what the page says of a cluster', () => {
     expect(alone?.problems[0]?.message).to.equal('pve2 did not return.');
   });
 
-  it('that nothing balances it, and tells clusters of the same name apart', () => {
+  it('that nothing balances it, and distinguishes clusters of the same name', () => {
     const clusters = [pveCluster('other', [condition('Ready', 'True')])];
     const [lab, other] = viewClusters({ policies: [demoPolicy({})], clusters, maintenances: [] }, NOW);
     expect(lab).to.include({ name: 'lab', headline: 'lab: No operator responds.' });
@@ -145,7 +145,7 @@ describe('what the page says of a cluster', () => {
   });
 });
 
-describe('what the page draws', () => {
+describe('what the web UI draws', () => {
   const nodes = [
     { name: 'pve1', memory: '70.0%', plannedMemory: '50.0%', guests: 9, role: 'Source' },
     { name: 'pve2', memory: '30.0%', plannedMemory: '48.0%', guests: 3, role: 'Target' },

@@ -69,7 +69,7 @@ const READERS: Readonly<Record<string, (text: string) => unknown>> = {
 };
 
 // There is nothing to time: before they were mended, some of these took hours.
-describe('four megabytes of hostile text are read at once,', () => {
+describe('four megabytes of hostile text are parsed quickly,', () => {
   for (const [name, read] of Object.entries(READERS)) {
     it(`as ${name}`, () => {
       for (const part of REPEATED) read(part.repeat(LENGTH / part.length));

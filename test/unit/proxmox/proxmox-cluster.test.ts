@@ -44,7 +44,7 @@ function cluster(
 }
 
 describe('Proxmox cluster', () => {
-  it('says where a task goes', async () => {
+  it('reports where a task goes', async () => {
     const log = { [LOG]: fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_log') };
 
     expect(await cluster(log).cluster.taskTargets(UPID, 'pve3', signal)).to.equal(true);
@@ -79,11 +79,11 @@ describe('Proxmox cluster', () => {
     expect(paths().filter((path) => path === LOG)).to.have.lengthOf(1);
   });
 
-  it('tells Proxmox time', async () => {
+  it('reports Proxmox time', async () => {
     expect(await cluster({}).cluster.readTime(signal)).to.equal(PROXMOX_TIME);
   });
 
-  it('gives back all memory of its answers when it is closed', async () => {
+  it('releases all memory of its responses when it is closed', async () => {
     const { openAccount, open } = countAccounts();
     const config = { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0' };
     const vm = '/nodes/pve1/qemu/102';

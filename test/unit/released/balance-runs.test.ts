@@ -30,7 +30,7 @@ describe('cslb balance', () => {
     const [begun] = runs.status.migrations;
     if (!begun) throw new Error(`${name} had no migration under way`);
 
-    it(`follows the migration that ${name} has begun`, async () => {
+    it(`follows the migration that ${name} has started`, async () => {
       const clock = createVirtualClock(Date.parse(time));
       const simulator = await startSimulator({ scenario: quickCluster(cluster), clock });
       const [, fingerprint = ''] = runs.identity.split('/');

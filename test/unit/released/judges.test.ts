@@ -28,7 +28,7 @@ function crd(openAPIV3Schema: ReleasedSchema, columns: readonly string[] = ['Mod
 const withField = (name: string, schema: ReleasedSchema): ReleasedCrd =>
   crd({ ...OLD, properties: { ...OLD.properties, [name]: schema } });
 
-describe('who compares a version with a release', () => {
+describe('the compatibility guard', () => {
   const { mode, count, nodes } = OLD.properties;
   const { mode: _, ...withoutMode } = OLD.properties;
   const narrower: readonly (readonly [ReleasedCrd | undefined, string])[] = [
@@ -68,7 +68,7 @@ describe('who compares a version with a release', () => {
     expect(crdBreaks(crd(OLD), crd({ ...OLD, properties }, ['Mode', 'Age', 'New']))).to.deep.equal([]);
   });
 
-  it('sees what a script misses in the answer of a command', () => {
+  it("detects what a script would miss in a command's output", () => {
     const record = { line: 'cslb plan', code: 3, output: { moves: [{ vmid: 101, name: 'a' }] } };
     const run = (code: number, output: object) => ({ code, stdout: JSON.stringify(output), stderr: 'no' });
     expect(commandBreaks(record, run(0, { moves: [{ vmid: '101' }] }))).to.deep.equal([

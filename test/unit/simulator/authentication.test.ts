@@ -59,7 +59,7 @@ describe('simulated token authentication', () => {
     expect(byToken(` u@pve!t=${SECRET}`)).to.equal('u@pve!t');
   });
 
-  it('refuses everybody else, with the words of its release', () => {
+  it('rejects everybody else, with the words of its release', () => {
     const { who, byToken, accounts } = setUp();
     expect(who({})).to.equal('401 No ticket');
     expect(who({ authorization: 'Basic dTpw' })).to.equal('401 No ticket');

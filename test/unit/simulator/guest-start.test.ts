@@ -24,7 +24,7 @@ describe('a simulated node on which guests do not start', () => {
     ]);
   });
 
-  it('gets no running VM, which goes on where it was', () => {
+  it('gets no running VM, which continues where it was', () => {
     const cluster = createWorld();
     cluster.node('pve2').startFaults = [BAD];
     const task = migrate(cluster, 100, 'pve2');
@@ -46,7 +46,7 @@ describe('a simulated node on which guests do not start', () => {
   });
 });
 
-describe('simulated HA, where guests do not start on a node,', () => {
+describe('simulated HA, if guests do not start on a node,', () => {
   const traits = { cpus: 1, memory: '1Gi', ha: {} } as const;
   const guests = [
     { ...traits, vmid: 100, type: 'qemu', node: 'pve1' },

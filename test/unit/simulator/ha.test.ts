@@ -44,7 +44,7 @@ function workers(cluster: Cluster): string[] {
 }
 
 describe('simulated HA moves', () => {
-  it('begin 10 to 30 s after they were queued, and end with the service started on the target', () => {
+  it('start 10 to 30 s after they were queued, and end with the service started on the target', () => {
     for (const offset of [0, 3, 7, 9.5]) {
       const cluster = world([]);
       wait(cluster, offset);
@@ -103,7 +103,7 @@ describe('simulated HA moves', () => {
     expect(workers(cluster)).to.have.members(['qmigrate 100', 'qmigrate 101']);
   });
 
-  it('are refused where a negative partner is, by 9.x at once and by 8.4 without a word', () => {
+  it("to a negative partner's node are refused, by 9.x immediately and by 8.4 silently", () => {
     const rule: HaRuleDocument = {
       name: 'apart',
       type: 'resource-affinity',
@@ -124,7 +124,7 @@ describe('simulated HA moves', () => {
     expect([dropped.exitStatus, where(old)[0]]).to.deep.equal(['OK', 'pve1']);
   });
 
-  it('outside a node affinity rule are carried out and undone in the next round, for soft rules as well', () => {
+  it('outside a node affinity rule are executed and undone in the next round, for soft rules as well', () => {
     for (const strict of [true, false]) {
       const cluster = world([
         { name: 'home', type: 'node-affinity', resources: ['vm:100'], nodes: ['pve1:2', 'pve2:1'], strict },
@@ -138,7 +138,7 @@ describe('simulated HA moves', () => {
     }
   });
 
-  it('to a node of lower priority stay where failback is off', () => {
+  it('to a node of lower priority stay if failback is off', () => {
     const rules: HaRuleDocument[] = [
       {
         name: 'home',
@@ -197,7 +197,7 @@ describe('simulated HA moves', () => {
 });
 
 describe('simulated HA nodes', () => {
-  it('are emptied for maintenance and filled again after it', () => {
+  it('are drained for maintenance and filled again after it', () => {
     const cluster = world([]);
     cluster.node('pve1').maintenanceMode = true;
     wait(cluster, 10);
@@ -311,7 +311,7 @@ describe('simulated HA', () => {
     }
   });
 
-  it('comes to rest whatever the rules are, every guest running on one node', () => {
+  it('converges whatever the rules are, every guest running on one node', () => {
     const node = fc.constantFrom('pve1', 'pve2', 'pve3');
     const resources = fc.uniqueArray(fc.constantFrom('vm:100', 'vm:101', 'vm:102'), { minLength: 2 });
     const rule: fc.Arbitrary<HaRuleDocument> = fc.oneof(

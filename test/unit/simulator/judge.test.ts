@@ -27,7 +27,7 @@ function worldOf(judge: JudgeDocument, guests: Readonly<Record<number, string>>)
 const APART: JudgeDocument = { rules: [{ name: 'db', type: 'apart', guests: [101, 102] }] };
 const BROKEN = "rule 'db' was broken, or got worse";
 
-describe('the judge of a simulated cluster', () => {
+describe('the oracle of a simulated cluster', () => {
   it('sees guests that are to be apart come to one node, from the moment one sets out', () => {
     const cluster = worldOf(APART, { 101: 'pve1', 102: 'pve2' });
     migrate(cluster, 101, 'pve2');
@@ -44,7 +44,7 @@ describe('the judge of a simulated cluster', () => {
     expect(cluster.violations).to.deep.equal([BROKEN]);
   });
 
-  it('has nothing against one after the other, nor against what ends a breach', () => {
+  it('accepts sequential moves, and moves that end a violation', () => {
     const cluster = worldOf(APART, { 101: 'pve1', 102: 'pve1' });
     migrate(cluster, 102, 'pve2');
     wait(cluster, 300);
@@ -147,7 +147,7 @@ describe('the judge of a simulated cluster', () => {
       }
     });
 
-    it('only where what arrives needs some', () => {
+    it('only if what arrives needs some', () => {
       const cluster = worldOf({ memoryReserve: 0.9 }, { 101: 'pve1 30Gi stopped', 103: 'pve3 30Gi' });
       migrate(cluster, 101, 'pve3');
       wait(cluster, 300);
@@ -156,7 +156,7 @@ describe('the judge of a simulated cluster', () => {
     });
   });
 
-  it('takes a guest that is gone for one that breaks nothing', () => {
+  it('ignores a guest that is gone', () => {
     const rule = { name: 'db', type: 'apart', guests: [101, 102], nodes: [] } as const;
     expect(breaches(rule, (vmid) => (vmid === 101 ? 'pve1' : undefined), [])).to.equal(0);
   });

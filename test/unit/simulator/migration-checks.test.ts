@@ -130,7 +130,7 @@ describe('a simulated migration of a VM with local disks', () => {
     expect(container.log).to.include('owned by other guest (owner = 9999)');
   });
 
-  it('fills up a storage without room for them, which is held against whoever asked for it', () => {
+  it('fills up a storage that is too small, and records a violation', () => {
     const thin = (used: string) => ({
       storages: [{ name: 'local-lvm', type: 'lvmthin', content: 'images', size: '100Gi', used }],
     });
@@ -150,7 +150,7 @@ describe('a simulated migration of a VM with local disks', () => {
     expect(outcome(world(disk), { withLocalDisks: true }, 20).end[0]).to.equal(undefined);
   });
 
-  it('keeps to the limit it is given', () => {
+  it('respects the limit it is given', () => {
     const disk = local({ size: '10Gi' });
     const { task } = outcome(world(disk), { withLocalDisks: true, bandwidthLimit: 100 * 1024 ** 2 });
     expect(((task.endedAt ?? 0) - task.startedAt) / 1000).to.be.within(105, 125);
@@ -173,7 +173,7 @@ describe('a simulated migration to an unlike node', () => {
     expect(log).to.include('online migrate failure - remote command failed with exit code 255');
   });
 
-  it('works where QEMU knows the machine that the VM was started with', () => {
+  it('works if QEMU knows the machine that the VM was started with', () => {
     const mixed = (one: string, two: string) =>
       nodes.map((node) => ({ ...node, version: node.name === 'pve1' ? one : two }));
     expect(outcome(world({}, { nodes: mixed('8.4', '9.1') })).end).to.deep.equal(MOVED);

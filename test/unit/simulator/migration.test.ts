@@ -7,7 +7,7 @@ import { createWorld, labScenario } from '../../support/simulator/scenarios.ts';
 import { guestOf, migrate, textOf, wait } from '../../support/simulator/world.ts';
 
 describe('a simulated live migration', () => {
-  it('locks the VM, takes as long as its memory needs, moves it and starts its uptime anew', () => {
+  it('locks the VM, takes as long as its memory needs, moves it and resets its uptime', () => {
     const cluster = createWorld({ migrationBandwidth: '128Mi' });
     const guest = guestOf(cluster, 100);
     const task = migrate(cluster, 100, 'pve2');
@@ -52,7 +52,7 @@ describe('a simulated live migration', () => {
     );
   });
 
-  it('fails where the target has no room, and leaves the VM running where it was', () => {
+  it('fails if the target has no capacity, and leaves the VM running where it was', () => {
     const cluster = createWorld({
       guests: [
         { vmid: 100, type: 'qemu', node: 'pve1', cpus: 4, memory: '32Gi', demand: { memory: '31Gi' } },
@@ -119,7 +119,7 @@ describe('a simulated live migration', () => {
     expect(copying.exitStatus).to.equal('OK');
   });
 
-  it('keeps to a bandwidth limit', () => {
+  it('respects a bandwidth limit', () => {
     const cluster = createWorld();
     const task = migrate(cluster, 100, 'pve2', { bandwidthLimit: 64 * 1024 ** 2 });
     wait(cluster, 90);
@@ -280,7 +280,7 @@ describe('a simulated migration through HA', () => {
     expect(cluster.tasks.all().map((task) => task.type)).to.deep.equal(['hamigrate', 'hamigrate']);
   });
 
-  it('is dropped without a word when the target goes off before HA acts', () => {
+  it('is dropped silently when the target goes off before HA acts', () => {
     const cluster = createWorld({ guests });
     const task = migrate(cluster, 100, 'pve2');
     wait(cluster, 5);

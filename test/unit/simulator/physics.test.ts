@@ -25,7 +25,7 @@ describe('the simulated load', () => {
     expect(load.ksmSharedBytes).to.equal(0);
   });
 
-  it('is shared out when guests want more than the node has, and the load average tells', () => {
+  it('is shared when guests want more than the node has, which the load average shows', () => {
     const cluster = createWorld({
       guests: Array.from({ length: 5 }, (_, index) => ({
         vmid: 100 + index,
@@ -208,7 +208,7 @@ describe('the migration network', () => {
     expect([first.completed, second.completed]).to.deep.equal([true, true]);
   });
 
-  it('keeps to a limit', () => {
+  it('respects a limit', () => {
     const timeline = createTimeline(0);
     const transfer = createNetwork(timeline, 100).start({ source: 'a', target: 'b', bytes: 100, limit: 10 });
     timeline.advanceTo(9_999);

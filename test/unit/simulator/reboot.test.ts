@@ -27,7 +27,7 @@ function states(cluster: Cluster): unknown[] {
 }
 
 describe('a simulated node that reboots', () => {
-  it('answers while it stops its guests, is off for its boot time, and starts those with onboot', () => {
+  it('responds while it stops its guests, is off for its boot time, and starts those with onboot', () => {
     const cluster = world([
       { ...VM, vmid: 100, shutdown: '30s' },
       { ...VM, vmid: 101, config: { onboot: 0 } },
@@ -95,7 +95,7 @@ describe('a simulated node that reboots', () => {
     }
   });
 
-  it('stays off when it fails to boot or was only shut down, until somebody turns it on', () => {
+  it('stays off when it fails to boot or was only shut down, until a user turns it on', () => {
     for (const what of ['reboot', 'shutdown'] as const) {
       const cluster = world([]);
       const node = cluster.node('pve1');

@@ -121,7 +121,7 @@ describe('a scenario', () => {
     ],
   ];
   for (const [what, yaml, message] of mistakes) {
-    it(`with ${what} is refused in a sentence that names the place`, () => {
+    it(`with ${what} is rejected in a sentence that names the place`, () => {
       expect(problemOf(yaml)).to.match(message);
     });
   }

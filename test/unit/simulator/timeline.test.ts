@@ -52,7 +52,7 @@ describe('the simulated timeline', () => {
 });
 
 describe('a simulated process', () => {
-  it('goes on when the first of several waits is over, and gives up the others', () => {
+  it('continues when the first of several waits is over, and gives up the others', () => {
     const timeline = createTimeline(0);
     const times: number[] = [];
     function* body(): Process {

@@ -80,7 +80,7 @@ describe('the invariants of the soak', () => {
     expect(brokenInvariants({ ...record, onward: new Set(['100-6']) })).to.deep.equal([]);
   });
 
-  it('are broken by two moves at once', () => {
+  it('are broken by two moves at the same time', () => {
     expect(judge([task(100, 0, 5), task(100, 3, 8)], ['100-0', '100-3'])).to.have.length(1);
   });
 

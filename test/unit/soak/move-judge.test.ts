@@ -322,7 +322,7 @@ const VIOLATIONS: Readonly<Record<RuleName, readonly (readonly [string, Invented
   ],
 };
 
-describe('the judge of moves in the soak', () => {
+describe("the soak's move oracle", () => {
   for (const rule of RULE_NAMES) {
     for (const [name, invented] of VIOLATIONS[rule]) {
       it(`sees ${rule} broken: ${name}`, () => {
@@ -374,7 +374,7 @@ describe('the judge of moves in the soak', () => {
       { move: [210, 'pve2', 'pve1'], spec: { migration: { ...spec.migration, localDisks: true } } },
     ],
   ] as const satisfies readonly (readonly [string, Invented])[]) {
-    it(`has nothing against ${name}`, () => {
+    it(`accepts ${name}`, () => {
       expect(verdict(invented)).to.deep.equal([]);
     });
   }

@@ -110,17 +110,17 @@ const UNEVEN = { pve1: [100, 101, 102, 103, 104], pve2: [], pve3: [105] };
 const EVEN = { pve1: [100, 101], pve2: [102, 103], pve3: [104] };
 
 describe('what the soak expects of Optimize', () => {
-  it('is quiet where everything is as it is to be', () => {
+  it('is quiet if everything is as it is to be', () => {
     expect(outlook({ on: EVEN })).to.deep.equal({ balanced: true, due: undefined });
   });
 
-  it('is to come within the tolerance where moves lead there', () => {
+  it('is to come within the tolerance if moves lead there', () => {
     const { balanced, due } = outlook({ on: UNEVEN });
     expect(balanced).to.equal(false);
     expect(due).to.match(/^\d+ → pve2, .* would bring the cluster within tolerance$/);
   });
 
-  it('is nothing where too few guests may move, more would have to than may in a run, or too little is gained', () => {
+  it('is nothing if too few guests may move, more would have to than may in a run, or too little is gained', () => {
     const nothing = { balanced: false, due: undefined };
     expect(outlook({ on: UNEVEN, rests: [100, 101, 102, 103] })).to.deep.equal(nothing);
     expect(outlook({ on: UNEVEN, spec: { maxMigrations: 1 } })).to.deep.equal(nothing);
@@ -133,7 +133,7 @@ describe('what the soak expects of Optimize', () => {
     expect(outlook({ on: EVEN, spec })).to.deep.equal({ balanced: undefined, due: undefined });
   });
 
-  it('is to empty drained nodes of what may leave, and to find them wanting before', () => {
+  it('is to move all movable guests off drained nodes, and to report them until then', () => {
     const spec = { placement: { drainNodes: ['pve3'] } };
     expect(outlook({ on: EVEN, spec })).to.deep.equal({
       balanced: false,
@@ -159,7 +159,7 @@ describe('what the soak expects of Optimize', () => {
     expect(found).to.deep.equal({ balanced: undefined, due: undefined });
   });
 
-  it('is to move guests that HA keeps together as one, where there is room for all', () => {
+  it('is to move guests that HA keeps together as one, if there is capacity for all', () => {
     const on = { pve1: [100, 101], pve2: [102, 103, 104, 105], pve3: [106, 107, 108, 109, 110, 111, 112] };
     const spec = { tolerance: '100%', placement: { drainNodes: ['pve1'] } };
     const { due } = outlook({ on, spec, together: [100, 101] });

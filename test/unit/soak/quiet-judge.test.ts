@@ -66,13 +66,13 @@ function judge(...told: readonly Told[]) {
   return quiet;
 }
 
-describe('the judge of quiet in the soak', () => {
-  it('has nothing against evaluations that begin nothing', () => {
+describe("the soak's idleness oracle", () => {
+  it('accepts evaluations that start nothing', () => {
     const { broken, judged } = judge({ minute: 0 }, { minute: 10 }, { minute: 20 }, { minute: 30 });
     expect([broken, judged]).to.deep.equal([[], 2]);
   });
 
-  it('sees that something was begun though nothing had changed', () => {
+  it('sees that something was started though nothing had changed', () => {
     const { broken } = judge({ minute: 0 }, { minute: 10 }, { minute: 20 }, { minute: 30, begun: [20] });
     expect(broken).to.have.length(1);
     expect(broken[0]).to.contain('UPID:20 was begun after');

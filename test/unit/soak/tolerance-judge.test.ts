@@ -147,8 +147,8 @@ function judge(...told: readonly Told[]) {
   return tolerance;
 }
 
-describe('the judge of the tolerance in the soak', () => {
-  it('has nothing against an evaluation that begins what CSLB would move', () => {
+describe("the soak's tolerance oracle", () => {
+  it('accepts an evaluation that starts what CSLB would move', () => {
     const { broken, judged, acted } = judge(
       { evaluated: 10 },
       { evaluated: 10, now: 11, tasks: [task(100, 10)] },
@@ -156,7 +156,7 @@ describe('the judge of the tolerance in the soak', () => {
     expect([broken, judged, acted]).to.deep.equal([[], 1, 1]);
   });
 
-  it('has nothing against leaving a balanced cluster alone', () => {
+  it('accepts leaving a balanced cluster alone', () => {
     const told = { evenly: true, balanced: 'True' } as const;
     const { broken, judged, acted } = judge({ evaluated: 10, ...told }, { evaluated: 20, ...told });
     expect([broken, judged, acted]).to.deep.equal([[], 2, 0]);
@@ -168,13 +168,13 @@ describe('the judge of the tolerance in the soak', () => {
     expect(broken[0]).to.contain('CSLB would move 100 pve1 → pve2: nothing was moved');
   });
 
-  it('sees that the conditions say what is not so', () => {
+  it('detects wrong conditions', () => {
     expect(judge({ evaluated: 10, evenly: true, balanced: 'False' }).broken).to.have.length(1);
     expect(judge({ evaluated: 10, balanced: 'True' }).broken).to.have.length(1);
     expect(judge({ evaluated: 10, balanced: 'Unknown' }).broken).to.have.length(1);
   });
 
-  it('lets guests rest that were moved lately, and no others', () => {
+  it('allows a cooldown only for recently moved guests', () => {
     const all = [100, 101, 102, 103];
     const cooldowns = all.map((vmid): CooldownEntry => {
       const until = new Date(time(60)).toISOString().replace('.000', '');
@@ -187,19 +187,19 @@ describe('the judge of the tolerance in the soak', () => {
     expect(judge(idle, { ...idle, now: 15 }).broken).to.have.length(1);
   });
 
-  it('lets a policy pause that says that its migrations fail', () => {
+  it('lets a policy back off if it reports failing migrations', () => {
     const told = { evaluated: 10, reason: 'MigrationsFailing' };
     expect(judge(told, { ...told, now: 15 }).broken).to.deep.equal([]);
   });
 
-  it('sees too few evaluations, and does not judge what was found before the stretch', () => {
+  it('sees too few evaluations, and does not evaluate what was found before the stretch', () => {
     const tolerance = judge();
     tolerance.end(situationOf({ evaluated: 0, now: 60 }), 1);
     expect(tolerance.broken).to.deep.equal(['0 evaluations in a calm stretch that has time for 1']);
     expect(tolerance.judged).to.equal(0);
   });
 
-  it('tells whether anything is left to do', () => {
+  it('reports whether anything is left to do', () => {
     const tolerance = createToleranceJudge(lookAheadOfCslb(DOCUMENT), COOLDOWN_MS);
     expect(tolerance.isAtRest(situationOf({ evaluated: 0 }))).to.equal(false);
     expect(tolerance.isAtRest(situationOf({ evaluated: 0, evenly: true }))).to.equal(true);

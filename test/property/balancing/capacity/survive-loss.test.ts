@@ -123,7 +123,7 @@ describe('whether guests have a place after the loss of a node', () => {
     expect(Math.min(answers.Yes, answers.No)).to.be.above(20);
   });
 
-  it('is what happens when HA restarts the guests of a dead node: they fit if the answer was yes', () => {
+  it('matches an HA recovery from a dead node: the guests fit if the verdict was yes', () => {
     const base = 2;
     const given = fc.record({
       memory: fc.constant(NODES.map(() => 32)),

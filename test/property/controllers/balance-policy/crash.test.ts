@@ -29,7 +29,7 @@ async function undisturbed() {
 }
 
 describe('a killed operator', () => {
-  it('loses and doubles nothing, whichever call it was killed at', async () => {
+  it('loses and duplicates nothing, whichever call it was killed at', async () => {
     const { calls } = await undisturbed();
     for (let at = 1; at <= calls; at += 1) {
       const world = begin();
@@ -48,7 +48,7 @@ describe('a killed operator', () => {
     }
   });
 
-  it('loses and doubles nothing when the time for a reconcile is up at any call, and says so', async () => {
+  it('loses and duplicates nothing if a reconcile times out at any call, and reports the timeout', async () => {
     const { calls } = await undisturbed();
     let told = 0;
     for (let at = 1; at <= calls; at += 1) {
@@ -68,7 +68,7 @@ describe('a killed operator', () => {
     expect(told).to.be.greaterThan(calls / 4);
   });
 
-  it('loses and doubles nothing when it is killed again while it recovers', async () => {
+  it('loses and duplicates nothing when it is killed again while it recovers', async () => {
     const { calls } = await undisturbed();
     for (let at = 1; at <= calls; at += 3) {
       const world = begin();

@@ -18,7 +18,7 @@ const bounded: Figures = {
 // A search for a plan takes its time.
 const RUNS = { Cslb: 300, Optimize: 30 } as const;
 
-describe('the figures of a plan', () => {
+describe('the statistics of a plan', () => {
   for (const strategy of ['Cslb', 'Optimize'] as const) {
     it(`of ${strategy} fit into the status, whatever the cluster is`, () => {
       fc.assert(

@@ -20,7 +20,7 @@ const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 
 describe('guests that HA moves together', () => {
-  it('are asked for once, and recorded once at most, where the status is wiped at any time', async () => {
+  it('are asked for once, and recorded once at most, if the status is wiped at any time', async () => {
     for (let at = 100; at < 80_000; at += 1_300) {
       const world = createGroupWorld();
       await world.run(at);
@@ -37,7 +37,7 @@ describe('guests that HA moves together', () => {
     }
   });
 
-  it('are followed on by the next process, wherever HA is with them', async () => {
+  it('are tracked by the next process, wherever HA is with them', async () => {
     for (let at = 500; at < 90_000; at += 3_500) {
       const world = createGroupWorld();
       const slow: TaskCourse = { milliseconds: 40 * SECOND_MS };
@@ -50,7 +50,7 @@ describe('guests that HA moves together', () => {
     }
   });
 
-  it('end well only when all of them are on the target, whatever HA makes of each and whenever the operator dies', async () => {
+  it('succeed only when all of them are on the target, whatever HA makes of each and whenever the operator dies', async () => {
     const fate = fc.record({
       course: fc.constantFrom('Moves', 'Drops', 'MovesBack', 'Errs'),
       seconds: fc.integer({ min: 1, max: 200 }),

@@ -12,7 +12,7 @@ function requestsFor(world: PolicyWorld, vmid: number): number {
 }
 
 describe('a guest that HA manages', () => {
-  it('is followed on by the next process, wherever HA is with it', async () => {
+  it('is tracked by the next process, wherever HA is with it', async () => {
     for (let at = 500; at < 70_000; at += 1_500) {
       const world = createHaWorld();
       await world.run(at);
@@ -23,7 +23,7 @@ describe('a guest that HA manages', () => {
     }
   });
 
-  it('is asked for once, also where the status is wiped while HA has the request', async () => {
+  it('is asked for once, even if the status is wiped while HA has the request', async () => {
     for (let at = 500; at < 50_000; at += 1_500) {
       const world = createHaWorld();
       await world.run(at);
@@ -38,7 +38,7 @@ describe('a guest that HA manages', () => {
 describe('an operator that is killed while it moves guests of HA', () => {
   const crashSpec = { migration: { concurrency: { total: 2, perNode: 1 } } };
 
-  it('loses and doubles nothing, whichever call it was killed at', async () => {
+  it('loses and duplicates nothing, whichever call it was killed at', async () => {
     const undisturbed = createHaWorld(crashSpec);
     expect(await runToTheEnd(undisturbed)).to.equal(true);
     for (let at = 1; at <= undisturbed.ioCalls; at += 1) {

@@ -70,7 +70,7 @@ function mend({ proxmox }: PolicyWorld): void {
 }
 
 describe('a cluster in any trouble', () => {
-  it('is balanced again once it is mended', async () => {
+  it('is balanced again once it is fixed', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(anyTrouble, { minLength: 1, maxLength: 25 }),

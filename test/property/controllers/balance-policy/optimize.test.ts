@@ -126,7 +126,7 @@ function watch(proxmox: FakeProxmoxCluster, input: Case): readonly string[] {
 }
 
 describe('a policy with the strategy Optimize', () => {
-  it('keeps rules, drained nodes and room at every request, whatever fails, and comes to rest', async () => {
+  it('respects rules, drained nodes and capacity at every request, whatever fails, and converges', async () => {
     let moves = 0;
     await fc.assert(
       fc.asyncProperty(anyAcceptedCase, async (input) => {

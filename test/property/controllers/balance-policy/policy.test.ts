@@ -147,7 +147,7 @@ describe('whatever happens to a policy', () => {
     );
   });
 
-  it('no guest has two migrations open, also when the status is wiped time and again, or a part of it', async () => {
+  it('no guest has two migrations open, even if the status is wiped repeatedly, or a part of it', async () => {
     const wipe = fc.constantFrom(
       happening('status wiped', (world) => world.wipeStatus('lab')),
       happening('list of migrations emptied', (world) =>

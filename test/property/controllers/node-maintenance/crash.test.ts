@@ -25,7 +25,7 @@ async function callsUndisturbed(): Promise<number> {
 
 describe('an operator that is killed while it reboots nodes', () => {
   for (const when of ['After', 'Late'] as const) {
-    it(`reboots each exactly once, and starts again once what that shut down, whichever call it was killed at (${when.toLowerCase()})`, async () => {
+    it(`reboots each node and restarts its guests exactly once, whichever call it was killed at (${when.toLowerCase()})`, async () => {
       const calls = await callsUndisturbed();
       // The time for a reconcile is seldom up.
       for (let at = 1; at <= calls; at += when === 'Late' ? 5 : 1) {

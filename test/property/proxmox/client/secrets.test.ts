@@ -120,7 +120,7 @@ describe('Proxmox client: secrets', () => {
       });
     }
 
-    it(`of ${what} are not even read where they stand in what was asked for`, async () => {
+    it(`of ${what} are not read even if they appear in the requested data`, async () => {
       const { url, caCertificate: caCertificates } = server;
       loginWorks = works;
       status = 200;

@@ -38,7 +38,7 @@ describe('a value that is fitted into a schema', () => {
     if (status === undefined) continue;
     const full = withinSums(status, fullest(status));
 
-    it(`is the same where it is the fullest status of a ${kind}`, () => {
+    it(`is the same if it is the fullest status of a ${kind}`, () => {
       expect(fitted(status, full)).to.deep.equal(full);
     });
 

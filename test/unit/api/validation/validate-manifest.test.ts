@@ -52,7 +52,7 @@ describe('validateManifest', () => {
     });
   });
 
-  it('leaves what it was given as it was', () => {
+  it('does not mutate its input', () => {
     const manifest = JSON.parse(clusterManifest({ tls: { caRef: { kind: 'Secret', name: 'ca' } } }));
     const before = structuredClone(manifest);
     const validation = validateManifest(manifest);
@@ -65,7 +65,7 @@ describe('validateManifest', () => {
     expect(validateManifest(manifest)).to.have.nested.property('object.status.inFlight', 3);
   });
 
-  it('names every problem at once', () => {
+  it('names every problem at the same time', () => {
     const manifest = JSON.parse(
       policyManifest({ interval: '1d', tolerance: '120%', maxMigrations: 0, spare: 1 }),
     );
@@ -74,7 +74,7 @@ describe('validateManifest', () => {
     expect(paths).to.have.members(['spec.interval', 'spec.tolerance', 'spec.maxMigrations', 'spec.spare']);
   });
 
-  it('refuses what is no object of ours', () => {
+  it('rejects foreign objects', () => {
     for (const document of [undefined, null, 'text', 3, [], {}, { kind: 'Secret' }]) {
       expect(validateManifest(document)).to.have.property('kind', 'Invalid');
     }

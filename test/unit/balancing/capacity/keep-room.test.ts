@@ -53,7 +53,7 @@ describe('a plan for a cluster that survives the loss of a node', () => {
     });
   }
 
-  it('keeps the capacity while the answer is not yes for another reason', () => {
+  it('keeps the capacity while the verdict is not yes for another reason', () => {
     const booting = sized(120, 'a', 0.001, { memoryMaxBytes: gib(99), uptimeSeconds: 60, lock: 'backup' });
     for (const change of [{ failoverFacts: undefined }, { guests: [...TIGHT.guests, booting] }]) {
       const plan = makePlan({ ...TIGHT, ...change }, failures);
@@ -83,7 +83,7 @@ describe('a plan for a cluster that survives the loss of a node', () => {
     expect([plan.nodeLoss?.survives, plan.migrations.length]).to.deep.equal(['Yes', 1]);
   });
 
-  it('says why it is empty if even one migration would take the room', () => {
+  it('explains why it is empty if even one migration would take the capacity', () => {
     const filled = TIGHT.nodes.map((each) => (each.name === 'c' ? node('c', { memoryUsedGib: 38 }) : each));
     const plan = makePlan({ ...TIGHT, nodes: filled }, failures);
 

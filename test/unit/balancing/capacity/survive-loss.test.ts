@@ -118,7 +118,7 @@ describe('the loss of a node', () => {
     expect([among.answer, waiting(among)]).to.deep.equal(['Yes', [[100, 'KeptApart']]]);
   });
 
-  it('reports guests apart that wait for their node in any case', () => {
+  it('separately reports guests that always wait for their node', () => {
     const local = examined({ volumes: [volume({ storage: 'local', local: true, replicated: false })] });
     const replicated = examined({ volumes: [volume({ storage: 'local', local: true, replicated: true })] });
     const guests = [
@@ -192,7 +192,7 @@ describe('the loss of a node', () => {
     expect(lose('a', given, optimize({ exclusions: { nodes: ['a'] } })).answer).to.equal('Yes');
   });
 
-  it('is unknown where HA may use a node with unknown figures, or the time is up', () => {
+  it('is unknown if HA may use a node with unknown statistics, or the time is up', () => {
     const { nodes, ...given } = filled(['a'], [sized(100, 'a', 10, HA)]);
     expect(lose('a', { ...given, nodes: [...nodes, absentNode('b', 'Unknown')] }).answer).to.equal('Unknown');
 

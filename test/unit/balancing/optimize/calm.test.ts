@@ -21,8 +21,8 @@ function onFirst(count: number): readonly Guest[] {
   return Array.from({ length: count }, (_, index) => vm(101 + index, 'pve1', 2));
 }
 
-describe('Optimize, between the tolerance and its aim', () => {
-  it('begins only above the tolerance, and then goes down to the aim', () => {
+describe('Optimize, between the tolerance and its goal', () => {
+  it('starts only above the tolerance, and then goes down to the goal', () => {
     expect(plan(onFirst(10))).to.deep.include({ balanced: true, evensOut: 'No', migrations: [] });
 
     const begun = plan(onFirst(11));
@@ -30,7 +30,7 @@ describe('Optimize, between the tolerance and its aim', () => {
     expect(begun.predicted.value).to.be.closeTo(0.1, 1e-9);
   });
 
-  it('continues below the tolerance once it has begun, as long as that gains enough', () => {
+  it('continues below the tolerance once it has started, as long as that gains enough', () => {
     const continued = plan(onFirst(10), { continues: true, maxMigrations: 1 });
     expect(continued).to.deep.include({ balanced: true, evensOut: 'InPart' });
     expect(continued.migrations).to.have.length(1);
@@ -43,7 +43,7 @@ describe('Optimize, between the tolerance and its aim', () => {
     expect(plan(onFirst(5), { continues: true }).migrations).to.deep.equal([]);
   });
 
-  it('does not migrate for the last points where the aim cannot be reached', () => {
+  it('does not migrate for the last points if the goal cannot be reached', () => {
     const three = ['pve1', 'pve2', 'pve3'];
     const sizes = { tolerance: 0.3, aim: 0.15 };
     // With four guests on three nodes, one node has two of them: 21.5 points at best.
@@ -55,7 +55,7 @@ describe('Optimize, between the tolerance and its aim', () => {
     expect(plan(gathered, sizes, three).migrations).to.have.length(1);
   });
 
-  it('does not even out more than it must where it drains a node', () => {
+  it('does not even out more than it must if it drains a node', () => {
     const guests = [...onFirst(7), vm(201, 'pve2', 1), vm(301, 'pve3', 1)];
     const drained = plan(guests, { placement: { drainNodes: ['pve3'] } }, ['pve1', 'pve2', 'pve3']);
 
@@ -64,7 +64,7 @@ describe('Optimize, between the tolerance and its aim', () => {
   });
 });
 
-describe('Optimize, with a guest that has left a node lately', () => {
+describe('Optimize, with a guest that has left a node recently', () => {
   const back = vm(101, 'pve1', 30, 0, { leftNodes: ['pve2'] });
   const fixed = vm(102, 'pve1', 25, 0, { lock: 'backup' });
 

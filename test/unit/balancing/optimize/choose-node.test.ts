@@ -88,7 +88,7 @@ describe('the node for a new guest', () => {
     expect(choose(databases, {}, apart).best?.name).to.equal('pve2');
   });
 
-  it('is none that is away, excluded, drained or too full', () => {
+  it('is never unavailable, excluded, drained or too full', () => {
     const cluster = loaded(['pve1', 'pve2', 'pve3', 'pve4'], [vm(101, 'pve4', 95)]);
     const settings = optimize({ exclusions: { nodes: ['pve1'] }, placement: { drainNodes: ['pve2'] } });
     const choice = choose(
@@ -131,7 +131,7 @@ describe('the node for a new guest', () => {
     expect(choose(cluster, {}).best?.name).to.equal('old');
   });
 
-  it('has the storage, and room on it where the storage belongs to each node alone', () => {
+  it('has the storage, and room on it if the storage belongs to each node alone', () => {
     const storages = [
       { name: 'ceph', shared: true, nodes: ['pve2', 'pve3'] },
       {
@@ -155,7 +155,7 @@ describe('the node for a new guest', () => {
     expect(reasons(local).pve2).to.equal('storage local-lvm of pve2 has no space for its disks');
   });
 
-  it('leaves room for the disks and keeps to the rules of those chosen before', () => {
+  it('leaves room for the disks and respects the rules of those chosen before', () => {
     const like = vm(101, 'pve1', 1, 0, { ha: haService() });
     const apart = {
       hold: undefined,

@@ -47,7 +47,7 @@ describe('disks that Optimize has copied', () => {
     });
   }
 
-  it('need no room where the guest is replicated', () => {
+  it('need no room if the guest is replicated', () => {
     const guest = vm(101, 'pve1', 1, 0, withDisk(500, { replicationTargets: ['pve4'] }));
     expect(drained([guest], [900, 900, 0]).migrations).to.have.lengthOf(1);
   });

@@ -17,8 +17,8 @@ function leftOf({ skipped }: Plan): string[] {
   return skipped.filter(({ block }) => block !== 'Locked').map(({ vmid, reason }) => `${vmid} ${reason}`);
 }
 
-describe('what Optimize says of a migration', () => {
-  it('is that it makes room, where that is all it does', () => {
+describe("Optimize's reason for a migration", () => {
+  it('is that it makes room, if that is all it does', () => {
     const rules = [rule('Pin', [101], { name: 'p', nodes: ['pve2'] })];
     const guests = [vm(101, 'pve1', 60), vm(102, 'pve2', 50), vm(103, 'pve3', 20, 0, locked)];
     const plan = planOptimize(loaded(THREE, guests), optimize({ tolerance: 1, placement: { rules } }));
@@ -66,8 +66,8 @@ describe('what Optimize says of a migration', () => {
   });
 });
 
-describe('what Optimize says of a guest that it leaves', () => {
-  it('is why no other node takes any, where none does', () => {
+describe("Optimize's reason for leaving a guest", () => {
+  it('is why no other node takes any, if none does', () => {
     const model = loaded(TWO, [vm(101, 'pve1', 30), vm(102, 'pve1', 30)]);
     const nodes = model.nodes.map((each) => (each.name === 'pve2' ? { ...each, uptimeSeconds: 60 } : each));
     const plan = planOptimize({ ...model, nodes }, optimize());
@@ -104,7 +104,7 @@ describe('what Optimize says of a guest that it leaves', () => {
     expect(leftOf(plan)).to.deep.equal(['101 pve2 has no room for its memory']);
   });
 
-  it('counts the memory that the plan has filled, also where memory does not count', () => {
+  it('counts the memory that the plan has filled, even if memory does not count', () => {
     const guests = [vm(101, 'pve1', 60, 16), vm(102, 'pve1', 40, 12), vm(103, 'pve2', 30, 0, locked)];
     const plan = planOptimize(loaded(TWO, guests), optimize({ weights: { cpu: 1, memory: 0 } }));
 
@@ -112,7 +112,7 @@ describe('what Optimize says of a guest that it leaves', () => {
     expect(leftOf(plan)).to.deep.equal(['101 pve2 has no room for its memory']);
   });
 
-  it('is nothing of those that it moves', () => {
+  it('is absent for guests that it moves', () => {
     const guests = [vm(101, 'pve1', 1, 8), vm(102, 'pve1', 0, 16)];
     const plan = planOptimize(loaded(TWO, guests), optimize());
 
@@ -122,8 +122,8 @@ describe('what Optimize says of a guest that it leaves', () => {
   });
 });
 
-describe('what Optimize does where it needs more migrations than are allowed', () => {
-  it('is to begin, though the first one alone does not help', () => {
+describe('what Optimize does if it needs more migrations than are allowed', () => {
+  it('is to start, though the first one alone does not help', () => {
     const guests = [
       vm(101, 'pve1', 50),
       vm(102, 'pve2', 30),

@@ -61,7 +61,7 @@ describe('a node above relieveAbove', () => {
     expect(moves).to.not.include('101 pve1 pve2').and.to.not.include('102 pve1 pve2');
   });
 
-  it('may come about where a node is drained or a rule restored', () => {
+  it('may come about if a node is drained or a rule restored', () => {
     const guests = [vm(101, 'pve1', 20), vm(102, 'pve2', 80)];
     const model = loaded(['pve1', 'pve2'], guests);
     const drained = planOptimize(model, optimize({ ...MARKS, placement: { drainNodes: ['pve1'] } }));
@@ -108,7 +108,7 @@ describe('a node above relieveAbove', () => {
     expect(planWith(rule('Pin', [101], { nodes: ['pve1'] }))).to.deep.equal(['101 pve2 pve1']);
   });
 
-  it('is not looked for where the resource does not count', () => {
+  it('is not looked for if the resource does not count', () => {
     const plan = planOptimize(loaded(NODES, full), optimize({ ...MARKS, weights: { cpu: 1, memory: 0 } }));
 
     expect(plan).to.deep.include({ balanced: true, fullNodes: [] });

@@ -18,7 +18,7 @@ function withGroup(vmids: readonly number[], guests: readonly Guest[], names = T
 }
 
 describe('Optimize, with guests that HA keeps together', () => {
-  it('brings them all to the one that a rule wants them with, and may at the last look', () => {
+  it('brings them all to the guest that a rule ties them to, and passes the preflight check', () => {
     const group = [101, 102, 103].map((vmid) => vm(vmid, 'pve1', 5, 0, { ha }));
     const model = withGroup([101, 102, 103], [...group, vm(104, 'pve2', 5)]);
     const rules = [rule('Affinity', [101, 102, 103, 104])];
@@ -31,7 +31,7 @@ describe('Optimize, with guests that HA keeps together', () => {
     expect(migrations.map((each) => whyNoLongerPossible(each, model, settings))).to.deep.equal([undefined]);
   });
 
-  it('counts each of them where a rule wants guests together', () => {
+  it('counts each of them if a rule wants guests together', () => {
     // On pve1 three of the five are together; without the two there would be two anywhere.
     const locked = { lock: 'backup' };
     const model = withGroup(
@@ -52,7 +52,7 @@ describe('Optimize, with guests that HA keeps together', () => {
     expect(plan.unmet).to.deep.equal({ before: 5, after: 5 });
   });
 
-  it('says of each that is left why all of them are', () => {
+  it("gives each remaining guest the group's reason", () => {
     const model = withGroup(
       [101, 102],
       [

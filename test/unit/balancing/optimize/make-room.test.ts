@@ -105,7 +105,7 @@ const NEARLY_FULL = [
 
 describe('Optimize makes room for a large guest', () => {
   for (const { fewest, sizes } of NEARLY_FULL) {
-    it(`to drain a node by ${fewest} migrations, where the other nodes are nearly full`, () => {
+    it(`to drain a node by ${fewest} migrations, if the other nodes are nearly full`, () => {
       const guests = sizes.flatMap((own, node) =>
         own.map((size, position) => vm(100 * (node + 1) + position, `pve${node + 1}`, size, 0.2)),
       );

@@ -47,7 +47,7 @@ describe('planOptimize', () => {
     expect(movesOf(plan)).to.deep.equal(['102 pve1 pve2']);
   });
 
-  it('does not look at a resource of weight 0', () => {
+  it('does not examine a resource of weight 0', () => {
     const guests = [vm(101, 'pve1', 30), vm(102, 'pve1', 30), vm(103, 'pve2', 0, 1)];
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize({ weights: { cpu: 1, memory: 0 } }));
 
@@ -77,7 +77,7 @@ describe('planOptimize', () => {
     expect(plan.nodes.map(({ role }) => role)).to.deep.equal(['Source', 'Target']);
   });
 
-  it('moves what occupies the host, and needs room for what the guest says as well', () => {
+  it('moves the memory used on the host, and also needs capacity for what the guest reports', () => {
     const heavy = vm(101, 'pve1', 10, 0, { memoryHostBytes: gib(30) });
     const model = loaded(['pve1', 'pve2'], [heavy, vm(102, 'pve1', 30)]);
     const nodes = model.nodes.map((each) =>
@@ -107,7 +107,7 @@ describe('planOptimize', () => {
     ]);
   });
 
-  it('decides nothing where too few nodes are known', () => {
+  it('decides nothing if too few nodes are known', () => {
     const guests = [vm(101, 'pve1', 20), vm(102, 'pve1', 20)];
     const model = loaded(['pve1'], guests);
     const plan = planOptimize(
@@ -120,7 +120,7 @@ describe('planOptimize', () => {
     expect(plan.migrations).to.deep.equal([]);
   });
 
-  it('makes the migrations that help most where it may make few', () => {
+  it('makes the migrations that help most if it may make few', () => {
     const guests = Array.from({ length: 12 }, (_, index) => vm(101 + index, 'pve1', index < 6 ? 2 : 6));
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize({ maxMigrations: 2 }));
 
@@ -151,7 +151,7 @@ describe('planOptimize', () => {
     expect(movesOf(drained)).to.deep.equal(['103 pve2 pve1']);
   });
 
-  it('goes beyond the tolerance where a plan would else gain too little', () => {
+  it('goes beyond the tolerance if a plan would else gain too little', () => {
     const guests = [vm(101, 'pve1', 10), vm(102, 'pve1', 0.3), vm(103, 'pve1', 1), vm(104, 'pve2', 0.9)];
     const model = loaded(['pve1', 'pve2'], guests);
 
@@ -159,7 +159,7 @@ describe('planOptimize', () => {
     expect(movesOf(planOptimize(model, optimize({ minimumGain: 0.01 })))).to.deep.equal(['103 pve1 pve2']);
   });
 
-  it('says what is in the way where nothing can be done', () => {
+  it('explains what is in the way if nothing can be done', () => {
     const guests = [vm(101, 'pve1', 60, 0, { lock: 'backup' }), vm(102, 'pve2', 1)];
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize());
 
@@ -177,7 +177,7 @@ describe('planOptimize', () => {
     expect(plan.skipped.map(({ vmid, block }) => [vmid, block])).to.deep.equal([[101, 'NoGain']]);
   });
 
-  it('is content with what can be reached at all', () => {
+  it('settles for the best reachable result', () => {
     // 80 GiB stay on pve1 whatever happens: the others can be evened out, and no more.
     const fixed = vm(101, 'pve1', 80, 0, { lock: 'backup' });
     const others = [vm(102, 'pve2', 10), vm(103, 'pve2', 10), vm(104, 'pve3', 1)];
@@ -231,7 +231,7 @@ describe('planOptimize', () => {
     const model = loaded(names, guests);
     const settings = optimize({ placement: { rules }, maxMigrations: 1_000 });
 
-    it('begins with those that it would begin with anyway', () => {
+    it('starts with those that it would start with anyway', () => {
       const whole = planOptimize(model, settings);
       let asked = 0;
       const cut = planOptimize(model, settings, (share = 1) => {

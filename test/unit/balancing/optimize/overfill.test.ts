@@ -18,7 +18,7 @@ describe('a drain that fills other nodes', () => {
   const reason =
     'fills pve2 to 93.0% of its memory, which is above relieveAbove; to make room, shut down 103';
 
-  it('goes on, and names them with the guests whose shutdown would make room', () => {
+  it('continues, and names them with the guests whose shutdown would make room', () => {
     const plan = drain(30, 58);
 
     expect(plan.migrations.map(({ vmid }) => vmid)).to.deep.equal([101]);
@@ -26,7 +26,7 @@ describe('a drain that fills other nodes', () => {
     expect(drain(20, 58).problems).to.deep.equal([]);
   });
 
-  it('waits if the policy wants that, and begins once there is room', () => {
+  it('waits if the policy wants that, and starts once there is capacity', () => {
     const plan = drain(30, 58, true);
 
     expect(plan).to.deep.include({ migrations: [], unmet: { before: 1, after: 1 } });
@@ -37,7 +37,7 @@ describe('a drain that fills other nodes', () => {
     expect(drain(20, 58, true).migrations).to.have.length(1);
   });
 
-  it('waits for no CPU time, which slows guests and ends none', () => {
+  it('is not blocked by a CPU shortage, which slows guests but does not kill them', () => {
     const guests = [vm(101, 'pve1', 1, 10), vm(102, 'pve2', 1, 24)];
     const placement = { drainNodes: ['pve1'], waitsForRoom: true };
     const plan = makePlan(loaded(NODES, guests), optimize({ ...MARKS, placement }));

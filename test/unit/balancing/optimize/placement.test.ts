@@ -53,7 +53,7 @@ describe('Optimize, with rules', () => {
     expect(plan).to.deep.include({ balanced: true, unmet: { before: 0, after: 0 } });
   });
 
-  it('exchanges guests where nothing else works, one of them by way of a third node', () => {
+  it('exchanges guests if nothing else works, one of them through a third node', () => {
     // Neither fits beside the other: 10 GiB are free on pve1 and pve2, and 40 on pve3.
     const guests = [
       vm(101, 'pve1', 40, 1),
@@ -69,7 +69,7 @@ describe('Optimize, with rules', () => {
     expect(plan.predicted.value).to.be.closeTo(2 / 32, 1e-9);
   });
 
-  it('makes no detour where there is another way', () => {
+  it('makes no detour if there is another way', () => {
     // 101 and 102 could change places by way of a third node, since they must not meet.
     const guests = [
       vm(100, 'pve2', 9, 2.2),
@@ -103,7 +103,7 @@ describe('Optimize, with rules', () => {
     expect(plan.unmet).to.deep.equal({ before: 1, after: 0 });
   });
 
-  it('leaves guests together that are together, even where that is not balanced', () => {
+  it('leaves guests together that are together, even if that is not balanced', () => {
     const model = loaded(['pve1', 'pve2'], [vm(101, 'pve1', 20), vm(102, 'pve1', 20)]);
     const plan = planOptimize(model, optimize({ placement: { rules: [rule('Affinity', [101, 102])] } }));
 
@@ -140,7 +140,7 @@ describe('Optimize, with rules', () => {
     expect(movesOf(plan)).to.deep.equal(['102 pve2 pve3', '101 pve1 pve2']);
   });
 
-  it('means guests by tags and pools, with globs', () => {
+  it('selects guests by tags and pools, with globs', () => {
     const guests = [vm(101, 'pve1', 1, 0, { tags: ['db-a'] }), vm(102, 'pve1', 1, 0, { pool: 'prod/db' })];
     const rules = [rule('AntiAffinity', [], { tags: ['db-*'], pools: ['prod/*'] })];
 
@@ -149,7 +149,7 @@ describe('Optimize, with rules', () => {
     );
   });
 
-  it('keeps preferred rules where nothing else suffers', () => {
+  it('keeps preferred rules if nothing else suffers', () => {
     const rules = [rule('AntiAffinity', [101, 102], { name: 'spread', enforcement: 'Preferred' })];
     const guests = [vm(101, 'pve1', 2), vm(102, 'pve1', 2), vm(103, 'pve2', 2)];
     const plan = planOptimize(loaded(THREE, guests), optimize({ placement: { rules } }));
@@ -159,7 +159,7 @@ describe('Optimize, with rules', () => {
     expect(reasonsOf(plan)).to.deep.equal(["rule 'spread' prefers it elsewhere"]);
   });
 
-  it('gives preferred rules up where balance needs it', () => {
+  it('gives preferred rules up if balance needs it', () => {
     const rules = [rule('Affinity', [101, 102], { enforcement: 'Preferred' })];
     const model = loaded(['pve1', 'pve2'], [vm(101, 'pve1', 20), vm(102, 'pve1', 20)]);
     const plan = planOptimize(model, optimize({ placement: { rules } }));
@@ -168,7 +168,7 @@ describe('Optimize, with rules', () => {
     expect(plan.predicted.value).to.equal(0);
   });
 
-  it('keeps to the rules of HA', () => {
+  it('respects the rules of HA', () => {
     const guests = [101, 102, 103, 104].map((vmid) => vm(vmid, 'pve1', 10, 0, { ha: haService() }));
     const affinity: HaRule = {
       kind: 'NodeAffinity',
@@ -186,7 +186,7 @@ describe('Optimize, with rules', () => {
     expect(new Set(plan.migrations.map(({ target }) => target))).to.deep.equal(new Set(['pve3']));
   });
 
-  it('moves guests that HA keeps together by one migration, with room for all of them', () => {
+  it('moves guests that HA keeps together by one migration, with capacity for all of them', () => {
     const together: HaRule = {
       kind: 'ResourceAffinity',
       name: 'pair',
@@ -215,7 +215,7 @@ describe('Optimize, with rules', () => {
 describe('Optimize, with nodes to be drained', () => {
   const placement = { drainNodes: ['pve1'] };
 
-  it('empties them, of stopped guests too, and takes them out of the balance', () => {
+  it('moves all their guests, including stopped ones, and takes them out of the balance', () => {
     const guests = [
       vm(101, 'pve1', 10),
       vm(102, 'pve1', 4, 0, { status: 'stopped' }),
@@ -251,7 +251,7 @@ describe('Optimize, with nodes to be drained', () => {
     expect(plan.skipped.map(({ vmid, block }) => [vmid, block])).to.deep.equal([[101, 'NoRoom']]);
   });
 
-  it('makes room where it is tight: what is in the way goes first', () => {
+  it('makes room if it is tight: what is in the way goes first', () => {
     // The 60 GiB of 101 fit nowhere until 102 leaves pve2 for pve3.
     const guests = [vm(101, 'pve1', 60), vm(102, 'pve2', 45), vm(103, 'pve3', 45, 0, { lock: 'backup' })];
     const plan = planOptimize(loaded(THREE, guests), optimize({ tolerance: 1, placement }));
@@ -259,7 +259,7 @@ describe('Optimize, with nodes to be drained', () => {
     expect(movesOf(plan)).to.deep.equal(['102 pve2 pve3', '101 pve1 pve2']);
   });
 
-  it('counts on no more room than a guest leaves behind', () => {
+  it('counts on no more capacity than a guest leaves behind', () => {
     // 102 says 45 GiB and occupies 5: where it was there are 5 more then, not 45.
     const small = vm(102, 'pve2', 45, 0, { memoryHostBytes: gib(5) });
     const guests = [

@@ -37,7 +37,7 @@ function movesOf({ migrations }: Plan): string[] {
   return migrations.map(({ vmid, source }) => `${vmid} ${source}`);
 }
 
-describe('a node that waits longer than relieveAbove allows', () => {
+describe('a node with more pressure than relieveAbove allows', () => {
   it('is relieved though the loads are even', () => {
     const plan = planOptimize(withNodes({ pve1: waiting([{ memory: 0.14 }]) }), SETTINGS);
 
@@ -59,7 +59,7 @@ describe('a node that waits longer than relieveAbove allows', () => {
     }
   });
 
-  it('gives away those guests that use most of what it waits for', () => {
+  it('sheds the guests that use most of the contended resource', () => {
     const guests = [...EVEN, vm(106, 'pve1', 1, 3), vm(206, 'pve2', 1, 3), vm(306, 'pve3', 1, 3)];
     const model = withNodes({ pve1: waiting([{ cpu: 0.5 }]) }, guests);
 
@@ -82,7 +82,7 @@ describe('a node that waits longer than relieveAbove allows', () => {
     ]);
   });
 
-  it('keeps its guests while another plan only asks for room, as a maintenance does', () => {
+  it('keeps its guests while another plan only asks for capacity, as a maintenance does', () => {
     const small = EVEN.map((each) => ({ ...each, memoryBytes: each.memoryBytes / 2 }));
     const model = withNodes({ pve1: waiting([{ memory: 0.14 }]) }, small);
     const drain = { ...SETTINGS, relievesNoPressure: true };
@@ -93,7 +93,7 @@ describe('a node that waits longer than relieveAbove allows', () => {
     expect([...new Set(targets)]).to.deep.equal(['pve3']);
   });
 
-  it('is the reason why guests stay that have room nowhere else', () => {
+  it('is the reason why guests stay that fit nowhere else', () => {
     const guests = [1, 2, 3, 4].map((each) => vm(200 + each, 'pve2', 15));
     const model = withNodes({ pve1: waiting([{ memory: 0.14 }]), pve3: waiting([{ memory: 0.2 }]) }, guests);
 
@@ -102,7 +102,7 @@ describe('a node that waits longer than relieveAbove allows', () => {
     );
   });
 
-  it('may get guests where a node is drained and no other has room', () => {
+  it('may get guests if a node is drained and no other has capacity', () => {
     const model = withNodes({ pve1: waiting([{ memory: 0.14 }]), pve3: waiting([{ memory: 0.14 }]) });
     const plan = planOptimize(model, {
       ...SETTINGS,
@@ -112,7 +112,7 @@ describe('a node that waits longer than relieveAbove allows', () => {
     expect(plan.migrations.filter(({ source }) => source === 'pve2')).to.have.length(5);
   });
 
-  it('is one on average only: a backup of some minutes moves nothing', () => {
+  it('is detected by its average, so a short backup moves nothing', () => {
     const backup = [...Array.from({ length: 5 }, () => ({ memory: 0.25 })), { memory: 0 }];
     const model = withNodes({ pve1: waiting(backup) });
 
@@ -121,7 +121,7 @@ describe('a node that waits longer than relieveAbove allows', () => {
     expect(present.migrations).to.have.length(1);
   });
 
-  it('is not judged before it has reported for the whole window', () => {
+  it('is not evaluated before it has reported for the whole window', () => {
     const { pressures = [] } = waiting([{ memory: 0.5 }]);
     for (const known of [pressures.slice(-5), [...pressures.slice(0, 30), ...pressures.slice(-5)]]) {
       const booted = withNodes({ pve1: { pressures: known } });
@@ -138,7 +138,7 @@ describe('a node that waits longer than relieveAbove allows', () => {
     expect(planAfter(16).migrations).to.have.length(1);
   });
 
-  it('is not known where nodes do not report it, and the plan says so', () => {
+  it('is not known if nodes do not report it, and the plan says so', () => {
     const silent = withNodes({ pve1: { pressures: [] }, pve2: { pressures: [] } });
 
     expect(planOptimize(silent, SETTINGS).problems).to.deep.equal([

@@ -50,7 +50,7 @@ describe('a preferred rule', () => {
     expect(plan.migrations[0]?.reason).to.match(/^rule 'pin' prefers it elsewhere: /);
   });
 
-  it('brings a guest back that left its node lately', () => {
+  it('brings a guest back that left its node recently', () => {
     const away = vm(102, 'pve2', 10, 0, { leftNodes: ['pve1'] });
     const guests = [vm(101, 'pve1', 10), away, vm(104, 'pve3', 10)];
     const plan = planOptimize(
@@ -86,7 +86,7 @@ describe('a container that would restart', () => {
   });
 });
 
-describe('relief that cannot reach its mark', () => {
+describe('relief that cannot reach its threshold', () => {
   const marks = { tolerance: 0.2, relieveAbove: { memory: 0.9, cpu: 1 } };
   const small = Array.from({ length: 18 }, (_, index) => vm(200 + index, 'pve1', 0.5));
 
@@ -109,7 +109,7 @@ describe('relief that cannot reach its mark', () => {
 });
 
 describe('relief of two nodes', () => {
-  it('goes on by small steps where it reaches its mark, though another node stays full', () => {
+  it('continues by small steps if it reaches its threshold, though another node stays full', () => {
     const small = Array.from({ length: 14 }, (_, index) => vm(200 + index, 'pve1', 0.5));
     const guests = [vm(101, 'pve1', 85), ...small, vm(102, 'pve2', 95), vm(103, 'pve3', 84)];
     const settings = optimize({ tolerance: 0.2, relieveAbove: { memory: 0.9, cpu: 1 } });
@@ -120,7 +120,7 @@ describe('relief of two nodes', () => {
 });
 
 describe('the reserve', () => {
-  it('is named where it alone keeps a guest off a node', () => {
+  it('is named if it alone keeps a guest off a node', () => {
     const guests = [vm(101, 'pve1', 60), vm(102, 'pve2', 30)];
     const placement = { drainNodes: ['pve1'], memoryReserveShare: 0.2 };
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize({ placement }));

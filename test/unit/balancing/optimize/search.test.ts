@@ -22,7 +22,7 @@ function crowd(names: readonly string[], each: number) {
 }
 
 describe('the search of Optimize', () => {
-  it('evens out the rest where a huge guest cannot leave a drained node', () => {
+  it('evens out the rest if a huge guest cannot leave a drained node', () => {
     // 101 would lift any node far above the others, but none has room for it.
     const guests = [
       vm(101, 'pve1', 60),
@@ -77,7 +77,7 @@ describe('the search of Optimize', () => {
     expect(movesOf(planned(3))).to.deep.equal(ways.slice(0, 3));
   });
 
-  it('brings as many guests of an Affinity together as there is room for', () => {
+  it('brings as many guests of an Affinity together as there is capacity for', () => {
     const names = [...THREE, 'pve4'];
     const guests = [
       vm(101, 'pve1', 50),
@@ -122,7 +122,7 @@ describe('the search of Optimize', () => {
     expect(movesOf(plan)).to.deep.equal(['101 pve1 pve3']);
   });
 
-  it('needs room on the target also for a running guest whose memory is not known', () => {
+  it('needs capacity on the target also for a running guest whose memory is not known', () => {
     const guests = [vm(101, 'pve1', 0, 8), vm(102, 'pve2', 99, 0, locked)];
     const settings = (status: string) =>
       planOptimize(
@@ -157,7 +157,7 @@ describe('the search of Optimize', () => {
     expect(plan.migrations).to.have.length(1);
   });
 
-  it('moves no guest to and fro', () => {
+  it('moves no guest back and forth', () => {
     const total = { pve1: 38.8, pve2: 16, pve3: 22.5, pve4: 16 };
     const guests = [
       vm(100, 'pve1', 6, 0.03),

@@ -13,7 +13,7 @@ const DEFAULTS = {
 } as const;
 
 describe('Optimize with containers that may restart', () => {
-  it('reaches its aim with live migrations after it has dropped needless restarts', () => {
+  it('reaches its goal with live migrations after it has dropped needless restarts', () => {
     const containers = [100, 101, 102, 103].map((vmid) => vm(vmid, 'a', 1, 1.5, { type: 'lxc' }));
     const vms = [104, 105, 106, 107, 108, 109].map((vmid) => vm(vmid, 'a', 8, 0.9));
     const wanted = settings({ ...DEFAULTS, containers: 'Restart', weights: { cpu: 1, memory: 0 } });

@@ -24,7 +24,7 @@ function targets(
 describe('stopped guests of a drained node', () => {
   const busy = [vm(200, 'pve2', 80, 31), vm(300, 'pve3', 20, 3), vm(400, 'pve4', 40, 3)];
 
-  it('go to where they will have room once they run', () => {
+  it('go to where they will have capacity once they run', () => {
     expect(targets([stopped(101, 'pve1', 8), ...busy])).to.deep.equal({ 101: 'pve3' });
   });
 

@@ -307,7 +307,7 @@ describe('options of cslb balance', () => {
   });
 
   for (const { says, ...sources } of MISTAKES) {
-    it(`refuse ${sources.args?.join(' ') ?? JSON.stringify(sources.env ?? sources.file)}`, async () => {
+    it(`reject ${sources.args?.join(' ') ?? JSON.stringify(sources.env ?? sources.file)}`, async () => {
       const error = await read(sources).then(
         () => undefined,
         (thrown: unknown) => thrown,

@@ -11,7 +11,7 @@ describe('a run of cslb balance', () => {
     expect(world.status).to.include.keys('nodes').and.not.to.include.keys('loadSeries');
   });
 
-  it('tells of a migration that failed, and carries out the others', async () => {
+  it('reports a migration that failed, and executes the others', async () => {
     const world = createBalanceWorld();
     world.proxmox.course(100, { exitStatus: 'migration aborted', errorText: 'no space left' });
     const result = await world.run();
@@ -20,7 +20,7 @@ describe('a run of cslb balance', () => {
     expect(world.warnings.join('')).to.include('qemu/100').and.to.include('no space left');
   });
 
-  it('bears with an outage while its migrations are under way', async () => {
+  it('tolerates an outage while its migrations are in flight', async () => {
     const world = createBalanceWorld();
     world.proxmox.fail('readTask', 'Unreachable', 4);
     const result = await world.run();
@@ -29,7 +29,7 @@ describe('a run of cslb balance', () => {
     expect(world.warnings).to.have.lengthOf(1);
   });
 
-  it('gives up after a long outage, and the next run goes on', async () => {
+  it('gives up after a long outage, and the next run continues', async () => {
     const world = createBalanceWorld();
     world.proxmox.fail('readTask', 'Unreachable', 10);
     const error = await world.run().then(
@@ -46,7 +46,7 @@ describe('a run of cslb balance', () => {
     expect(new Set(world.proxmox.tasks.map(({ vmid }) => vmid)).size).to.equal(world.proxmox.tasks.length);
   });
 
-  it('ends at once when it cannot begin', async () => {
+  it('ends immediately when it cannot start', async () => {
     const world = createBalanceWorld();
     world.proxmox.quorate = false;
     const error = await world.run().then(
@@ -58,7 +58,7 @@ describe('a run of cslb balance', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('does not wait for a migration that is overdue, and begins nothing beside it', async () => {
+  it('does not wait for a migration that is overdue, and starts nothing beside it', async () => {
     const world = createBalanceWorld();
     world.proxmox.course(100, { milliseconds: 5 * HOUR_MS });
     const late = await world.run();
@@ -86,7 +86,7 @@ describe('a run of cslb balance', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('goes on without the excluded guests and nodes that are gone, and names them', async () => {
+  it('continues without the excluded guests and nodes that are gone, and names them', async () => {
     const world = createBalanceWorld({ nodes: ['pve9'], vmids: ['999'] });
     const result = await world.run();
 

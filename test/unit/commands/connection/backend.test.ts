@@ -19,7 +19,7 @@ describe('the backends of cslb', () => {
     });
   }
 
-  it('leave what was written for pve-cslb or for https without effect', () => {
+  it('ignore options meant for pve-cslb or for https', () => {
     const io = recordedIo({ env: { CSLB_TOKEN_ID: 'a@pve!b', CSLB_CA_FILE: 'ca.pem' } });
     const file = { 'proxmox-node': ['pve1'], 'proxmox-port': '8006', 'proxmox-pass': 'secret' };
     connectionSettings({ 'proxmox-backend': 'local' }, io, file);
@@ -56,7 +56,7 @@ describe('the backends of cslb', () => {
     { args: ['--proxmox-backend', 'local', '--snapshot', 'lab.json'], says: /exclude each other/ },
   ];
   for (const { args, says } of MISTAKES) {
-    it(`refuse ${args.join(' ')}`, async () => {
+    it(`reject ${args.join(' ')}`, async () => {
       const { code, stdout, stderr } = await runCslb(['plan', ...args]);
 
       expect({ code, stdout }).to.deep.equal({ code: 2, stdout: '' });

@@ -21,7 +21,7 @@ describe('readPolicyFile', () => {
     expect(policy.spec).to.include({ tolerance: '7%', interval: '5m' });
   });
 
-  it('refuses a file with no policy or with several', async () => {
+  it('rejects a file with no policy or with several', async () => {
     expect(await refusal(clusterManifest({}))).to.equal(
       'standard input: has no BalancePolicy; exactly one is needed.',
     );
@@ -30,7 +30,7 @@ describe('readPolicyFile', () => {
     );
   });
 
-  it('refuses a policy that is not valid, with every problem', async () => {
+  it('rejects a policy that is not valid, with every problem', async () => {
     const message = await refusal(policyManifest({ maxMigrations: 0, tolerance: '120%' }));
     expect(message).to.include(
       'standard input: spec.maxMigrations must be an integer from 1 to 1000; it is 0. ',

@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { makeFolder, stateDirectory } from '../../../../src/commands/files/state-directory.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 
-describe('the folder where cslb keeps its state', () => {
+describe('the state directory of cslb', () => {
   let folder = '';
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'cslb-state-'));
@@ -26,13 +26,13 @@ describe('the folder where cslb keeps its state', () => {
     expect(() => stateDirectory({}, none)).to.throw(OperatorError, /XDG_STATE_HOME/);
   });
 
-  it('is made for one user alone, even by two runs at once', async () => {
+  it('is made for one user alone, even by two runs at the same time', async () => {
     const deep = join(folder, 'a', 'b');
     await Promise.all([makeFolder(deep), makeFolder(deep)]);
     expect(statSync(deep).mode & 0o777).to.equal(0o700);
   });
 
-  it('is refused in a working directory that was removed', async () => {
+  it('is rejected in a working directory that was removed', async () => {
     const module = new URL('../../../../src/commands/files/state-directory.ts', import.meta.url).href;
     const code = `
       import { rmdirSync } from 'node:fs';

@@ -103,7 +103,7 @@ describe('kubectl cslb', () => {
       );
     });
 
-    it('asks for the operator when no operator has looked at the policy', async () => {
+    it('asks for the operator when no operator has reconciled the policy', async () => {
       server.put({ ...inNamespace('proxmox'), status: {} });
       expect((await run('status')).stdout).to.include('No operator has looked at this policy');
     });
@@ -151,7 +151,7 @@ describe('kubectl cslb', () => {
       });
     }
 
-    it('says that a migration does not converge', async () => {
+    it('reports that a migration does not converge', async () => {
       const migrations = [{ ...runningEntry(130), notConverging: true, allowedDowntime: '12.8s' }];
       server.put({ ...inNamespace('proxmox'), status: { ...STATUS, migrations } });
       expect((await run('why', '130')).stdout.replaceAll('\n', ' ')).to.include(
@@ -195,13 +195,13 @@ describe('kubectl cslb', () => {
         expect(await run('why', 'db-500')).to.include({ stdout });
       });
 
-      it('asks for the VMID where several guests have the name', async () => {
+      it('asks for the VMID if several guests have the name', async () => {
         const { code, stderr } = await run('why', 'twin');
         expect(code).to.equal(2);
         expect(stderr).to.include("several guests are called 'twin': name one by its VMID, 113, 501.");
       });
 
-      it('says that there is no such guest', async () => {
+      it('reports that there is no such guest', async () => {
         for (const [guest, sentence] of [
           ['9999', 'there is no guest 9999, or the operator has not seen it yet.'],
           ['db', "no guest is called 'db'. Did you mean db-112, db-500?"],
@@ -219,7 +219,7 @@ describe('kubectl cslb', () => {
         );
       });
 
-      it('answers from the status alone for a user who may not read them', async () => {
+      it('uses only the status if the user may not read them', async () => {
         server.forbid(/guestreports/);
         const { stdout } = await run('why', '110');
         expect(stdout).to.include('Guest 110 may not migrate at present (Locked)');
@@ -278,7 +278,7 @@ describe('kubectl cslb', () => {
     expect(why.facts[0]).to.include({ kind: 'Blocked' });
   });
 
-  it('says in one line where there is no policy, and what the caller may not do', async () => {
+  it('says in one line if there is no policy, and what the caller may not do', async () => {
     const missing = await run('status');
     server.put(inNamespace('proxmox'));
     const misspelled = await run('status', 'lap');

@@ -20,7 +20,7 @@ import {
 const NOW = Date.parse('2026-01-08T00:00:00Z');
 const clock = { ...systemClock, now: () => NOW };
 
-describe('kubectl cslb, where it changes policies,', () => {
+describe('kubectl cslb, when it changes policies,', () => {
   let server: PolicyServer;
   beforeEach(async () => {
     server = await startPolicyServer();
@@ -75,7 +75,7 @@ describe('kubectl cslb, where it changes policies,', () => {
       expect(annotations()).to.deep.equal({ 'pve-cslb.io/approve': plan.id });
     });
 
-    it('approves no other plan than the one that was looked at', async () => {
+    it('approves only the plan that was reviewed', async () => {
       put({ plan }, { mode: 'Approve' });
       expect((await run('approve', '--plan', '1-000000000000')).stderr).to.include(`now, ${plan.id}.`);
       expect(await run('approve', '--plan', plan.id)).to.include({ code: 0 });
@@ -89,7 +89,7 @@ describe('kubectl cslb, where it changes policies,', () => {
       ['has a plan that was approved already', { plan, lastHandledApproval: plan.id }, { mode: 'Approve' }],
       ['has a plan that is too old', { plan }, { mode: 'Approve', approvalTimeout: '1m' }],
     ] as const) {
-      it(`refuses where the policy ${what}`, async () => {
+      it(`fails if the policy ${what}`, async () => {
         put(status, spec);
         expect(await run('approve')).to.include({ code: 2, stdout: '' });
         expect(server.changes).to.deep.equal([]);
@@ -108,7 +108,7 @@ describe('kubectl cslb, where it changes policies,', () => {
     expect(annotations()).to.have.keys('pve-cslb.io/requested-at', 'pve-cslb.io/retry-nodes');
   });
 
-  it('says so when a run will migrate nothing', async () => {
+  it('reports when a run will migrate nothing', async () => {
     put({}, { suspend: true });
     expect((await run('run')).stdout).to.include('It is suspended, so it only makes a plan.');
   });
@@ -150,7 +150,7 @@ describe('kubectl cslb, where it changes policies,', () => {
       expect(stdout).to.match(/proxmox\/lab +qemu\/130 /);
     });
 
-    it('suspends those of one namespace where it may not look further, or is told so', async () => {
+    it('suspends those of one namespace on request, or if it may not list others', async () => {
       put();
       put({}, {}, { namespace: 'other' });
       const { code } = await run('stop', '--all', '--namespace', 'other');
@@ -162,7 +162,7 @@ describe('kubectl cslb, where it changes policies,', () => {
       expect(isSuspended('proxmox/lab')).to.equal(true);
     });
 
-    it('suspends NodeMaintenances too, and names the reboot that is under way', async () => {
+    it('suspends NodeMaintenances too, and names the reboot in progress', async () => {
       put();
       const reboot = { node: 'pve3', identity: 'lab', intentTime: '2026-01-07T23:59:00Z', requests: 1 };
       server.put(demoMaintenance({ reboot: { ...reboot, storages: [], guests: [105, 107] } }));
@@ -201,7 +201,7 @@ describe('kubectl cslb, where it changes policies,', () => {
       ]);
     });
 
-    it('gives one command for all policies where there are many', async () => {
+    it('gives one command for all policies if there are many', async () => {
       for (let index = 0; index < 11; index += 1) put({}, {}, { name: `lab-${index}` });
       expect((await run('stop', '--all')).stdout).to.match(
         /later:\n {2}kubectl cslb resume --all --namespace proxmox .*\n$/,
@@ -210,7 +210,7 @@ describe('kubectl cslb, where it changes policies,', () => {
       expect((await run('stop', '--all')).stdout).to.include('kubectl cslb resume --all --kubeconfig ');
     });
 
-    it('succeeds where the user may see no NodeMaintenances', async () => {
+    it('succeeds if the user may see no NodeMaintenances', async () => {
       put();
       server.forbid(/nodemaintenances/);
       expect(await run('stop', '--all')).to.include({ code: 0 });
@@ -287,7 +287,7 @@ describe('kubectl cslb, where it changes policies,', () => {
         .and.to.include('qm migrate 104 pve1');
     });
 
-    it('restarts containers, and copies local disks where the policy does', async () => {
+    it('restarts containers, and copies local disks if the policy does', async () => {
       const { migration } = demoPolicy({}).spec;
       put(
         { history: [endedEntry(104), endedEntry(105, { type: 'lxc' })] },

@@ -18,7 +18,7 @@ describe('the flags of cslb operator', () => {
     });
   });
 
-  it('come from the environment where they are not given, and win where they are', () => {
+  it('fall back to the environment, and override it', () => {
     const env = {
       KUBECONFIG: '/etc/kubeconfig',
       WATCH_NAMESPACES: 'a, b,',
@@ -45,7 +45,7 @@ describe('the flags of cslb operator', () => {
     });
   });
 
-  it('name the namespaces whose PveClusters tell where Kubernetes nodes are', () => {
+  it('name the namespaces whose PveClusters report where Kubernetes nodes are', () => {
     const flags = readFlags(['--label-nodes=a,b', '--zone-label=Host'], IN_POD);
     expect(flags.nodeLabels).to.deep.equal({ namespaces: ['a', 'b'], zone: 'Host' });
   });
@@ -72,7 +72,7 @@ describe('the flags of cslb operator', () => {
     [['--unknown'], /unknown/i],
   ];
   for (const [args, message] of wrong) {
-    it(`refuse ${args.join(' ')}`, () => {
+    it(`reject ${args.join(' ')}`, () => {
       expect(() => readFlags(args, IN_POD)).to.throw(message);
     });
   }

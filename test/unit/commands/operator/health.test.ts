@@ -28,14 +28,14 @@ const election = (age: number | undefined) => ({
 });
 
 describe('/healthz', () => {
-  it('is green for a leader that renews, and says how things are', async () => {
+  it('is green for a leader that renews, and reports its state', async () => {
     expect(await page('/healthz', {})).to.deep.include({
       status: 200,
       body: '[+] event-loop ok: lag 3 ms\n[+] lease ok: leader, renewed 2 s ago\n',
     });
   });
 
-  it('is green for those who wait and those who are alone', async () => {
+  it('is green for followers and without leader election', async () => {
     expect((await page('/healthz', election(undefined))).status).to.equal(200);
     expect((await page('/healthz', { lease: undefined })).status).to.equal(200);
   });
@@ -69,7 +69,7 @@ describe('/readyz', () => {
     expect(waiting.body).to.contain('[-] BalancePolicy failed: not synced yet');
   });
 
-  it('is red from the beginning of a stop', async () => {
+  it('is red from the start of a stop', async () => {
     const stop = new AbortController();
     stop.abort();
     expect((await page('/readyz', { signal: stop.signal })).body).to.contain('[-] running failed: stopping');

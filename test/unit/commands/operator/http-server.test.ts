@@ -15,7 +15,7 @@ describe('the HTTP server of the operator', () => {
 
   afterEach(() => server.close());
 
-  it('serves its pages by path, whatever the query, and nothing else', async () => {
+  it('routes by path, ignores the query, and serves nothing else', async () => {
     const url = await start({ '/a': () => text(200, 'first'), '/b': async () => text(503, 'second') });
     const page = await fetch(`${url}/a?verbose`);
     expect([page.status, await page.text()]).to.deep.equal([200, 'first\n']);
@@ -31,7 +31,7 @@ describe('the HTTP server of the operator', () => {
     ]);
   });
 
-  it('answers 500 when a page cannot be made, and goes on', async () => {
+  it('returns 500 if a handler fails, and keeps serving', async () => {
     const url = await start({
       '/a': () => {
         throw new Error('no page');

@@ -45,7 +45,7 @@ describe('the dashboard of a policy', () => {
     expect(screenOf({ nodes: NODES, migrations }).join()).to.include('not converging, pause allowed: 12.8s');
   });
 
-  it('shows present loads beside averages, and no weights where there are none, in 76 columns', () => {
+  it('shows current loads beside averages, and no weights if there are none, in 76 columns', () => {
     const [titles = '', line = ''] = screenOf(
       {
         nodes: [

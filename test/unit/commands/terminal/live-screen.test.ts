@@ -18,7 +18,7 @@ describe('a live screen', () => {
     expect(await terminal.lines()).to.deep.equal(['$ cslb balance', '1']);
   });
 
-  it('has what else is written above it', async () => {
+  it('prints other output above itself', async () => {
     const above = screen.above(terminal);
     above.write('before\n');
     screen.show(() => ['a table']);

@@ -5,7 +5,7 @@ import { formatTable, printable, wrapText } from '../../../../src/commands/termi
 describe('formatTable', () => {
   const columns = [{ title: 'NODE' }, { title: 'WEIGHT', align: 'right' }, { title: 'ROLE' }] as const;
 
-  it('aligns columns and leaves no blanks at the end of lines', () => {
+  it('aligns columns and leaves no spaces at the end of lines', () => {
     expect(
       formatTable(columns, [
         ['a-long-name', '7', 'Source'],
@@ -53,7 +53,7 @@ describe('styleFor', () => {
   const escapes = (isTerminal: boolean, env: Record<string, string>) =>
     styleFor({ isTerminal, env })('red', 'x') !== 'x';
 
-  it('colours on a terminal only, and not where NO_COLOR or a dumb terminal forbids', () => {
+  it('colours on a terminal only, and not if NO_COLOR or a dumb terminal forbids', () => {
     expect(escapes(true, {})).to.equal(true);
     expect(escapes(false, {})).to.equal(false);
     expect(escapes(true, { NO_COLOR: '1' })).to.equal(false);

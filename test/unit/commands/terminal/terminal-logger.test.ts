@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createTerminalLogger } from '../../../../src/commands/terminal/terminal-logger.ts';
 
-it('the log for people shows what is in an object', () => {
+it("the terminal log shows an object's contents", () => {
   const written: string[] = [];
   const logger = createTerminalLogger({ write: (text) => void written.push(text) }, { cluster: 'lab' });
   logger.info({ migration: { vmid: 104, target: 'pve2' }, err: new Error('no\nway') }, 'Began');

@@ -29,7 +29,7 @@ describe('opening a browser', () => {
 
   after(() => folder && rmSync(folder, { recursive: true }));
 
-  it('tells the address to the browser alone, and to nobody who sees the list of processes', async () => {
+  it('passes the address to the browser without exposing it in the process list', async () => {
     const opener = join(folder, 'xdg-open');
     writeFileSync(
       opener,
@@ -66,7 +66,7 @@ describe('opening a browser', () => {
     expect(readdirSync(home)).to.deep.equal(['snap']);
   });
 
-  it('says when there is no program for it', async () => {
+  it('reports when there is no program for it', async () => {
     const browser = await openBrowser(ADDRESS, { PATH: join(folder, 'nothing') });
     expect(browser.isOpen).to.equal(false);
     browser.forget();

@@ -12,7 +12,7 @@ import { demoPolicy } from '../../../support/policies/demo-policy.ts';
 const MOST_BYTES = 60_000;
 const ASSETS = { script: 'run()', style: 'b {}' };
 
-describe('the server of the page', () => {
+describe("the web UI's server", () => {
   let server: PageServer;
   let secret: string;
   const done: PageAction[] = [];
@@ -71,7 +71,7 @@ describe('the server of the page', () => {
     expect(await ask('/page.js')).to.include({ status: 200, body: ASSETS.script });
   });
 
-  it('gives data and actions to nobody without the secret', async () => {
+  it('requires the secret for data and actions', async () => {
     const body = JSON.stringify({ kind: 'StopEverything' });
     for (const headers of [{}, { 'x-cslb-secret': '' }, { 'x-cslb-secret': `${secret}x` }]) {
       expect(await ask('/updates', { headers })).to.include({ status: 403 });
@@ -82,7 +82,7 @@ describe('the server of the page', () => {
     expect(await ask('/guests?cluster=lab', { headers: known() })).to.include({ status: 200 });
   });
 
-  it('answers no other website, whatever it knows, nor another name that leads here', async () => {
+  it('rejects other origins and host names, even with the secret', async () => {
     const { port } = new URL(server.address);
     const foreign = [
       { origin: 'https://elsewhere.example' },
@@ -111,7 +111,7 @@ describe('the server of the page', () => {
     }
   });
 
-  it('does what the page asks for, and refuses what is no action', async () => {
+  it('performs the requested actions, and rejects unknown ones', async () => {
     const post = (body: string) => ask('/actions', { method: 'POST', headers: known(), body });
     const action = { kind: 'Approve', namespace: 'proxmox', name: 'lab', plan: '1-a' };
     expect(await post(JSON.stringify({ ...action, more: 1 }))).to.include({ status: 200 });
@@ -155,7 +155,7 @@ describe('the server of the page', () => {
     await lines?.cancel();
   });
 
-  it('says what to do when another program has the port', async () => {
+  it('explains what to do when another program has the port', async () => {
     const { port } = new URL(server.address);
     const refused = await servePage(ASSETS, feed, Number(port)).catch((error: Error) => error.message);
     expect(refused).to.equal(

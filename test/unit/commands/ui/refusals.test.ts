@@ -10,7 +10,7 @@ import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../../src/commands/kubectl
 import { recordedIo } from '../../../support/commands/command-io.ts';
 import { runCslb } from '../../../support/commands/run-cslb.ts';
 
-describe('a page that cannot be shown', () => {
+describe('a web UI that cannot start', () => {
   let folder: string;
   let server: Server;
 
@@ -43,7 +43,7 @@ describe('a page that cannot be shown', () => {
     );
   });
 
-  it('says that the operator is not installed', async () => {
+  it('reports that the operator is not installed', async () => {
     const { port } = server.address() as AddressInfo;
     const config = {
       apiVersion: 'v1',
@@ -60,7 +60,7 @@ describe('a page that cannot be shown', () => {
     );
   });
 
-  it('names a port that is none before it reads anything', async () => {
+  it('rejects an invalid port before it reads anything', async () => {
     const { code, stderr } = await runCslb(['ui', '--snapshot', join(folder, 'none.json'), '--port', 'http']);
     expect({ code, stderr }).to.deep.equal({
       code: 2,

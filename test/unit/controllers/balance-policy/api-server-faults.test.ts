@@ -21,7 +21,7 @@ function beforeOutcome({ proxmox }: PolicyWorld, happens: () => void): void {
 }
 
 describe('the API server', () => {
-  it('saying that the policy changed before an intent: nothing is posted, and it goes on', async () => {
+  it('saying that the policy changed before an intent: nothing is posted, and it continues', async () => {
     const world = createSerialPolicyWorld();
     // Before it: that it was not evaluated yet, and the evaluation.
     world.api.failNth('applyStatus', 3, apiError(409));
@@ -85,7 +85,7 @@ describe('the API server', () => {
     expect(world.policy().status?.totals).to.deep.equal({ succeeded: 8, failed: 7 });
   });
 
-  it('being away: nothing is begun, and everything is recorded when it is back', async () => {
+  it('being down: nothing is started, and everything is recorded when it is back', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     world.api.fail('get', apiError(undefined), { times: 30 });

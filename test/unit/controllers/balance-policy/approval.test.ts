@@ -46,7 +46,7 @@ describe('a policy with the mode Approve', () => {
     expect(messageOf(world, 'Ready').endsWith(`: ${command}`), messageOf(world, 'Ready')).to.equal(true);
   });
 
-  it('keeps its plan from one evaluation to the next, and tells of it once', async () => {
+  it('keeps its plan from one evaluation to the next, and reports it once', async () => {
     const world = await begin();
     const plan = world.policy().status?.plan;
     await world.run(30 * MINUTE);
@@ -83,7 +83,7 @@ describe('a policy with the mode Approve', () => {
     expect(planOf(world)).to.equal(plan);
   });
 
-  it('carries out exactly the approved plan, once, and plans anew after it', async () => {
+  it('executes exactly the approved plan, once, and replans after it', async () => {
     const world = await begin();
     const plan = planOf(world);
     const moves = world.policy().status?.plan?.migrations.map(({ vmid }) => vmid);
@@ -112,7 +112,7 @@ describe('a policy with the mode Approve', () => {
     expect(isBalanced(world)).to.equal(true);
   });
 
-  it('ignores the approval of any other plan, and says so', async () => {
+  it('ignores the approval of any other plan, and reports it', async () => {
     for (const nonsense of ['1-000000000000', '', 'yes, please! '.repeat(500)]) {
       const world = await begin();
       const plan = planOf(world);
@@ -154,7 +154,7 @@ describe('a policy with the mode Approve', () => {
     expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
   });
 
-  it('plans anew when its plan has waited too long, or the spec has changed', async () => {
+  it('replans when its plan has waited too long, or the spec has changed', async () => {
     const world = await begin({ approvalTimeout: '30m' });
     const first = planOf(world);
     await world.run(40 * MINUTE);
@@ -176,7 +176,7 @@ describe('a policy with the mode Approve', () => {
     ['it is resumed', { suspend: true }],
     ['the imbalance has lasted', { stabilization: { window: '10h', guestCooldown: '1h' } }],
   ] as const) {
-    it(`looks no more often at a plan that was approved before ${what}`, async () => {
+    it(`does not poll more often for a plan that was approved before ${what}`, async () => {
       const world = await begin({ interval: '10m', ...spec });
       approve(world, planOf(world));
       const { reconciles } = world;
@@ -188,7 +188,7 @@ describe('a policy with the mode Approve', () => {
     });
   }
 
-  it('plans anew when it is suspended or resumed', async () => {
+  it('replans when it is suspended or resumed', async () => {
     const world = await begin({ suspend: true });
     const plan = planOf(world);
     approve(world, plan);
@@ -202,7 +202,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('carries out what was approved before its window, once that opens', async () => {
+  it('executes what was approved before its window, once that opens', async () => {
     const windows = [{ schedule: '0 3 * * *', duration: '1h', timeZone: 'UTC' }];
     const world = await begin({ interval: '10m', windows });
     const plan = planOf(world);
@@ -227,7 +227,7 @@ describe('a policy with the mode Approve', () => {
     expect(planOf(world)).to.not.equal(first);
   });
 
-  it('does not carry out a plan that was changed in the status by hand', async () => {
+  it('does not execute a plan that was changed in the status by hand', async () => {
     const world = await begin();
     const plan = planOf(world);
     world.editStatus('lab', (status) => ({
@@ -245,7 +245,7 @@ describe('a policy with the mode Approve', () => {
     expect(messageOf(world, 'Ready')).to.include('is for another plan');
   });
 
-  it('keeps its plan while too little of the cluster is known to judge it', async () => {
+  it('keeps its plan while too little of the cluster is known to evaluate it', async () => {
     const world = await begin();
     const plan = planOf(world);
     for (const node of ['pve3', 'pve4', 'pve5', 'pve6']) world.proxmox.unknownNodes.add(node);
@@ -262,7 +262,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.proxmox.requests).to.have.lengthOf(2);
   });
 
-  it('carries out an approved plan at once, whatever else there is to say of the policy', async () => {
+  it('executes an approved plan immediately, whatever else there is to say of the policy', async () => {
     const world = await begin({
       interval: '10h',
       placement: { rules: [{ name: 'gone', type: 'Pin', guests: { vmids: [300] }, nodes: ['pve99'] }] },
@@ -274,7 +274,7 @@ describe('a policy with the mode Approve', () => {
     expect(world.proxmox.requests).to.have.lengthOf(2);
   });
 
-  it('drops the approved moves that are not possible any more, and carries out the others', async () => {
+  it('drops the approved moves that are not possible any more, and executes the others', async () => {
     const world = await begin();
     lock(world, 100);
     approve(world, planOf(world));

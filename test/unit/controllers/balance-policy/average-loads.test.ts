@@ -41,7 +41,7 @@ function hotNode(world: PolicyWorld) {
 }
 
 describe('a policy with the strategy Optimize', () => {
-  it('compares average loads, and shows the present ones beside them', async () => {
+  it('compares average loads, and shows the current ones beside them', async () => {
     const world = await evaluated({ strategy: 'Optimize' });
 
     expect(conditionOf(world, 'Balanced')).to.equal('True Balanced');
@@ -49,7 +49,7 @@ describe('a policy with the strategy Optimize', () => {
     expect(Number.parseFloat(presentCpu)).to.be.above(2 * Number.parseFloat(cpu));
   });
 
-  it('compares the present loads if it shall', async () => {
+  it('compares current loads if configured to', async () => {
     const world = await evaluated({ strategy: 'Optimize', load: { window: '0s' } });
 
     expect(conditionOf(world, 'Balanced')).to.equal('False Imbalanced');

@@ -85,7 +85,7 @@ describe('a node on which guests do not start', () => {
     expect(failingNodes(world)).to.deep.equal([]);
   });
 
-  it('gets guests again when a person says that it is mended', async () => {
+  it('gets guests again when a user says that it is fixed', async () => {
     const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
     await world.run(HOUR_MS);
     const before = world.proxmox.requests.length;
@@ -113,7 +113,7 @@ describe('a node on which guests do not start', () => {
 });
 
 describe('a guest that is down after its migration', () => {
-  it('was migrated well when somebody has stopped it since', async () => {
+  it('counts as migrated if a user has stopped it since', async () => {
     const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
     for (const { vmid } of world.proxmox.guests.values())
       world.proxmox.downCauses.set(vmid, { kind: 'Intended', user: 'anna@pve' });
@@ -122,7 +122,7 @@ describe('a guest that is down after its migration', () => {
     expect(failingNodes(world)).to.deep.equal([]);
   });
 
-  it('is judged once it has started, or has failed to', async () => {
+  it('is evaluated once it has started, or has failed to', async () => {
     const world = begin(['pve3', 'pve4', 'pve5', 'pve6'], {
       migration: { containers: 'Restart', concurrency: { total: 1, perNode: 1 } },
     });
@@ -137,7 +137,7 @@ describe('a guest that is down after its migration', () => {
 });
 
 describe('a VM that stays paused after its migration', () => {
-  it('is a failure, although its task ended well', async () => {
+  it('is a failure, although its task succeeded', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: { interval: '1m' } });
     await world.run(HOUR_MS, () => world.proxmox.requests.length > 0);

@@ -41,7 +41,7 @@ describe('a policy that evens out the load with Optimize', () => {
     expect(world.proxmox.requests).to.have.lengthOf(requests);
   });
 
-  it('begins nothing within the tolerance', async () => {
+  it('starts nothing within the tolerance', async () => {
     const world = createPolicyWorld();
     spreadOut(world);
     world.apply('lab', { spec: OPTIMIZE });
@@ -52,7 +52,7 @@ describe('a policy that evens out the load with Optimize', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('asks nobody to approve what is below the tolerance', async () => {
+  it('requests no approval below the tolerance', async () => {
     const world = begin({ mode: 'Approve' });
     const waits = () => conditionOf(world, 'Ready') === 'True AwaitingApproval';
     while (await world.run(HOUR, waits)) {

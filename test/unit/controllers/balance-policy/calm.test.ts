@@ -25,7 +25,7 @@ function begin(spec: object): PolicyWorld {
   return world;
 }
 
-describe('a calm policy', () => {
+describe('a policy with stabilization', () => {
   it('migrates only once the imbalance has lasted for its window', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(14 * MINUTE);
@@ -36,7 +36,7 @@ describe('a calm policy', () => {
     expect(await world.run(HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('leaves a guest where a person has put it, for as long as one that it migrated itself', async () => {
+  it('gives a manually migrated guest the same cooldown as one that it migrated itself', async () => {
     const world = begin({ mode: 'DryRun', stabilization: { guestCooldown: '2h' } });
     const [vmid = 0] = world.proxmox.guests.keys();
     world.proxmox.startForeign(vmid, 'pve2', { user: 'jane@pam' });
@@ -55,7 +55,7 @@ describe('a calm policy', () => {
     expect(world.policy().status?.cooldowns?.map((entry) => entry.vmid)).to.not.include(vmid);
   });
 
-  it('begins its window anew when the cluster was balanced meanwhile', async () => {
+  it('restarts its window when the cluster was balanced meanwhile', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(10 * MINUTE);
     world.apply('lab', { spec: { interval: '1m', stabilization: { window: '15m' }, tolerance: '100%' } });
@@ -76,7 +76,7 @@ describe('a calm policy', () => {
     expect(world.proxmox.requests).to.not.deep.equal([]);
   });
 
-  it('begins its window anew with an evaluation that fails', async () => {
+  it('restarts its window with an evaluation that fails', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(10 * MINUTE);
     world.proxmox.fail('readInventory', 'Unreachable');
@@ -87,7 +87,7 @@ describe('a calm policy', () => {
     expect(world.proxmox.requests).to.not.deep.equal([]);
   });
 
-  it('begins its window anew when it is deleted and created anew at once', async () => {
+  it('restarts its window when it is deleted and recreated immediately', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(10 * MINUTE);
     world.remove('lab');
@@ -97,7 +97,7 @@ describe('a calm policy', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('begins its window anew when it cannot do its job meanwhile', async () => {
+  it('restarts its window when it cannot do its job meanwhile', async () => {
     const world = begin({ stabilization: { window: '15m' } });
     await world.run(10 * MINUTE);
     const { uid, generation } = world.readyCluster();
@@ -175,7 +175,7 @@ describe('a calm policy', () => {
     expect(world.proxmox.requests.filter(({ vmid }) => vmid === moved.vmid)).to.have.lengthOf(1);
   });
 
-  it('tells of a plan that is not carried out once, not at every evaluation', async () => {
+  it('reports an unexecuted plan once, not at every evaluation', async () => {
     const world = begin({ mode: 'DryRun' });
     await world.run(30 * MINUTE);
 
@@ -192,7 +192,7 @@ describe('a calm policy', () => {
     expect(outcomes(world).filter((outcome) => outcome === '100 Failed')).to.have.lengthOf(1);
   });
 
-  it('pauses for a growing time when its migrations fail in a row, and goes on by itself', async () => {
+  it('backs off after consecutive failures, and resumes by itself', async () => {
     const world = begin({ stabilization: { guestCooldown: '0s' } });
     every(world, { exitStatus: 'migration aborted' });
     await world.run(HOUR, () => conditionOf(world, 'Ready') === 'False MigrationsFailing');
@@ -206,7 +206,7 @@ describe('a calm policy', () => {
     expect(await world.run(5 * HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('drops its run when there is no room left to remember guests, and does not look again and again', async () => {
+  it('drops its run if the cooldown list is full, without busy polling', async () => {
     const world = begin({ interval: '1h', migration: { concurrency: { total: 1, perNode: 1 } } });
     await world.run(MINUTE, () => world.proxmox.requests.length === 1);
     world.editStatus('lab', (status) => ({
@@ -230,7 +230,7 @@ describe('a calm policy', () => {
     );
   });
 
-  it('migrates nothing when there is no room to remember one more guest', async () => {
+  it('migrates nothing if the cooldown list is full', async () => {
     const world = begin({ suspend: true });
     await world.run(2 * MINUTE);
     world.editStatus('lab', (status) => ({
@@ -266,7 +266,7 @@ describe('a policy with windows', () => {
     expect(world.proxmox.requests).to.not.deep.equal([]);
   });
 
-  it('drops what it has not begun when its window closes, and settles the rest', async () => {
+  it('drops what it has not started when its window closes, and settles the rest', async () => {
     const world = begin({
       windows: [{ schedule: '0 3 * * *', duration: '2m', timeZone: 'UTC' }],
       interval: '2h',
@@ -281,7 +281,7 @@ describe('a policy with windows', () => {
     expectSoundRecord(world);
   });
 
-  it('begins nothing after it closed, however long it takes to look at a guest', async () => {
+  it('starts nothing after it closed, however long it takes to examine a guest', async () => {
     const world = begin({
       windows: [{ schedule: '0 3 * * *', duration: '2m', timeZone: 'UTC' }],
       interval: '2h',

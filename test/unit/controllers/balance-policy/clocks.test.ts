@@ -34,7 +34,7 @@ describe("a policy whose operator's clock is set back", () => {
     expect(evaluations(world) - before).to.be.within(55, 65);
   });
 
-  it('migrates when the imbalance has lasted for its window, be that none', async () => {
+  it('migrates once the imbalance has lasted for its window, even a zero one', async () => {
     for (const [window, minutes] of [
       ['0s', 2],
       ['15m', 18],
@@ -58,7 +58,7 @@ describe("a policy whose operator's clock is set back", () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('lets guests rest no longer than a rest takes', async () => {
+  it('does not extend cooldowns', async () => {
     const world = begin({ stabilization: { guestCooldown: '2h' } });
     await world.run(HOUR, () => isBalanced(world));
     const rested = new Set(world.proxmox.requests.map(({ vmid }) => vmid));
@@ -131,7 +131,7 @@ describe("a policy whose cluster's clock is set back", () => {
   });
 });
 
-describe("a migration under way while its cluster's clock is set back", () => {
+describe("a migration in flight while its cluster's clock is set back", () => {
   for (const [what, outcome, begin] of [
     [
       'that HA dropped',

@@ -27,7 +27,7 @@ function warnings(world: PolicyWorld): readonly string[] {
 }
 
 describe('a container whose migration failed', () => {
-  it('is watched, and told of once when it stops after all', async () => {
+  it('is watched, and reported once when it stops after all', async () => {
     const world = await failed();
     await world.run(4 * MINUTE);
     expect(warnings(world)).to.deep.equal([]);
@@ -39,7 +39,7 @@ describe('a container whose migration failed', () => {
     expectSoundRecord(world);
   });
 
-  it('is no matter of ours while HA is to start it again', async () => {
+  it('is ignored while HA is about to restart it', async () => {
     const world = await failed();
     stop(world);
     Object.assign(world.proxmox.guests.get(400) ?? {}, { haManaged: true });
@@ -47,7 +47,7 @@ describe('a container whose migration failed', () => {
     expect(warnings(world)).to.deep.equal([]);
   });
 
-  it('is watched also where it was to move along with another guest', async () => {
+  it('is watched even if it was to move along with another guest', async () => {
     const world = await failed();
     world.proxmox.addGuest(500, 'pve1', {
       type: 'lxc',
@@ -67,7 +67,7 @@ describe('a container whose migration failed', () => {
     expect(warnings(world)[0]).to.match(/: pct start 500$/);
   });
 
-  it('is watched also where the history keeps nothing of it', async () => {
+  it('is watched even if the history keeps nothing of it', async () => {
     const world = await failed({ historyLimit: 0 });
     expect(world.policy().status?.history).to.deep.equal([]);
     stop(world);

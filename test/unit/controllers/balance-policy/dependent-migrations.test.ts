@@ -65,7 +65,7 @@ describe('migrations that build on each other', () => {
   const SWAP = ['401 pve1 pve4', '402 pve3 pve1', '401 pve4 pve3'];
   const PAIR = { 401: { node: 'pve1', ...BIG }, 402: { node: 'pve3', ...BIG } };
 
-  it('wait for each other, so that two guests change places by way of a third node', async () => {
+  it('wait for each other, so that two guests change places through a third node', async () => {
     const world = await begin(SWAP, PAIR);
     await world.run(10 * MINUTE, () => outcomes(world).length === 3);
     expect(tasksOf(world)).to.deep.equal(SWAP);
@@ -87,7 +87,7 @@ describe('migrations that build on each other', () => {
     );
   });
 
-  it('are dropped with the one that failed, and the policy plans anew', async () => {
+  it('are dropped with the one that failed, and the policy replans', async () => {
     const world = await begin(SWAP, PAIR);
     world.proxmox.course(401, { exitStatus: 'migration aborted' });
     await world.run(10 * MINUTE, () => dropped(world).length === 2);
@@ -100,7 +100,7 @@ describe('migrations that build on each other', () => {
     expectSoundRecord(world);
   });
 
-  it('are dropped at once when nothing could help them', async () => {
+  it('are dropped immediately when nothing could help them', async () => {
     const world = await begin(['402 pve3 pve1', '100 pve1 pve4'], PAIR);
     await world.run(MINUTE, () => tasksOf(world).length > 0);
     expect(dropped(world)).to.have.lengthOf(1);
@@ -108,7 +108,7 @@ describe('migrations that build on each other', () => {
     expect(tasksOf(world)).to.deep.equal(['100 pve1 pve4']);
   });
 
-  it('do not overtake each other to one target, though there would be room', async () => {
+  it('do not overtake each other to one target, though there would be capacity', async () => {
     const world = await begin(['401 pve1 pve4', '402 pve3 pve4'], PAIR, {
       migration: { concurrency: { total: 9, perNode: 1 } },
     });
@@ -160,7 +160,7 @@ describe('a stopped guest of a drained node', () => {
     expectSoundRecord(world);
   });
 
-  it('is moved by HA where HA keeps it stopped', async () => {
+  it('is moved by HA if HA keeps it stopped', async () => {
     const ha = { ...stopped, haManaged: true, haState: 'stopped' };
     const world = await begin(['401 pve1 pve3'], { 401: ha }, drain);
     await world.run(10 * MINUTE, () => outcomes(world).length === 1);
@@ -168,7 +168,7 @@ describe('a stopped guest of a drained node', () => {
     expect(world.policy().status?.history?.[0]?.message).to.equal('Migrated by HA to pve3, still stopped.');
   });
 
-  it('is not taken for one that HA stopped, when HA drops the request', async () => {
+  it('is not mistaken for one that HA stopped, when HA drops the request', async () => {
     const ha = { ...stopped, haManaged: true, haState: 'stopped' };
     const world = await begin(['401 pve1 pve3'], { 401: ha }, drain);
     world.proxmox.haCourse(401, 'Drops');
@@ -176,7 +176,7 @@ describe('a stopped guest of a drained node', () => {
     expect(outcomes(world)).to.deep.equal(['401 Refused']);
   });
 
-  it('is not taken for one that its migration has shut down, when that fails', async () => {
+  it('is not mistaken for one that its migration has shut down, when that fails', async () => {
     const world = await begin(['401 pve1 pve3'], { 401: stopped }, drain);
     world.proxmox.course(401, { exitStatus: 'migration aborted' });
     await world.run(10 * MINUTE);

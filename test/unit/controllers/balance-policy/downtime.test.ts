@@ -69,7 +69,7 @@ describe('a migration that does not converge', () => {
     expect(eventsOf(world, 'MigrationNotConverging')).to.have.lengthOf(1);
   });
 
-  it('that a person stops is not tried again for 30 days, even without a history', async () => {
+  it('that a user stops is not tried again for 30 days, even without a history', async () => {
     const world = withImpact(
       createSerialPolicyWorld({ historyLimit: 0, interval: '24h', tolerance: '1%' }),
       () => ({ notConverging: true }),

@@ -53,7 +53,7 @@ describe('a policy that drains nodes', () => {
     expectSoundRecord(world);
   });
 
-  it('tells throughout the run what keeps guests there', async () => {
+  it('reports throughout the run what keeps guests there', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(901, 'pve1', { lock: 'backup' });
     world.apply('lab', drain('pve1'));
@@ -63,7 +63,7 @@ describe('a policy that drains nodes', () => {
     );
   });
 
-  it('does not repeat Drained from before while it migrates guests for the balance, or when it fails', async () => {
+  it('does not repeat a stale Drained while it balances, or when it fails', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(901, 'pve1', { memoryBytes: 2 ** 30 });
     for (const { vmid, node } of [...world.proxmox.guests.values()]) {
@@ -82,7 +82,7 @@ describe('a policy that drains nodes', () => {
     expect(drained(world)).to.equal('Unknown Unreachable');
   });
 
-  it('takes no misspelled name for an empty node, nor says that all is balanced', async () => {
+  it('does not report a misspelled node as empty, or the cluster as balanced', async () => {
     const world = createPolicyWorld();
     world.apply('lab', drain('PVE1'));
     await world.run(5 * MINUTE);
@@ -99,7 +99,7 @@ describe('a policy that drains nodes', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('does not take a node for empty whose guests it may not see', async () => {
+  it('does not report a node as empty if it may not see its guests', async () => {
     const world = createPolicyWorld();
     world.proxmox.hidesGuests = true;
     world.apply('lab', drain('pve6'));
@@ -107,7 +107,7 @@ describe('a policy that drains nodes', () => {
     expect(drained(world)).to.equal('Unknown DataIncomplete');
   });
 
-  it('answers for the nodes of its present spec only', async () => {
+  it('reports only on the nodes of its current spec', async () => {
     const world = createPolicyWorld();
     world.apply('lab', drain('pve6'));
     expect(await world.run(60 * MINUTE, () => isWaitOver(world))).to.equal(true);

@@ -41,7 +41,7 @@ describe('a policy that cannot do its job', () => {
     expectSoundRecord(world);
   });
 
-  it('waits for a PveCluster that is not ready, also with migrations under way', async () => {
+  it('waits for a PveCluster that is not ready, also with migrations in flight', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     notReady(world);
@@ -55,7 +55,7 @@ describe('a policy that cannot do its job', () => {
     expectSoundRecord(world);
   });
 
-  it('follows its migrations while its PveCluster is not ready but answers', async () => {
+  it('follows its migrations while its PveCluster is not ready but responds', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     const { uid, generation, ...answering } = world.readyCluster();
@@ -74,7 +74,7 @@ describe('a policy that cannot do its job', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
   });
 
-  it('has its PveCluster probed again at once when the cluster refuses it', async () => {
+  it('has its PveCluster probed again immediately when the cluster rejects it', async () => {
     for (const code of ['Unauthorized', 'CertificateUntrusted', 'Unreachable', 'ServerError'] as const) {
       const world = createSerialPolicyWorld();
       const before = world.doubts.length;
@@ -116,7 +116,7 @@ describe('a policy that cannot do its job', () => {
     });
   }
 
-  it('does not take a PveCluster that is being deleted for a usable one', async () => {
+  it('does not use a PveCluster that is being deleted', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     world.putCluster('lab', { deletionTimestamp: '2026-01-01T00:00:05Z' });
@@ -125,7 +125,7 @@ describe('a policy that cannot do its job', () => {
     expect(conditionOf(world, 'Ready')).to.equal('False ClusterNotReady');
   });
 
-  it('stalls when its PveCluster is another physical cluster, and goes on when it is the old one again', async () => {
+  it('stalls when its PveCluster is another physical cluster, and continues when it is the old one again', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     const { identity } = world.proxmox;
@@ -142,7 +142,7 @@ describe('a policy that cannot do its job', () => {
     expectSoundRecord(world);
   });
 
-  it('migrates nothing without a quorum, and says so', async () => {
+  it('migrates nothing without a quorum, and reports it', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.quorate = false;
     await world.run(10 * MINUTE_MS);
@@ -153,7 +153,7 @@ describe('a policy that cannot do its job', () => {
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
   });
 
-  it('judges no cluster without a quorum, also where it would migrate nothing', async () => {
+  it('evaluates no cluster without a quorum, even if it would migrate nothing', async () => {
     for (const spec of [{ tolerance: '100%' }, { mode: 'DryRun' }, { suspend: true }]) {
       const world = createSerialPolicyWorld(spec);
       world.proxmox.quorate = false;
@@ -163,7 +163,7 @@ describe('a policy that cannot do its job', () => {
     }
   });
 
-  it('begins nothing more when the quorum is lost during a run', async () => {
+  it('starts nothing more when the quorum is lost during a run', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     world.proxmox.quorate = false;
@@ -172,7 +172,7 @@ describe('a policy that cannot do its job', () => {
     expect(conditionOf(world, 'Ready')).to.equal('False NotQuorate');
   });
 
-  it('does not go on with an old plan after it could not work for long', async () => {
+  it('does not continue with an old plan after it could not work for long', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     notReady(world);
@@ -187,7 +187,7 @@ describe('a policy that cannot do its job', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
   });
 
-  it('judges nothing while too few nodes are known, and begins nothing more of its plan', async () => {
+  it('evaluates nothing while too few nodes are known, and starts nothing more of its plan', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     for (const node of ['pve1', 'pve3', 'pve5', 'pve6']) world.proxmox.unknownNodes.add(node);
@@ -209,7 +209,7 @@ describe('a policy that cannot do its job', () => {
     ['UnexpectedAnswer', 'False DataIncomplete', 'InProgress'],
     ['ServerError', 'False DataIncomplete', 'InProgress'],
   ] as const) {
-    it(`says ${ready} on ${code}, tells of it once, and recovers by itself`, async () => {
+    it(`says ${ready} on ${code}, reports it once, and recovers by itself`, async () => {
       const world = createSerialPolicyWorld();
       world.proxmox.fail('readInventory', code, 3);
       await world.run(1_000);
@@ -222,7 +222,7 @@ describe('a policy that cannot do its job', () => {
     });
   }
 
-  it('says so when it may not follow a migration, and follows the others', async () => {
+  it('reports when it may not follow a migration, and follows the others', async () => {
     const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     await world.run(5_000);
     expect(inFlight(world)).to.have.lengthOf(2);
@@ -236,7 +236,7 @@ describe('a policy that cannot do its job', () => {
     expectSoundRecord(world);
   });
 
-  it('leaves out a guest that cannot be looked at, and migrates others', async () => {
+  it('leaves out a guest that cannot be examined, and migrates others', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.unreachable.add('pve1');
     await world.run(10 * MINUTE_MS);
@@ -247,7 +247,7 @@ describe('a policy that cannot do its job', () => {
     expect(messageOf(world, 'DataComplete')).to.contain('pve1');
   });
 
-  it('drops a migration whose node fails between plan and request, and begins the others', async () => {
+  it('drops a migration whose node fails between plan and request, and starts the others', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.fail('listMigrateTasks', 'NodeUnreachable');
     await world.run(10_000);
@@ -265,7 +265,7 @@ describe('a policy that cannot do its job', () => {
     ['was taken from HA', true, { haManaged: false }, 'the guest is not managed by Proxmox HA any more'],
     ['is frozen by HA', true, { haState: 'freeze' }, "its HA state is 'freeze'"],
   ] as const) {
-    it(`sends no request for a guest that ${what} since the plan was made, and begins the others`, async () => {
+    it(`sends no request for a guest that ${what} since the plan was made, and starts the others`, async () => {
       const world = createSerialPolicyWorld();
       const guest = world.proxmox.guests.get(100);
       if (guest) guest.haManaged = isManaged;
@@ -282,7 +282,7 @@ describe('a policy that cannot do its job', () => {
     });
   }
 
-  it('sends no request for a guest that somebody begins to migrate at that moment', async () => {
+  it('sends no request for a guest that a user starts to migrate at that moment', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.onCall = (call) => {
       if (call === 'listMigrateTasks' && world.proxmox.tasks.length === 0)
@@ -295,7 +295,7 @@ describe('a policy that cannot do its job', () => {
     expect(dropped?.message).to.contain('it is being migrated (UPID:pve1:');
   });
 
-  it('begins nothing more of its plan while a migration is overdue', async () => {
+  it('starts nothing more of its plan while a migration is overdue', async () => {
     const world = createSerialPolicyWorld({
       migration: { timeout: '5m', concurrency: { total: 2, perNode: 5 } },
     });

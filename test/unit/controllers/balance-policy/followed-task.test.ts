@@ -12,7 +12,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 describe('a followed task', () => {
-  it('that was pruned is judged by where the guest is', async () => {
+  it("that was pruned is evaluated by the guest's location", async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     world.proxmox.pruned.add(world.proxmox.tasks[0]?.upid ?? '');
@@ -28,7 +28,7 @@ describe('a followed task', () => {
     expect(world.policy().status).to.include({ inFlight: inFlight(world).length });
   });
 
-  it('becomes overdue also while its node does not answer, and does not fill the log', async () => {
+  it('becomes overdue also while its node does not respond, and does not fill the log', async () => {
     const world = createSerialPolicyWorld({
       migration: { timeout: '5m', concurrency: { total: 1, perNode: 1 } },
     });
@@ -63,7 +63,7 @@ describe('a followed task', () => {
 
 describe('a task that failed because its target died', () => {
   for (const exitStatus of ['migration problems', 'unexpected status']) {
-    it(`ends its migration while the target does not answer: ${exitStatus}`, async () => {
+    it(`ends its migration while the target does not respond: ${exitStatus}`, async () => {
       const world = createSerialPolicyWorld();
       world.proxmox.course(100, { exitStatus, moves: false });
       await world.run(5_000);

@@ -100,7 +100,7 @@ describe('guests that HA moves together', () => {
     });
   }
 
-  it('are followed on while some have arrived and HA brings the others', async () => {
+  it('are tracked while some have arrived and HA brings the others', async () => {
     const world = createGroupWorld();
     world.proxmox.haCourse(101, 'Drops');
     expect(await world.run(5 * MINUTE_MS, () => nodesOf(world)[2] !== 'pve1')).to.equal(true);
@@ -112,7 +112,7 @@ describe('guests that HA moves together', () => {
     expectSoundRecord(world);
   });
 
-  it('count for the limits each, as long as any of them is under way', async () => {
+  it('count for the limits each, as long as any of them is in flight', async () => {
     const world = createGroupWorld({
       migration: { concurrency: { total: 3, perNode: 3 } },
       exclusions: { vmids: [103, 104, 105, 200, 300, 301, 302, 303] },
@@ -133,7 +133,7 @@ describe('guests that HA moves together', () => {
     expectSoundRecord(world);
   });
 
-  it('that are more than the limits allow begin when nothing else is under way', async () => {
+  it('that are more than the limits allow start when nothing else is in flight', async () => {
     const world = createGroupWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     world.proxmox.startForeign(303, 'pve5', { milliseconds: 3 * MINUTE_MS });
     await world.run(2 * MINUTE_MS);
@@ -170,7 +170,7 @@ describe('guests that HA moves together', () => {
     ],
   ];
   for (const [what, surprise, why] of surprises) {
-    it(`are not asked for when the last look shows that one ${what}`, async () => {
+    it(`are not asked for when the preflight check shows that one ${what}`, async () => {
       const world = createGroupWorld();
       let looked = false;
       world.proxmox.onCall = (call) => {
@@ -186,7 +186,7 @@ describe('guests that HA moves together', () => {
     });
   }
 
-  it('are not asked for while somebody has asked HA to move one of them', async () => {
+  it('are not asked for while a user has asked HA to move one of them', async () => {
     const world = createGroupWorld();
     let looked = false;
     world.proxmox.onCall = (call) => {
@@ -265,7 +265,7 @@ describe('guests that HA moves together', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('are adopted with everybody whose request runs', async () => {
+  it('are adopted with every guest whose request is running', async () => {
     const world = createGroupWorld();
     await world.run(0, () => world.proxmox.tasks.length > 0);
     world.wipeStatus();

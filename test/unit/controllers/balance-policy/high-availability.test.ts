@@ -57,7 +57,7 @@ describe('a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Refused']);
   });
 
-  it('is refused also when its target is dead meanwhile, and does not answer for it', async () => {
+  it('is refused even if its target has died and does not respond', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Drops');
     await world.run(5 * SECOND_MS);
@@ -66,7 +66,7 @@ describe('a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Refused']);
   });
 
-  it('is refused at once when its task says so', async () => {
+  it('is refused immediately when its task says so', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'RefusesAtOnce');
     await world.run(5 * SECOND_MS);
@@ -93,7 +93,7 @@ describe('a guest that HA manages', () => {
     expect(world.proxmox.guests.get(100)?.node).to.equal('pve1');
   });
 
-  it('has failed when its HA state is error, and rests', async () => {
+  it('has failed when its HA state is error, and enters cooldown', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Errs');
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
@@ -103,7 +103,7 @@ describe('a guest that HA manages', () => {
     expect(requestsFor(world, 100)).to.equal(1);
   });
 
-  it('has failed when the migration that HA began fails', async () => {
+  it('has failed when the migration that HA started fails', async () => {
     const world = createHaWorld();
     world.proxmox.course(100, { exitStatus: 'migration aborted' });
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
@@ -123,7 +123,7 @@ describe('a guest that HA manages', () => {
     ['stopped', { haState: 'stopped', status: 'stopped' }],
     ['taken from HA', { haManaged: false }],
   ] as const) {
-    it(`that is ${what} while it waits is not waited for for ever`, async () => {
+    it(`that is ${what} while it waits is not waited for forever`, async () => {
       const world = createHaWorld();
       world.proxmox.haCourse(100, 'Drops');
       await world.run(5 * SECOND_MS);
@@ -153,7 +153,7 @@ describe('a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
   });
 
-  it('is not taken for superseded by the task of root that HA carries its request out with', async () => {
+  it('is not superseded by the root task with which HA executes its request', async () => {
     const world = createHaWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
@@ -169,7 +169,7 @@ describe('a guest that HA manages', () => {
     expectSoundRecord(world);
   });
 
-  it('is superseded when somebody else has HA move it', async () => {
+  it('is superseded when another user has HA move it', async () => {
     const world = createHaWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(SECOND_MS);

@@ -17,8 +17,8 @@ function begin(): PolicyWorld {
   return world;
 }
 
-describe('an operator that is not certain to lead', () => {
-  it('plans, says so, and begins nothing until it is certain again', async () => {
+describe('an operator whose leadership is unconfirmed', () => {
+  it('plans, reports it, and starts nothing until leadership is confirmed', async () => {
     const world = begin();
     world.leadership = { isCertain: () => false };
     await world.run(5 * MINUTE_MS);
@@ -35,7 +35,7 @@ describe('an operator that is not certain to lead', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('does not post what it has recorded when the doubt comes in between, and knows that it did not', async () => {
+  it('does not post a recorded intent if leadership lapses in between, and remembers that', async () => {
     const world = begin();
     let questions = 0;
     // Certain at the intent, not any more at the POST.

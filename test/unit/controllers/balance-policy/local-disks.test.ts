@@ -31,7 +31,7 @@ describe('a guest with disks on its node alone', () => {
     expectSoundRecord(world);
   });
 
-  it('moves with them where the policy says so, and others without the option', async () => {
+  it('moves with them if the policy says so, and others without the option', async () => {
     const world = begin({ localDisks: true });
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(requests(world)).to.deep.equal([

@@ -11,7 +11,7 @@ function surviving(failures: 1 | 2 | undefined) {
 }
 
 describe('a policy that wants to survive the loss of nodes', () => {
-  it('says whether there is room, and which guests have none', async () => {
+  it('reports whether there is capacity, and which guests have none', async () => {
     const world = createPolicyWorld();
     world.apply('lab', surviving(1));
     await world.run(2 * MINUTE);

@@ -6,14 +6,14 @@ import { rememberingPlanner } from '../../../support/policies/remembering-planne
 
 const HOUR = 3_600_000;
 
-describe('a policy whose plans others make', () => {
+describe('a policy whose planning is delegated', () => {
   let world: PolicyWorld;
   beforeEach(() => {
     world = createPolicyWorld();
     world.apply('lab', { spec: { strategy: 'Optimize' } });
   });
 
-  it('says that no plan could be made, and tries again', async () => {
+  it('reports that no plan could be made, and tries again', async () => {
     world.planner = {
       makePlan: async () => {
         throw new OperatorError('PlanningFailed', 'The plan takes too much memory.');
@@ -25,7 +25,7 @@ describe('a policy whose plans others make', () => {
     expect(await world.run(HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('says that the time for planning ran out', async () => {
+  it('reports that the time for planning ran out', async () => {
     world.planner = {
       makePlan: async (...wanted) => ({ ...(await rememberingPlanner.makePlan(...wanted)), cutShort: true }),
     };
@@ -36,7 +36,7 @@ describe('a policy whose plans others make', () => {
     );
   });
 
-  it('has its plans made in turn with other namespaces, with what it read counted as used memory', async () => {
+  it('takes turns with other namespaces for planning, and its responses count as used memory', async () => {
     const { proxmox } = world;
     const read = proxmox.readInventory;
     let ended: AbortSignal | undefined;

@@ -69,7 +69,7 @@ describe('a policy', () => {
     });
   }
 
-  it('keeps to its concurrency, and counts what others migrate', async () => {
+  it('respects its concurrency, and counts what others migrate', async () => {
     const world = begin({ migration: { concurrency: { total: 2, perNode: 1 } } });
     world.proxmox.startForeign(300, 'pve4', { milliseconds: 5 * MINUTE_MS });
     let most = 0;
@@ -93,7 +93,7 @@ describe('a policy', () => {
     expect(world.proxmox.requests).to.have.lengthOf.above(0);
   });
 
-  it('waits until the statistics show what it moved before it judges again', async () => {
+  it('waits until the statistics show what it moved before it evaluates again', async () => {
     const world = begin({ interval: '10s' });
     const judged: number[] = [];
     let reads = 0;
@@ -109,7 +109,7 @@ describe('a policy', () => {
     }
   });
 
-  it('begins nothing more once it is suspended, and follows what is under way to its end', async () => {
+  it('starts nothing more once it is suspended, and follows what is in flight to its end', async () => {
     const world = begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     await world.run(HOUR_MS, () => inFlight(world).length === 1);
     world.apply('lab', { spec: { suspend: true } });
@@ -126,7 +126,7 @@ describe('a policy', () => {
     ['deleted', (world: PolicyWorld) => world.remove('lab')],
     ['wiped', (world: PolicyWorld) => world.wipeStatus('lab')],
   ] as const) {
-    it(`begins nothing more of the plan once it is ${change} while a request is on its way`, async () => {
+    it(`starts nothing more of the plan once it is ${change} while a request is on its way`, async () => {
       const world = begin({ mode: 'Automatic', migration: { concurrency: { total: 2, perNode: 1 } } });
       const { onStart } = world.proxmox;
       let posts = 0;
@@ -142,7 +142,7 @@ describe('a policy', () => {
     });
   }
 
-  it('takes up a changed spec when what is under way has ended', async () => {
+  it('takes up a changed spec when what is in flight has ended', async () => {
     const world = begin();
     await world.run(HOUR_MS, () => inFlight(world).length === 2);
     world.apply('lab', { spec: { interval: '1m', tolerance: '90%' } });
@@ -155,7 +155,7 @@ describe('a policy', () => {
     expectSoundRecord(world);
   });
 
-  it('leaves what is under way alone when it is deleted', async () => {
+  it('leaves what is in flight alone when it is deleted', async () => {
     const world = begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     await world.run(HOUR_MS, () => inFlight(world).length === 1);
     world.remove();
@@ -164,7 +164,7 @@ describe('a policy', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('that is being deleted follows what is under way and begins nothing', async () => {
+  it('that is being deleted follows what is in flight and starts nothing', async () => {
     const world = begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     await world.run(HOUR_MS, () => inFlight(world).length === 1);
     world.markDeleted();
@@ -174,7 +174,7 @@ describe('a policy', () => {
     expect(inFlight(world)).to.deep.equal([]);
   });
 
-  it('evaluates at once when a person asks, and says that it did', async () => {
+  it('evaluates immediately when a user asks, and says that it did', async () => {
     const world = begin({ mode: 'DryRun', interval: '1h' });
     await world.run(MINUTE_MS);
     expect(countCalls(world, 'readInventory')).to.equal(1);
@@ -198,7 +198,7 @@ describe('a policy', () => {
     expect(writesOf(world) - before).to.equal(6);
   });
 
-  it('keeps as much history as it is told, and forgets the rest when it is told less', async () => {
+  it('trims its history to the limit, also when the limit is lowered', async () => {
     const world = begin({ historyLimit: 3 });
     await world.run(HOUR_MS, () => isBalanced(world));
     expect(history(world).map(({ vmid }) => vmid)).to.deep.equal([202, 102, 201]);
@@ -216,7 +216,7 @@ describe('a policy', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('records a failed task as failed, with what its log says, and goes on with the others', async () => {
+  it('records a failed task as failed, with what its log says, and continues with the others', async () => {
     const world = begin();
     world.proxmox.course(100, {
       exitStatus: 'migration aborted',
@@ -229,7 +229,7 @@ describe('a policy', () => {
     expectSoundRecord(world);
   });
 
-  it('records what Proxmox refuses, and goes on with the others', async () => {
+  it('records what Proxmox refuses, and continues with the others', async () => {
     const world = begin();
     world.proxmox.nextStart(100, { kind: 'Refused', message: 'storage local is not available' });
     await world.run(MINUTE_MS - 1);
@@ -237,7 +237,7 @@ describe('a policy', () => {
     expectSoundRecord(world);
   });
 
-  it('says that nothing could be begun when all of a plan turned out impossible', async () => {
+  it('reports that nothing could be started when all of a plan turned out impossible', async () => {
     const world = begin({ interval: '5m' });
     for (const vmid of [100, 200]) {
       world.proxmox.nextStart(vmid, { kind: 'Refused', message: 'VM is locked (backup)' });
@@ -248,7 +248,7 @@ describe('a policy', () => {
     expect(conditionOf(world, 'Balanced')).to.not.equal('False Migrating');
   });
 
-  it('says when a migration takes too long, begins nothing new, and does not end it', async () => {
+  it('reports when a migration takes too long, starts nothing new, and does not end it', async () => {
     const world = begin({ migration: { timeout: '1m', concurrency: { total: 1, perNode: 1 } } });
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
     await world.run(2 * MINUTE_MS);
@@ -261,7 +261,7 @@ describe('a policy', () => {
     expectSoundRecord(world);
   });
 
-  it('begins nothing beside a migration that is overdue, and goes on when it has ended', async () => {
+  it('starts nothing beside a migration that is overdue, and continues when it has ended', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 30 * MINUTE_MS });
     // They keep the second source busy until the first migration is overdue.

@@ -89,7 +89,7 @@ describe('nextEvaluation', () => {
   });
 });
 
-describe('what a person asks for', () => {
+describe('what a user asks for', () => {
   it('is no longer than the status can hold', () => {
     const request = handledRequests(
       policy(undefined, { [REQUESTED_AT]: 'x'.repeat(1_000) }),

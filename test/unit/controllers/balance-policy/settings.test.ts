@@ -47,7 +47,7 @@ describe('balanceSettings', () => {
     });
   });
 
-  it('have a limit for the pressure of nodes only where the policy gives one', () => {
+  it('have a limit for the pressure of nodes only if the policy gives one', () => {
     const relieveAbove = { memoryPressure: '10%' };
     const spec = specOf({ strategy: 'Optimize', relieveAbove, load: { window: '30m' } });
     expect(balanceSettings(spec)).to.deep.include({
@@ -104,7 +104,7 @@ describe('balanceSettings', () => {
     expect(settings.weights).to.deep.equal({ cpu: 0, memory: 1 });
   });
 
-  it('refuse a spec that got past its validation', () => {
+  it('reject a spec that got past its validation', () => {
     const spec = specOf({});
     for (const wrong of [
       { tolerance: '20' },

@@ -39,7 +39,7 @@ describe('several policies on one cluster', () => {
     expect(held).to.have.lengthOf.above(0);
   });
 
-  it('keep to it also while the oldest finds nothing to migrate', async () => {
+  it('stay exclusive while the oldest finds nothing to migrate', async () => {
     const world = begin();
     world.apply('old', { spec: { ...SPEC, tolerance: '100%' } });
     await world.run(HOUR_MS);
@@ -49,7 +49,7 @@ describe('several policies on one cluster', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('keep to it while the caches are late', async () => {
+  it('stay exclusive while the caches lag', async () => {
     const world = begin();
     // What the caches show is what was true before anything happened.
     const stale = structuredClone(world.api.all('BalancePolicy')) as ReturnType<
@@ -61,7 +61,7 @@ describe('several policies on one cluster', () => {
     expectSoundRecord(world, ['old', 'young']);
   });
 
-  it('keep to it while the caches do not show yet what one has begun', async () => {
+  it('stay exclusive while the caches do not show a started migration yet', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
     world.apply('young', { spec: SPEC });
@@ -75,7 +75,7 @@ describe('several policies on one cluster', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
   });
 
-  it('keep to it when one that migrates is older than one that does not', async () => {
+  it('stay exclusive if one that migrates is older than one that does not', async () => {
     const world = createPolicyWorld();
     world.apply('young', { spec: SPEC });
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
@@ -93,7 +93,7 @@ describe('several policies on one cluster', () => {
   });
 
   for (const historyLimit of [50, 0]) {
-    it(`hand over when the one is suspended, after what it has under way and the time it takes to see it, with ${historyLimit} in its history`, async () => {
+    it(`hand over once a suspended holder's migrations have ended and settled, with ${historyLimit} in its history`, async () => {
       const world = begin();
       world.apply('old', { spec: { ...SPEC, historyLimit } });
       await world.run(5_000);
@@ -118,7 +118,7 @@ describe('several policies on one cluster', () => {
     });
   }
 
-  it('hand over when the one has something to do that only a person can mend', async () => {
+  it('hand over when the holder is stalled', async () => {
     const world = begin();
     // Past the validation of the API server.
     const broken = world.policy('old');
@@ -144,7 +144,7 @@ describe('several policies on one cluster', () => {
     });
   }
 
-  it('wait for one that is being deleted and has something under way, and no longer', async () => {
+  it('wait for one that is being deleted and has something in flight, and no longer', async () => {
     const world = begin();
     await world.run(5_000);
     expect(inFlight(world, 'old')).to.have.lengthOf(1);
@@ -180,7 +180,7 @@ describe('several policies on one cluster', () => {
     expect(history(world, 'young')).to.have.lengthOf.above(0);
   });
 
-  it('begin nothing on another physical cluster of what was planned for the one before', async () => {
+  it('start nothing on another physical cluster of what was planned for the one before', async () => {
     const world = createPolicyWorld();
     // They keep the sources busy, so that the run has to wait.
     for (const vmid of [105, 205]) world.proxmox.startForeign(vmid, 'pve5', { milliseconds: 5 * MINUTE_MS });
@@ -195,7 +195,7 @@ describe('several policies on one cluster', () => {
     expect(messages(world)).to.match(/not started: .*another physical cluster/);
   });
 
-  it('count what a policy has under way whose own PveCluster is not ready', async () => {
+  it('count what a policy has in flight whose own PveCluster is not ready', async () => {
     const world = createPolicyWorld();
     world.putCluster('twin');
     world.setCluster('Ready', 'twin');
@@ -258,7 +258,7 @@ function messages(world: PolicyWorld): string {
   return world.events.map(({ message }) => message).join('\n');
 }
 
-describe('migrations of others', () => {
+describe('untracked migrations', () => {
   it('by our own user keep the policy from acting until they have ended', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: { ...SPEC, mode: 'DryRun' } });
@@ -273,7 +273,7 @@ describe('migrations of others', () => {
     expect(history(world)).to.have.lengthOf(world.proxmox.tasks.length - 1);
   });
 
-  it('by our own user, begun during a run, end it', async () => {
+  it('by our own user, started during a run, end it', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: SPEC });
     await world.run(5_000);
@@ -283,7 +283,7 @@ describe('migrations of others', () => {
     expect(conditionOf(world, 'Ready')).to.equal('False ForeignMigrations');
   });
 
-  it('are not taken for such while the cluster still lists a task of ours that has ended', async () => {
+  it('do not include a finished task of ours that the cluster still lists', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: SPEC });
     await world.run(5_000);

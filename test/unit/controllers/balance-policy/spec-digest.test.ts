@@ -21,7 +21,7 @@ describe('the digest of a spec', () => {
     expect(specDigest(stored)).to.equal(digest).and.to.equal('4a75a6ab976b');
   });
 
-  it('tells specs apart that mean something else', () => {
+  it('differs for specs with different meanings', () => {
     const preferred = { ...RULE, enforcement: 'Preferred' };
     const changed = policySpec({ windows: [WINDOW], placement: { rules: [preferred] } });
     expect(specDigest(changed)).not.to.equal(digest);

@@ -13,7 +13,7 @@ import { createSerialPolicyWorld } from '../../../support/policies/serial-policy
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-describe('a migrate request without an answer', () => {
+describe('a migrate request without a response', () => {
   it('is never repeated, and its task is adopted', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
@@ -27,7 +27,7 @@ describe('a migrate request without an answer', () => {
     expectSoundRecord(world);
   });
 
-  it('is never repeated, also where its task starts late', async () => {
+  it('is never repeated, even if its task starts late', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter', lateMs: 60_000 });
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
@@ -36,7 +36,7 @@ describe('a migrate request without an answer', () => {
     expectSoundRecord(world);
   });
 
-  it('has its task adopted also where that failed before its log came to name a target', async () => {
+  it('has its task adopted even if that failed before its log came to name a target', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     const errorText = "Can't connect to destination address using public key";
@@ -52,7 +52,7 @@ describe('a migrate request without an answer', () => {
     expectSoundRecord(world);
   });
 
-  it('is found though the credentials were replaced by those of another token before its answer came', async () => {
+  it('is found though the credentials were replaced by those of another token before its response came', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
@@ -62,7 +62,7 @@ describe('a migrate request without an answer', () => {
     expect(history(world)[0]?.upid).to.equal(world.proxmox.tasks[0]?.upid);
   });
 
-  it('counts a failure once though the answer to its record was lost', async () => {
+  it('counts a failure once though the response to its record was lost', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.course(100, { exitStatus: 'migration aborted' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
@@ -95,7 +95,7 @@ describe('a migrate request without an answer', () => {
     expectSoundRecord(world);
   });
 
-  it('is not given up on a single look: a new process needs two, 15 s apart', async () => {
+  it('is not given up after one poll: a new process needs two, 15 s apart', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(118_000);
@@ -106,7 +106,7 @@ describe('a migrate request without an answer', () => {
     expect(outcomes(world)).to.deep.equal(['100 NotStarted']);
   });
 
-  it('stays open while the guest is locked or its node does not answer', async () => {
+  it('stays open while the guest is locked or its node does not respond', async () => {
     const world = createSerialPolicyWorld({
       migration: { timeout: '5m', concurrency: { total: 1, perNode: 1 } },
     });
@@ -151,7 +151,7 @@ describe('a migrate request without an answer', () => {
     });
   }
 
-  it('is superseded when somebody else migrates the guest, who is then left alone', async () => {
+  it('is superseded when another user migrates the guest, who is then left alone', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(1_000);
@@ -170,7 +170,7 @@ describe('a migrate request without an answer', () => {
     expect(outcomes(world)).to.deep.equal(['100 Superseded']);
   });
 
-  it('is not taken for an older task of the same guest to the same node', async () => {
+  it('is not mistaken for an older task of the same guest to the same node', async () => {
     const world = createSerialPolicyWorld({ mode: 'DryRun' });
     const old = world.proxmox.startForeign(100, 'pve3', {
       user: world.proxmox.user,

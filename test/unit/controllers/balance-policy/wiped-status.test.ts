@@ -33,7 +33,7 @@ describe('a wiped status', () => {
     ['removed', ({ migrations: _, ...status }) => status],
     ['emptied in part', (status) => ({ ...status, migrations: status.migrations?.slice(1) ?? [] })],
   ] as readonly (readonly [string, Parameters<PolicyWorld['editStatus']>[1]])[]) {
-    it(`has its list of migrations restored at once where only that is ${part}`, async () => {
+    it(`has its list of migrations restored immediately if only that is ${part}`, async () => {
       for (let at = 1_000; at < 60_000; at += 4_300) {
         const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
         await world.run(at);
@@ -64,7 +64,7 @@ describe('a wiped status', () => {
     expectSoundRecord(world);
   });
 
-  it('is named as one that nobody accounts for where its target stays unknown', async () => {
+  it('has its task reported as untracked if the target stays unknown', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
     await world.run(5_000);
@@ -79,7 +79,7 @@ describe('a wiped status', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
   });
 
-  it('is adopted at once where only the target of another cannot be read yet', async () => {
+  it('is adopted immediately if only the target of another cannot be read yet', async () => {
     const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     await world.run(5_000);
     world.proxmox.withoutLog.add(world.proxmox.tasks[1]?.upid ?? '');
@@ -90,7 +90,7 @@ describe('a wiped status', () => {
     expect(inFlight(world).map(({ vmid }) => vmid)).to.deep.equal([100]);
   });
 
-  it('is adopted bit by bit where a target cannot be read yet', async () => {
+  it('is adopted bit by bit if a target cannot be read yet', async () => {
     const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     world.proxmox.course(200, { milliseconds: 10 * MINUTE_MS });
     await world.run(5_000);
@@ -164,7 +164,7 @@ describe('a wiped status', () => {
     }
   });
 
-  it('of a policy that is deleted and created again is adopted at once', async () => {
+  it('of a policy that is deleted and created again is adopted immediately', async () => {
     const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     await world.run(5_000);
     const { spec } = world.policy();

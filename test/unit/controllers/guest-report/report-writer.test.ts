@@ -114,7 +114,7 @@ describe('the reports of why each guest stays', () => {
     expect(await evaluate(guests(400))).to.deep.equal(['update proxmox/lab-0', 'delete proxmox/lab-600']);
   });
 
-  it('stay small where guests have many tags', async () => {
+  it('stay small if guests have many tags', async () => {
     const tags = Array.from({ length: 60 }, (_, tag) => `tag-${tag}`.padEnd(60, 'x'));
     await evaluate(guests(400).map((each) => ({ ...each, tags })));
     expect(stored().length).to.be.above(2);
@@ -135,7 +135,7 @@ describe('the reports of why each guest stays', () => {
     expect(counts()).to.deep.equal([300]);
   });
 
-  it('come back within ten minutes when somebody deletes or changes them', async () => {
+  it('come back within ten minutes when a user deletes or changes them', async () => {
     await evaluate(guests(3));
     client.remove('GuestReport', 'proxmox/lab-0');
     expect(await evaluate(guests(3))).to.deep.equal([]);
@@ -147,7 +147,7 @@ describe('the reports of why each guest stays', () => {
     expect(await evaluate(guests(3))).to.deep.equal(['update proxmox/lab-0']);
   });
 
-  it('are written all the same when somebody has just changed or deleted one', async () => {
+  it('are written anyway when a user has just changed or deleted one', async () => {
     await evaluate(guests(3));
     const [report] = stored();
     if (report) client.put({ ...report, guests: [] });
@@ -157,7 +157,7 @@ describe('the reports of why each guest stays', () => {
     expect(counts()).to.deep.equal([5]);
   });
 
-  it('that a backup brought back are owned by the present policy', async () => {
+  it('that a backup brought back are owned by the current policy', async () => {
     await evaluate(guests(3));
     const [report] = stored();
     if (!report) throw new Error('there is no report');

@@ -41,7 +41,7 @@ describe('a guest that is a Machine of Cluster API', () => {
     });
   }
 
-  it("keeps a person's annotation", async () => {
+  it("keeps a user's annotation", async () => {
     const world = worldWithGuest();
     const annotations = addMachine(world.api, 'blue-1', 900, { [SKIP]: '' });
     addKubernetesNode(world.api, 'blue-1', 900, { annotations });

@@ -117,7 +117,7 @@ describe('the labels of Kubernetes nodes that are guests', () => {
     expect(world.known()?.matches.at(-1)?.node).to.include({ name: 'tenant-1', cluster: 'tenants/blue' });
   });
 
-  it('name the domain where a policy has any, and lose it with the domain', async () => {
+  it('name the domain if a policy has any, and lose it with the domain', async () => {
     const domains = [{ name: 'room-a', nodes: ['pve1', 'pve2'] }];
     const world = createWorld(TRUSTED, { domains });
     await world.run(1);
@@ -151,7 +151,7 @@ describe('the labels of Kubernetes nodes that are guests', () => {
     }
   });
 
-  it('stay as they are without the right to write or list them, and the operator says so', async () => {
+  it('stay as they are without permission to write or list them, and the operator says so', async () => {
     for (const call of ['patch', 'list'] as const) {
       const world = createWorld(TRUSTED);
       world.api.failKind(call, 'Node', apiError(403));

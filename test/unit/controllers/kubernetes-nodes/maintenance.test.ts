@@ -81,7 +81,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(podNames(world.api)).to.include('web');
   });
 
-  it('leaves it to a person to delete pods that nothing would start again', async () => {
+  it('leaves it to a user to delete pods that nothing would start again', async () => {
     const world = worldWithWorker();
     addPod(world.api, 'by-hand', 'worker-1', { owner: null });
     await expectUntouched(world, 'delete them: shop/by-hand');
@@ -104,7 +104,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(created).to.equal(2);
   });
 
-  it('cordons the node again after a person has uncordoned it, and says so', async () => {
+  it('cordons the node again after a user has uncordoned it, and reports it', async () => {
     const world = worldWithWorker();
     world.api.protectedPods.add('shop/web');
     await runUntil(world, () => isCordoned(world));
@@ -149,7 +149,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(world.proxmox.guests.get(900)?.node).to.equal('pve3');
   });
 
-  it('leaves a node cordoned that a person has cordoned', async () => {
+  it('leaves a node cordoned that a user has cordoned', async () => {
     const world = worldWithWorker();
     addKubernetesNode(world.api, 'worker-1', 900, { spec: { unschedulable: true } });
     await runUntil(world, () => isComplete(world));

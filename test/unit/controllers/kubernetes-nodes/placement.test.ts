@@ -28,7 +28,7 @@ const messageOf = (world: PolicyWorld, type: string) =>
   world.policy().status?.conditions?.find((condition) => condition.type === type)?.message;
 
 describe('kubernetesNodes: Apart', () => {
-  it('brings control planes to different nodes, one after the other', async () => {
+  it('brings control-plane nodes to different hosts, one after the other', async () => {
     const world = createWorld(CONTROL_PLANES, { roles: ['control-plane'] });
     world.apply('lab', { spec: { strategy: 'Optimize', ...APART } });
     let atOnce = 0;
@@ -41,7 +41,7 @@ describe('kubernetesNodes: Apart', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('keeps them apart while one of four nodes is emptied and rebooted', async () => {
+  it('keeps them apart while one of four nodes is drained and rebooted', async () => {
     const world = createWorld(CONTROL_PLANES, { roles: ['control-plane'] });
     for (const [index, vmid] of CONTROL_PLANES.entries()) world.proxmox.addGuest(vmid, `pve${index + 1}`);
     world.apply('lab', { spec: { strategy: 'Optimize', ...APART } });
@@ -92,7 +92,7 @@ describe('kubernetesNodes: Apart', () => {
     expect(new Set(hostsOf(world, CONTROL_PLANES)).size).to.equal(1);
   });
 
-  it('is advised where control planes are on one node without it', async () => {
+  it('is advised if control-plane nodes share a host without it', async () => {
     const world = createWorld(CONTROL_PLANES, { roles: ['control-plane'] });
     world.apply('lab', { spec: { strategy: 'Optimize', tolerance: '100%' } });
     await world.run(0);
@@ -100,8 +100,8 @@ describe('kubernetesNodes: Apart', () => {
   });
 });
 
-describe('a Kubernetes node that is not fit', () => {
-  it('stays where it is, with the reason, and so do the other control planes', async () => {
+describe('an unhealthy Kubernetes node', () => {
+  it('stays where it is, with the reason, and so do the other control-plane nodes', async () => {
     const world = createWorld(CONTROL_PLANES, { roles: ['control-plane'] });
     know(world, CONTROL_PLANES, (vmid) => ({
       roles: ['control-plane'],

@@ -63,7 +63,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     },
   };
   for (const [ending, end] of Object.entries(endings)) {
-    it(`is given back with its Machine if the maintenance ${ending}`, async () => {
+    it(`is released with its Machine if the maintenance ${ending}`, async () => {
       for (const cluster of ['own', 'other'] as const) {
         const { world, api } = await cordoned(cluster);
         end(world);
@@ -77,7 +77,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     });
   }
 
-  it('is given back before the maintenance is Complete, whenever that started', async () => {
+  it('is released before the maintenance is Complete, whenever that started', async () => {
     for (let minute = 0; minute < 10; minute += 1) {
       const world = worldWithWorker();
       world.removeMaintenance();
@@ -91,7 +91,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     }
   });
 
-  it('is given back after timeouts.drain, whatever the reboot waits for', async () => {
+  it('is released after timeouts.drain, whatever the reboot waits for', async () => {
     const obstacles = [
       (world: PolicyWorld) => world.proxmox.offline.add('pve1'),
       (world: PolicyWorld) => world.api.failKind('list', 'Pod', apiError(500)),
@@ -127,7 +127,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     await finish(world);
   });
 
-  it("keeps a deleted PveCluster's connection until it is given back", async () => {
+  it("keeps a deleted PveCluster's connection until it is released", async () => {
     const { world, api, other } = await cordoned('other');
     api.failKind('list', 'Node', apiError(503));
     world.removeCluster();
@@ -136,7 +136,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     await runUntil(world, () => isFree(api) && other.openConnections === 0, 10);
   });
 
-  it('is given back if an earlier release has left it behind', async () => {
+  it('is released if an earlier release has left it behind', async () => {
     const world = worldWithGuest();
     world.removeMaintenance();
     const skip = { 'cluster.x-k8s.io/skip-remediation': 'pve-cslb-operator' };

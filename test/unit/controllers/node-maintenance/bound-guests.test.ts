@@ -36,14 +36,14 @@ function addKubernetesNode(world: PolicyWorld, name: string, fields: object = {}
 const statusOf = ({ proxmox }: PolicyWorld, vmid: number) => proxmox.guests.get(vmid)?.status;
 
 describe('a maintenance of a node with guests that cannot leave it', () => {
-  it('waits for a person, unless it is told otherwise', async () => {
+  it('waits for a user, unless it is told otherwise', async () => {
     const world = begin({});
     await world.run(3 * HOUR);
     expect(rebooted(world)).to.deep.equal([]);
     expect(maintenanceCondition(world, 'Ready')).to.equal('False GuestsLeft');
   });
 
-  it('has the reboot shut them down where it may, and starts those that Proxmox does not', async () => {
+  it('has the reboot shut them down if it may, and starts those that Proxmox does not', async () => {
     const world = begin();
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting')).to.equal(true);
     expect(world.maintenance().status?.reboot?.guests).to.have.members([900, 901]);
@@ -57,7 +57,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
   });
 
   for (const state of ['Rebooting', 'Settling'] as const) {
-    it(`starts them also when it is deleted and the operator restarts while the node is ${state}`, async () => {
+    it(`starts them even if it is deleted and the operator restarts while the node is ${state}`, async () => {
       const world = begin();
       expect(await world.run(HOUR, () => stateOf(world, 'pve3') === state)).to.equal(true);
       world.removeMaintenance();
@@ -69,7 +69,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     });
   }
 
-  it('is gone at once when it is deleted at any other time, or with its cluster', async () => {
+  it('is gone immediately when it is deleted at any other time, or with its cluster', async () => {
     for (const state of ['Draining', 'Rebooting', 'Done']) {
       const world = begin();
       expect(await world.run(HOUR, () => stateOf(world, 'pve3') === state)).to.equal(true);
@@ -81,7 +81,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     }
   });
 
-  it('does not start a guest again that somebody stops afterwards', async () => {
+  it('does not start a guest again that a user stops afterwards', async () => {
     const world = begin();
     expect(await world.run(HOUR, () => world.proxmox.power.starts.length > 0)).to.equal(true);
     const guest = world.proxmox.guests.get(900);
@@ -99,7 +99,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expectNoHarm(world);
   });
 
-  it('fails when one does not start again, names it, and begins with no other node', async () => {
+  it('fails when one does not start again, names it, and starts with no other node', async () => {
     const world = begin({ guestsThatCannotMove: 'Shutdown', nodes: ['pve3', 'pve4'] });
     world.proxmox.power.failingStarts.add(900);
     expect(await world.run(3 * HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
@@ -113,7 +113,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(statusOf(world, 900)).to.equal('running');
   });
 
-  it('names those that are down when the node does not come back, and starts them when it goes on', async () => {
+  it('names those that are down when the node does not come back, and starts them when it continues', async () => {
     const world = begin();
     world.proxmox.power.broken.add('pve3');
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
@@ -160,7 +160,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     });
   }
 
-  it('leaves a container to a person that may run such a node under another name', async () => {
+  it('does not shut down a container that may run such a node under another name', async () => {
     const world = begin();
     // Only trusted namespaces are told the names of nodes that are not their guests.
     world.evictsPodsFor = ['lab'];
@@ -180,7 +180,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('leaves a VM to a person that may be such a node, because it has no UUID', async () => {
+  it('does not shut down a VM without a UUID, which may be such a node', async () => {
     const world = begin();
     world.proxmox.readSystemUuid = async () => undefined;
     addKubernetesNode(world, 'worker');
@@ -189,7 +189,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(maintainedNode(world, 'pve3')?.message).to.contain('because it has no SMBIOS UUID');
   });
 
-  it('shuts nobody down while it may not list the nodes of the Kubernetes cluster, and says so', async () => {
+  it('shuts no guest down while it may not list the Kubernetes nodes, and reports that', async () => {
     const world = begin();
     world.api.failKind('list', 'Node', apiError(403));
     await world.run(HOUR);
@@ -199,7 +199,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('leaves guests to a person that HA manages or that the policy excludes', async () => {
+  it('does not shut down guests that HA manages or that the policy excludes', async () => {
     const managed = begin();
     const guest = managed.proxmox.guests.get(900);
     if (guest) guest.haManaged = true;
@@ -235,7 +235,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     });
   }
 
-  it('shuts one down also where the other nodes could not run it anyway', async () => {
+  it('shuts one down even if the other nodes could not run it anyway', async () => {
     const world = begin();
     showCluster(world.proxmox, (cluster) => ({
       ...cluster,
@@ -245,7 +245,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(world.maintenance().status?.reboot?.guests).to.deep.equal([900, 901]);
   });
 
-  it('does not care in which order an answer has them', async () => {
+  it('does not care in which order a response has them', async () => {
     const world = begin();
     let isTurned = false;
     showCluster(world.proxmox, (cluster) => {
@@ -268,7 +268,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('are looked at together, because a reconcile may take only minutes', async () => {
+  it('examines them concurrently, because a reconcile times out after minutes', async () => {
     const world = createPolicyWorld(4, 40);
     showCluster(world.proxmox, (cluster) => ({
       ...cluster,

@@ -24,7 +24,7 @@ function bind(world: PolicyWorld, vmid: number, node: string): void {
 }
 
 describe('a node that has failed', () => {
-  it('stops everything, even if somebody took it from the list while it rebooted', async () => {
+  it('stops everything, even if a user took it from the list while it rebooted', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3', 'pve4'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting');
@@ -34,7 +34,7 @@ describe('a node that has failed', () => {
     expect(rebooted(world)).to.deep.equal(['pve3']);
   });
 
-  it('gets its guests started once a person says that it is mended, in the list or not', async () => {
+  it('gets its guests started once a user says that it is fixed, in the list or not', async () => {
     const world = createPolicyWorld();
     bind(world, 900, 'pve3');
     world.proxmox.power.broken.add('pve3');
@@ -73,7 +73,7 @@ describe('a node that has failed', () => {
     expect(maintenanceCondition(world, 'Stalled')).to.equal('True NodeFailed');
   });
 
-  it('gets its guests started although somebody has removed the status', async () => {
+  it('gets its guests started although a user has removed the status', async () => {
     const world = createPolicyWorld(4, 0);
     bind(world, 900, 'pve3');
     world.proxmox.power.broken.add('pve3');
@@ -117,8 +117,8 @@ describe('a node that has failed', () => {
   });
 });
 
-describe('a node that could not be emptied in time', () => {
-  it('is emptied and reboots once nothing keeps its guests any more', async () => {
+describe('a node that could not be drained in time', () => {
+  it('is drained and reboots once nothing keeps its guests any more', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -162,7 +162,7 @@ describe('a node that could not be emptied in time', () => {
     expect(world.events.filter(({ reason }) => reason === 'NodeFailed')).to.deep.equal([]);
   });
 
-  it('has failed when the backup hangs, as it does for ever when its storage has gone', async () => {
+  it('has failed when the backup hangs, as it does forever when its storage has gone', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -205,7 +205,7 @@ describe('a task that hangs', () => {
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Guests are starting: 900.');
   });
 
-  it('makes its node fail, and is named: a migration, which is followed all the same', async () => {
+  it('makes its node fail, and is named: a migration, which is followed anyway', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(103, { milliseconds: 4 * HOUR });
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });

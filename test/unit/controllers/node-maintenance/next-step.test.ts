@@ -69,7 +69,7 @@ function kindsOf(select: (each: Case) => boolean): readonly string[] {
 }
 
 describe('the next step of a node that is up', () => {
-  it('is its reboot only when it is empty and nothing at all speaks against it', () => {
+  it('is its reboot only if it is empty and nothing blocks it', () => {
     const reboots = [...cases()].filter(({ step }) => step.kind === 'Reboot');
     expect(reboots).to.not.be.empty;
     for (const { node: from, facts } of reboots) {
@@ -79,11 +79,11 @@ describe('the next step of a node that is up', () => {
     }
   });
 
-  it('is to be released when nobody wants anything of it', () => {
+  it('is its release if no work remains', () => {
     expect(kindsOf(({ facts }) => !facts.isWanted)).to.deep.equal(['Release']);
   });
 
-  it('begins only when all guests can leave and nothing speaks against it', () => {
+  it('starts only when all guests can leave and nothing blocks it', () => {
     for (const { node: from, facts, step } of cases()) {
       if (from.state !== 'Waiting' || step.kind !== 'Drain') continue;
       expect(facts.obstacle).to.equal(undefined);
@@ -93,7 +93,7 @@ describe('the next step of a node that is up', () => {
     expect(kindsOf(({ node: from }) => from.state === 'Waiting')).to.deep.equal(['Drain', 'Release', 'Wait']);
   });
 
-  it('fails only where its guests take too long, and time outside the windows does not count', () => {
+  it('fails only if its guests take too long, and time outside the windows does not count', () => {
     for (const { node: from, facts, isLate, step } of cases()) {
       const fails = step.kind === 'Fail';
       const isEmpty = facts.guests.length === 0 && !facts.unread;
@@ -102,7 +102,7 @@ describe('the next step of a node that is up', () => {
     }
   });
 
-  it('does not count as empty while it does not answer', () => {
+  it('does not count as empty while it does not respond', () => {
     const unread = ({ facts }: Case) => facts.unread !== undefined && facts.isWanted && !facts.pause;
     expect(kindsOf((each) => unread(each) && each.node.state === 'Draining')).to.deep.equal(['Fail', 'Wait']);
     expect(kindsOf((each) => unread(each) && each.node.state !== 'Draining')).to.deep.equal(['Wait']);
@@ -136,7 +136,7 @@ describe('the next step of a node whose reboot was asked for', () => {
       NOW,
     ).kind;
 
-  it('is another request only when nothing has come of this one for minutes', () => {
+  it('is another request only if this one has had no effect for minutes', () => {
     expect(step('Up', 4)).to.equal('Follow');
     expect(step('Up', 5)).to.equal('NotReceived');
     expect(step('Down', 5)).to.equal('Follow');
@@ -145,13 +145,13 @@ describe('the next step of a node whose reboot was asked for', () => {
     expect(step('Up', 5, { requests: 3 })).to.equal('Fail');
   });
 
-  it('is none after the time for it is up, unless it has booted', () => {
+  it('is none after the timeout, unless it has booted', () => {
     for (const power of ['Up', 'Down', 'ShuttingDown'] as const)
       expect(step(power, 180, { isLate: true })).to.equal('Fail');
     expect(step('Booted', 180, { isLate: true })).to.equal('Booted');
   });
 
-  it('ends when the cluster has everything back of it', () => {
+  it('ends when the node has fully rejoined the cluster', () => {
     const missing = ['No quorum.'];
     expect(settle(1)).to.equal('Finish');
     expect(settle(9)).to.equal('Finish');
@@ -159,7 +159,7 @@ describe('the next step of a node whose reboot was asked for', () => {
     expect(settle(3, { missing })).to.equal('Fail');
   });
 
-  it('may take as long again once the cluster uses it', () => {
+  it('gets a second timeout period once the cluster uses the node', () => {
     const unfinished = ['It has been up for less than 5 minutes.'];
     expect(settle(3, { unfinished })).to.equal('Follow');
     expect(settle(5, { unfinished })).to.equal('Fail');

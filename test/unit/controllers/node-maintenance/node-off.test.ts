@@ -16,7 +16,7 @@ const told = (world: PolicyWorld) =>
   world.maintenance().status?.conditions?.find(({ type }) => type === 'Ready')?.message;
 
 describe('a node that stays off', () => {
-  it('is named with what lets the others go on, and is maintained when it is back', async () => {
+  it('is reported with the setting that unblocks the others, and is maintained when it is back', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     power.broken.add('pve3');
@@ -35,7 +35,7 @@ describe('a node that stays off', () => {
     expectNoHarm(world);
   });
 
-  it('keeps nobody waiting who has already emptied it', async () => {
+  it('does not block a maintenance that has already drained it', async () => {
     const world = createPolicyWorld();
     world.proxmox.onCall = (call) => {
       if (call === 'takeRebootLock') world.proxmox.offline.add('pve3');

@@ -203,7 +203,7 @@ describe('a maintenance waits, and says for what, while', () => {
     });
   }
 
-  it('something stands against it only once the node is empty', async () => {
+  it('an obstacle appears only after the drain', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);
     await world.run(HOUR, () => maintainedNode(world, 'pve3')?.state === 'Draining');
@@ -251,7 +251,7 @@ describe('a maintenance waits, and says for what, while', () => {
   });
 });
 
-describe('a maintenance does not wait, and says what is not perfect, while', () => {
+describe('a maintenance proceeds with a warning while', () => {
   const SLOW: CephHealthIssue = {
     weight: 'Harmless',
     check: 'BLUESTORE_SLOW_OP_ALERT',
@@ -321,7 +321,7 @@ describe('a maintenance does not wait, and says what is not perfect, while', () 
     });
   }
 
-  it('but people can refuse that its reboot starts a stopped guest', async () => {
+  it('but users can forbid a reboot that would start a stopped guest', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(950, 'pve3', { status: 'stopped' });
     world.proxmox.power.withOnboot.add(950);
@@ -335,7 +335,7 @@ describe('a maintenance does not wait, and says what is not perfect, while', () 
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('but no wish allows a reboot while copies are missing', async () => {
+  it('but no setting allows a reboot while replicas are missing', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.stake = {
       ceph: cephWith([{ weight: 'Unsafe', message: 'Ceph reports PG_DEGRADED' }]),

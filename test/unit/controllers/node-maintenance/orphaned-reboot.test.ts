@@ -45,7 +45,7 @@ async function expectEnd(world: PolicyWorld): Promise<void> {
 }
 
 describe('a namespace that is deleted while a node reboots', () => {
-  it('goes at once where the operator has rights in it only, and the guests start again', async () => {
+  it('goes immediately if the operator has permissions in it only, and the guests start again', async () => {
     const world = await reboot(true);
     expect(world.maintenance().metadata.finalizers ?? []).to.deep.equal([]);
     deleteNamespace(world);
@@ -55,14 +55,14 @@ describe('a namespace that is deleted while a node reboots', () => {
     await expectEnd(world);
   });
 
-  it('has its guests started also when the rights of the operator go first', async () => {
+  it('has its guests started even if the permissions of the operator go first', async () => {
     const world = await reboot(true);
     world.api.failKind('get', 'NodeMaintenance', apiError(403));
     deleteNamespace(world);
     await expectEnd(world);
   });
 
-  it('goes when the guests run again where the operator has rights everywhere', async () => {
+  it('goes when the guests run again if the operator has permissions everywhere', async () => {
     const world = await reboot(false);
     deleteNamespace(world);
     expect(isLeaving(world)).to.equal(true);
@@ -81,7 +81,7 @@ describe('a namespace that is deleted while a node reboots', () => {
   });
 });
 
-describe('a maintenance that is deleted while a node reboots, where nothing keeps it', () => {
+describe('a maintenance that is deleted while a node reboots, if nothing keeps it', () => {
   for (const what of ['deleted', 'created anew'] as const) {
     it(`has its guests started by the next process of the operator when it is ${what}`, async () => {
       const world = await reboot(true);

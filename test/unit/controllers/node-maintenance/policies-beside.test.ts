@@ -14,7 +14,7 @@ const MINUTE = 60_000;
 const BALANCING = { spec: { interval: '1m', tolerance: '20%', maxMigrations: 100 } };
 
 describe('policies beside a maintenance', () => {
-  it('begin nothing while it works on a node, and say so', async () => {
+  it('start nothing while it works on a node, and say so', async () => {
     const world = createPolicyWorld();
     world.apply('lab', BALANCING);
     world.maintain({ onlyIf: 'Always' });
@@ -35,7 +35,7 @@ describe('policies beside a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('end their run when it wants a node, and it waits for what they have under way', async () => {
+  it('end their run when it wants a node, and it waits for what they have in flight', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 10 * MINUTE });
     world.apply('lab', {
@@ -54,7 +54,7 @@ describe('policies beside a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('go on as long as something else keeps it from its node', async () => {
+  it('continue as long as something else keeps it from its node', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(900, 'pve3');
     world.proxmox.withLocalDisks.add(900);
@@ -85,7 +85,7 @@ describe('policies beside a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('end what they have under way before it empties a node once more', async () => {
+  it('end what they have in flight before it drains a node once more', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], action: 'Drain' });
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
@@ -98,7 +98,7 @@ describe('policies beside a maintenance', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('use a node again that it has emptied while it is suspended, and other maintenances go on', async () => {
+  it('use a node again that it has drained while it is suspended, and other maintenances continue', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Drained');
@@ -125,7 +125,7 @@ describe('policies beside a maintenance', () => {
     expect(messageOf(world, 'Ready')).to.include('dry run');
   });
 
-  it('go on when it was deleted, although somebody else still needs the object', async () => {
+  it('continue when it was deleted, although a foreign finalizer keeps the object', async () => {
     const world = createPolicyWorld();
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.course(vmid, { milliseconds: 2 * MINUTE });
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
@@ -137,7 +137,7 @@ describe('policies beside a maintenance', () => {
     expect(await world.run(2 * HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('count before it begins, also those of a PveCluster that is not probed yet', async () => {
+  it('count before it starts, also those of a PveCluster that is not probed yet', async () => {
     const world = createPolicyWorld();
     world.putCluster('other');
     world.setCluster('Ready', 'other');

@@ -89,7 +89,7 @@ describe('the guards of a reboot', () => {
     expect(world.proxmox.power.requests).to.deep.equal([]);
   });
 
-  it('assess the outage again before a suspended drain goes on', async () => {
+  it('assess the outage again before a suspended drain continues', async () => {
     const world = outdatedWorld(4);
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -102,7 +102,7 @@ describe('the guards of a reboot', () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal(left).and.have.lengthOf.above(0);
   });
 
-  it('count no request if the operator is killed again and again soon after it has taken the lock', async () => {
+  it('count no request if the operator is killed repeatedly soon after it has taken the lock', async () => {
     const world = outdatedWorld(0);
     let kills = 0;
     world.proxmox.onCall = (call) => {

@@ -27,7 +27,7 @@ describe('a request to reboot a node', () => {
     expectNoHarm(world);
   });
 
-  it('is not sent again when only its answer was lost', async () => {
+  it('is not sent again when only its response was lost', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.faults.set('pve3', 'LostAfter');
     world.maintain(ONE);
@@ -47,7 +47,7 @@ describe('a request to reboot a node', () => {
     expect(world.proxmox.power.requests).to.have.lengthOf(3);
   });
 
-  it('that Proxmox refuses stops everything, until a person has mended it', async () => {
+  it('that Proxmox refuses stops everything, until a user has fixed it', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.faults.set('pve3', 'Refused');
     world.maintain({ onlyIf: 'Always' });
@@ -65,7 +65,7 @@ describe('a request to reboot a node', () => {
 });
 
 describe('a node that does not return', () => {
-  it('stops the maintenance with an Event, and it goes on by itself once the node is back', async () => {
+  it('stops the maintenance with an Event, and it continues by itself once the node is back', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.maintain({ onlyIf: 'Always' });
@@ -97,7 +97,7 @@ describe('a node that does not return', () => {
     expectNoHarm(world);
   });
 
-  it('that does not obey is asked again in the next window', async () => {
+  it('and ignores the request is asked again in the next window', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.faults.set('pve3', 'Refused');
     const windows = [{ schedule: '0 1 * * *', duration: '4h' }];
@@ -151,7 +151,7 @@ describe('an error of Proxmox that is longer than a status may be', () => {
   });
 });
 
-describe('what somebody does while a node reboots', () => {
+describe('what a user does while a node reboots', () => {
   for (const [title, act] of [
     ['the maintenance is deleted', (world) => world.removeMaintenance()],
     ['its status is removed', (world) => world.wipeMaintenance()],
@@ -180,7 +180,7 @@ describe('what somebody does while a node reboots', () => {
   }
 });
 
-describe('a maintenance whose list of migrations somebody empties', () => {
+describe('a maintenance whose list of migrations a user empties', () => {
   it('still follows them to their end', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);

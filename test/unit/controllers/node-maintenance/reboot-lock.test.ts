@@ -30,7 +30,7 @@ describe('the lock for reboots of a cluster', () => {
     expectNoHarm(world);
   });
 
-  it('of somebody else is waited for, and named with the command that removes it', async () => {
+  it('of another holder is waited for, and named with the command that removes it', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.lock = ELSEWHERE;
     world.maintain(ONE);
@@ -45,7 +45,7 @@ describe('the lock for reboots of a cluster', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('names what empties the pool first when somebody has put guests into it', () => {
+  it('names the command that empties the pool if a user has put guests into it', () => {
     const guests = [guest(101, 'pve1', { pool: 'pve-cslb-reboot' }), guest(102, 'pve1')];
     expect(unlockCommands(cluster({ guests }))).to.equal(
       '`pvesh set /pools/pve-cslb-reboot --delete 1 --vms 101`, then `pvesh delete /pools/pve-cslb-reboot`',
@@ -70,7 +70,7 @@ describe('the lock for reboots of a cluster', () => {
     ['a refused request', (world: PolicyWorld) => world.proxmox.power.faults.set('pve3', 'Refused')],
     ['a node that does not return', (world: PolicyWorld) => world.proxmox.power.broken.add('pve3')],
   ] as const) {
-    it(`is given back after ${what}`, async () => {
+    it(`is released after ${what}`, async () => {
       const world = createPolicyWorld();
       arrange(world);
       world.maintain(ONE);
@@ -79,7 +79,7 @@ describe('the lock for reboots of a cluster', () => {
     });
   }
 
-  it('is removed later when Proxmox did not answer at the end of the reboot', async () => {
+  it('is removed later when Proxmox did not respond at the end of the reboot', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Settling');
@@ -90,7 +90,7 @@ describe('the lock for reboots of a cluster', () => {
     expect(world.proxmox.power.lock).to.equal(undefined);
   });
 
-  it('is removed later also for a maintenance that begins nothing more', async () => {
+  it('is removed later also for a maintenance that starts nothing more', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.maintain(ONE);
@@ -101,7 +101,7 @@ describe('the lock for reboots of a cluster', () => {
     expect(world.proxmox.power.lock).to.equal(undefined);
   });
 
-  it('is given back when somebody has created the maintenance anew during the reboot', async () => {
+  it('is released when a user has recreated the maintenance during the reboot', async () => {
     const world = createPolicyWorld();
     world.isNamespaced = true;
     world.maintain(ONE);
@@ -128,7 +128,7 @@ describe('the lock for reboots of a cluster', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('does not hide a reboot that somebody without the lock has just asked for', async () => {
+  it('does not hide a reboot that a user without the lock has just asked for', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     world.proxmox.onCall = (call) => {

@@ -144,7 +144,7 @@ describe('the guests that a reboot has shut down', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('startall --force 1 --vms 900`');
   });
 
-  it('are not waited for if a person has deleted them', async () => {
+  it('are not waited for if a user has deleted them', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Settling');

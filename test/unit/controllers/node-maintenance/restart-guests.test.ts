@@ -12,7 +12,7 @@ const judge = (restarts: readonly Restart[], sinceRequestMs?: number) =>
   judgeRestarts(new Map(restarts.map((restart, index) => [900 + index, restart])), sinceRequestMs);
 
 describe('guests that a reboot has shut down', () => {
-  it('are started once nobody else has, also those that did not start with their node', () => {
+  it('are started unless already running, including those that did not start with their node', () => {
     expect(judge([DOWN, LEFT_ALONE, FAILED])).to.deep.equal({ unfinished: [], toStart: [900, 902] });
   });
 
@@ -34,7 +34,7 @@ describe('guests that a reboot has shut down', () => {
     });
   });
 
-  it('are left alone by whoever finds them running, or stopped by somebody', () => {
+  it('are left alone if they are running, or a user has stopped them', () => {
     expect(judge([LEFT_ALONE], 3 * MINUTE)).to.deep.equal({ unfinished: [], toStart: [] });
   });
 });

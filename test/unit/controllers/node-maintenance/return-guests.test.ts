@@ -12,7 +12,7 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
 describe('guests that left a node for its reboot', () => {
-  it('return to it before the next one begins, whatever rests they have', async () => {
+  it('return to it before the next node starts, regardless of cooldowns', async () => {
     const world = createPolicyWorld(4, 3);
     world.apply('lab', { spec: { mode: 'DryRun', stabilization: { guestCooldown: '24h' } } });
     const before = new Map([...world.proxmox.guests.values()].map(({ vmid, node }) => [vmid, node]));
@@ -32,7 +32,7 @@ describe('guests that left a node for its reboot', () => {
     expectNoHarm(world);
   });
 
-  it('return also when they left it the night before, and it was not empty in time', async () => {
+  it('return even if they left it the night before, and it was not empty in time', async () => {
     const world = createPolicyWorld();
     const home = guestsOn(world, 'pve1');
     const windows = [{ schedule: '0 */12 * * *', duration: '3h' }];
@@ -62,7 +62,7 @@ describe('guests that left a node for its reboot', () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
   });
 
-  it('stay where they are when there is no room on it any more', async () => {
+  it('stay where they are when there is no capacity on it any more', async () => {
     const world = createPolicyWorld(4, 2);
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
     expect(await world.run(2 * HOUR, () => rebooted(world).length === 1)).to.equal(true);

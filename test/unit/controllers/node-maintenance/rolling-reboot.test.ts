@@ -23,7 +23,7 @@ function eventsOf(world: PolicyWorld, node: string): readonly string[] {
 }
 
 describe('a maintenance that reboots nodes', () => {
-  it('empties one after the other, reboots each once, and tells of each step', async () => {
+  it('drains one after the other, reboots each once, and reports each step', async () => {
     const world = createPolicyWorld();
     world.maintain({ onlyIf: 'Always' });
     expect(await world.run(3 * HOUR, () => isComplete(world))).to.equal(true);
@@ -43,7 +43,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.lengthOf(6);
   });
 
-  it('reboots only where a newer kernel is installed, whenever that happens', async () => {
+  it('reboots only if a newer kernel is installed, whenever that happens', async () => {
     const world = createPolicyWorld();
     const { kernels } = world.proxmox.power;
     kernels.set('pve4', KERNELS);
@@ -85,7 +85,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(maintainedNode(world, 'pve4')).to.not.have.property('message');
   });
 
-  it('reboots each node once in each window, but none that somebody has just rebooted', async () => {
+  it('reboots each node once in each window, but none that a user has just rebooted', async () => {
     const world = createPolicyWorld(4, 0);
     const windows = [{ schedule: '0 1,2 * * *', duration: '3h' }];
     world.maintain({ nodes: ['pve3', 'pve4'], onlyIf: 'EachWindow', windows });
@@ -101,7 +101,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.lengthOf(4);
   });
 
-  it('reboots what has been up for longer than people want', async () => {
+  it('reboots nodes that exceed the maximum uptime', async () => {
     const world = createPolicyWorld(4, 0);
     world.proxmox.power.rebootByHand('pve1');
     await world.run(HOUR);
@@ -112,7 +112,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.lengthOf(3);
   });
 
-  it('does not reboot a node that somebody else has rebooted since it looked', async () => {
+  it('does not reboot a node that a user has rebooted since the last check', async () => {
     const world = createPolicyWorld(4, 0);
     world.proxmox.power.kernels.set('pve4', KERNELS);
     world.maintain({ suspend: true });
@@ -169,7 +169,7 @@ describe('a maintenance that reboots nodes', () => {
     expectNoHarm(world);
   });
 
-  it('begins with no node that could not be rebooted before the window closes', async () => {
+  it('starts with no node that could not be rebooted before the window closes', async () => {
     const world = createPolicyWorld(4, 2);
     const windows = [{ schedule: '0 1 1 * *', duration: '150m' }];
     const spec = { nodes: ['pve1'], onlyIf: 'Always', windows, timeouts: { drain: '2h', reboot: '20m' } };
@@ -192,7 +192,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.members(spec.nodes);
   });
 
-  it('empties a node only once when its first request for a reboot is lost', async () => {
+  it('drains a node only once when its first request for a reboot is lost', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.kernels.set('pve3', KERNELS);
     world.proxmox.power.faults.set('pve3', 'LostBefore');
@@ -201,7 +201,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(eventsOf(world, 'pve3').filter((reason) => reason === 'NodeDraining')).to.have.lengthOf(1);
   });
 
-  it('does not take a node for late because the clock of the operator was set forward', async () => {
+  it("does not time a node out because the operator's clock was set forward", async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting');
@@ -226,7 +226,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.deep.equal(['pve1']);
   });
 
-  it('passes over a node that Ceph cannot spare', async () => {
+  it('skips a node that Ceph cannot spare', async () => {
     const world = createPolicyWorld(4, 2);
     const readStake = world.proxmox.readStake.bind(world.proxmox);
     Object.assign(world.proxmox, {
@@ -241,7 +241,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.members(['pve2', 'pve3', 'pve4']);
   });
 
-  it('begins only with a node that will probably be done in time, judged by the earlier ones', async () => {
+  it('starts a node only if the earlier ones suggest that it will finish in time', async () => {
     const world = createPolicyWorld(4, 2);
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.course(vmid, { milliseconds: 4 * MINUTE });
     const windows = [{ schedule: '0 1 * * *', duration: '40m' }];
@@ -257,7 +257,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.lengthOf(4);
   });
 
-  it('warns of windows that are more than people mean', async () => {
+  it('warns of windows that open more often than intended', async () => {
     const world = createPolicyWorld();
     world.maintain({ windows: [{ schedule: '0 2 1-7 * 0', duration: '4h' }], onlyIf: 'Always' });
     await world.run(MINUTE);
@@ -286,7 +286,7 @@ describe('a maintenance that reboots nodes', () => {
     });
   }
 
-  it('counts the lost requests for each reboot anew', async () => {
+  it('counts the lost requests for each reboot separately', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     power.kernels.set('pve3', KERNELS);

@@ -14,7 +14,7 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
 describe('a node that cannot be read for a moment', () => {
-  it('is neither emptied nor rebooted because nobody knows its kernel', async () => {
+  it('is neither drained nor rebooted while its kernel is unknown', async () => {
     const world = createPolicyWorld();
     world.maintain();
     await world.run(HOUR, () => isComplete(world));
@@ -67,7 +67,7 @@ describe('a node that cannot be read for a moment', () => {
     expect(maintenanceCondition(world, 'Stalled')).to.equal('True NodeUnavailable');
   });
 
-  it('leaves the cluster to policies when it dies while it is emptied', async () => {
+  it('leaves the cluster to policies when it dies while it is drained', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always', timeouts: { drain: '24h' } });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');

@@ -63,7 +63,7 @@ function claim(uid: string, traits: Partial<Claim> = {}): Claim {
   return { uid, isOlder: false, isMigrating: false, mayBegin: true, ...traits };
 }
 
-describe('the one that may act on a cluster', () => {
+describe('the holder of a cluster', () => {
   /** What the first of them hears. */
   function holderOf([own, ...others]: readonly Claim[]): string | undefined {
     return own && (createClusterHolds().take(PROVEN.identity, peer(own), others.map(peer), 0) ?? own.uid);
@@ -135,7 +135,7 @@ describe('the policies on a physical cluster', () => {
     expect(seesPeer(PROVEN, other, CLAIMED)).to.equal(true);
   });
 
-  it('of several namespaces count only where both clusters have proven it', () => {
+  it('of several namespaces count only if both clusters have proven it', () => {
     for (const [own, other, expected] of [
       [PROVEN, PROVEN, true],
       [PROVEN, CLAIMED, false],
@@ -147,7 +147,7 @@ describe('the policies on a physical cluster', () => {
     }
   });
 
-  it('do not end what another one has just begun there by a claim', () => {
+  it("cannot end another policy's new run by an unproven claim", () => {
     const holds = createClusterHolds();
     const { identity } = PROVEN;
     const youngPolicy = policyIn('young');

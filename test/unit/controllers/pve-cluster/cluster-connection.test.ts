@@ -91,7 +91,7 @@ describe('the connection that a PveCluster asks for', () => {
     };
   }
 
-  it('that is not verified is Ready, with a warning where people look, given once', async () => {
+  it('that is not verified is Ready, with a warning where users look, given once', async () => {
     const { condition, events, logger, reconcile, close } = world({ insecureSkipVerify: true });
     await reconcile();
     await reconcile();
@@ -107,7 +107,7 @@ describe('the connection that a PveCluster asks for', () => {
     expect(logger.lines.filter(({ level }) => level === 'warn')).to.have.lengthOf(1);
   });
 
-  it('that is not verified is warned of also where the credentials do not suffice', async () => {
+  it('that is not verified is warned of even if the credentials do not suffice', async () => {
     handler = (_request, response) => {
       response.writeHead(401, 'invalid token value!', { Server: HEADERS.Server });
       response.end();
@@ -151,7 +151,7 @@ describe('the connection that a PveCluster asks for', () => {
     expect(events.map(({ type }) => type)).to.deep.equal(['Normal']);
   });
 
-  it('with a certificate that is not pinned waits for a person, and tells which it found', async () => {
+  it('with a certificate that is not pinned waits for a user, and reports which it found', async () => {
     const { condition, reconcile, close } = world({ fingerprints: [OTHER], insecureSkipVerify: false });
     await reconcile();
     await close();

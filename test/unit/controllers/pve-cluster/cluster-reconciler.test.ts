@@ -87,7 +87,7 @@ function setUp() {
 }
 
 describe('reconcileCluster', () => {
-  it('says so when the time for the probe is up', async () => {
+  it('reports a probe timeout', async () => {
     const world = setUp();
     const message = 'It took too long: look at the endpoints.';
     const late = new AbortController();
@@ -116,7 +116,7 @@ describe('reconcileCluster', () => {
     expect([world.directory.get(KEY), closed]).to.deep.equal([undefined, [KEY]]);
   });
 
-  it('shows what the cluster is, tells the policies, and comes again', async () => {
+  it('describes the cluster, notifies the policies, and requeues', async () => {
     const world = setUp();
     const result = await world.reconcile();
     expect(result).to.deep.include({ kind: 'RequeueAfter', milliseconds: 60_000 });
@@ -135,7 +135,7 @@ describe('reconcileCluster', () => {
     expect(world.events.map(({ reason }) => reason)).to.deep.equal(['Ready']);
   });
 
-  it('writes and tells nothing when nothing but the time has changed', async () => {
+  it('writes and reports nothing when nothing but the time has changed', async () => {
     const world = setUp();
     await world.reconcile();
     const before = world.writes();
@@ -149,7 +149,7 @@ describe('reconcileCluster', () => {
     expect(world.opened).to.have.lengthOf(1);
   });
 
-  it('is seen as in progress before the first probe has ended, should that never come', async () => {
+  it('shows as in progress until the first probe ends', async () => {
     const world = setUp();
     world.proxmox.onCall = () => {
       expect(world.condition('Ready')).to.equal('Unknown Progressing');
@@ -197,7 +197,7 @@ describe('reconcileCluster', () => {
     });
   }
 
-  it('says what privileges are missing, and when there is no quorum', async () => {
+  it('explains what privileges are missing, and when there is no quorum', async () => {
     const world = setUp();
     world.proxmox.missingPrivileges = ['VM.Migrate on /vms'];
     world.proxmox.quorate = false;
@@ -216,7 +216,7 @@ describe('reconcileCluster', () => {
     expect(world.condition('Ready')).to.equal('True Succeeded');
   });
 
-  it('says that a Secret is missing, and takes it up when it is there', async () => {
+  it('reports that a Secret is missing, and takes it up when it is there', async () => {
     const world = setUp();
     world.client.remove('Secret', 'default/lab-pve');
     await world.reconcile();
@@ -228,7 +228,7 @@ describe('reconcileCluster', () => {
     expect(world.condition('Ready')).to.equal('True Succeeded');
   });
 
-  it('connects anew when the Secret changes, and not otherwise', async () => {
+  it('reconnects when the Secret changes, and not otherwise', async () => {
     const world = setUp();
     await world.reconcile();
     world.client.put(credentialsSecret('lab-pve', { ...TOKEN, tokenSecret: 'new' }));
@@ -247,7 +247,7 @@ describe('reconcileCluster', () => {
     expect(world.condition('Ready')).to.equal('True Succeeded');
   });
 
-  it('keeps what it knew of a cluster that does not answer now, but shows no active endpoint', async () => {
+  it('keeps what it knew of a cluster that does not respond now, but shows no active endpoint', async () => {
     const world = setUp();
     await world.reconcile();
     expect(world.stored().status?.activeEndpoint).to.equal('https://pve1.example:8006');
@@ -260,7 +260,7 @@ describe('reconcileCluster', () => {
     expect(world.stored().status).not.to.have.property('activeEndpoint');
   });
 
-  it('tries refused credentials at once when a person asks for it', async () => {
+  it('tries rejected credentials immediately when a user asks for it', async () => {
     const world = setUp();
     await world.reconcile();
     const { metadata, ...cluster } = world.stored();
@@ -286,7 +286,7 @@ describe('reconcileCluster', () => {
     expect(world.stored().status?.observedGeneration).to.equal(1);
   });
 
-  it('does not take an API server that is away for a missing Secret', async () => {
+  it('does not mistake an API server outage for a missing Secret', async () => {
     const world = setUp();
     await world.reconcile();
     const before = world.writes();
@@ -300,7 +300,7 @@ describe('reconcileCluster', () => {
     expect(world.told).to.have.lengthOf(1);
   });
 
-  it('forgets a cluster that is gone or going', async () => {
+  it('forgets a deleted or terminating cluster', async () => {
     const world = setUp();
     await world.reconcile();
     const known = world.stored();
@@ -316,7 +316,7 @@ describe('reconcileCluster', () => {
     expect(world.told).to.have.lengthOf(2);
   });
 
-  it('uses the older of two that are the same cluster, until that one is going', async () => {
+  it('uses the older of two duplicates until that one is terminating', async () => {
     const world = setUp();
     const older = storedCluster({});
     const metadata = {
@@ -373,7 +373,7 @@ describe('reconcileCluster', () => {
       expect(world.condition('Ready')).to.equal('True Succeeded');
     });
 
-    it('is none when the older one only claims to be that cluster', async () => {
+    it('is not a duplicate if the older one only claims to be that cluster', async () => {
       const world = await beside(({ proxmox }) => {
         proxmox.identityProven = false;
       });
@@ -381,7 +381,7 @@ describe('reconcileCluster', () => {
       expect(world.condition('Ready')).to.equal('True Succeeded');
     });
 
-    it('is none when the older one has a login there that does not suffice', async () => {
+    it("is not a duplicate if the older one's login is insufficient", async () => {
       const world = await beside(({ proxmox }) => {
         proxmox.missingPrivileges = ['VM.Migrate on /vms'];
       });

@@ -32,7 +32,7 @@ function world() {
 }
 
 describe('the connections of PveClusters', () => {
-  it('are kept as long as what they were made of is the same', async () => {
+  it('are reused while their settings are unchanged', async () => {
     const { connections, closed } = world();
     const first = await connections.open('lab/lab', connection('a'));
 
@@ -41,7 +41,7 @@ describe('the connections of PveClusters', () => {
     expect(closed).to.deep.equal([]);
   });
 
-  it('are closed one probe after they were replaced, so that whoever uses one comes to an end', async () => {
+  it('are closed one probe after their replacement, so that callers can finish', async () => {
     const { connections, closed } = world();
     const first = await connections.open('lab/lab', connection('a'));
     const second = await connections.open('lab/lab', connection('b'));

@@ -29,7 +29,7 @@ describe('the connection of a PveCluster', () => {
     expect((await read(LOGIN)).credentials).to.deep.equal({ kind: 'Password', ...LOGIN });
   });
 
-  it('takes line breaks at the end for those of files, and leaves blanks in a password', async () => {
+  it('trims trailing line breaks, and keeps spaces in a password', async () => {
     expect(
       (await read({ tokenId: `${TOKEN.tokenId}\n`, tokenSecret: ` ${TOKEN.tokenSecret}\n` })).credentials,
     )
@@ -44,7 +44,7 @@ describe('the connection of a PveCluster', () => {
     });
   });
 
-  it('takes quotes for those of an env file, but not in a password', async () => {
+  it('strips env file quotes, except in a password', async () => {
     const quoted = { tokenId: `'${TOKEN.tokenId}'`, tokenSecret: `"${TOKEN.tokenSecret}"` };
     expect((await read(quoted)).credentials).to.deep.equal((await read(TOKEN)).credentials);
     expect((await read({ ...LOGIN, password: '"x"' })).credentials).to.have.property('password', '"x"');
@@ -62,7 +62,7 @@ describe('the connection of a PveCluster', () => {
     ['a token and half a login', { ...TOKEN, username: 'x@pve' }, ['either', 'remove the other']],
   ];
   for (const [what, secret, words] of refused) {
-    it(`is refused where the Secret holds ${what}, without showing any of it`, async () => {
+    it(`is rejected if the Secret holds ${what}, without showing any of it`, async () => {
       const error = await operatorError(read(secret));
 
       expect(error.code).to.equal('CredentialsInvalid');
@@ -113,7 +113,7 @@ describe('the connection of a PveCluster', () => {
       ['ca.crt', PEM],
       ['fingerprints', FINGERPRINT],
     ] as const) {
-      it(`is refused with insecureSkipVerify, where it has the key ${key}`, async () => {
+      it(`is rejected with insecureSkipVerify, if it has the key ${key}`, async () => {
         const error = await operatorError(
           read({ ...TOKEN, [key]: value }, { tls: { insecureSkipVerify: true } }),
         );
@@ -121,12 +121,12 @@ describe('the connection of a PveCluster', () => {
         expect(error.message).to.contain(`\`${key}\``).and.to.contain('remove spec.tls.insecureSkipVerify');
       });
 
-      it(`is refused where the key ${key} is empty`, async () => {
+      it(`is rejected if the key ${key} is empty`, async () => {
         expect((await operatorError(read({ ...TOKEN, [key]: '\n' }))).code).to.equal('CredentialsInvalid');
       });
     }
 
-    it('trusts what the Secret says, and not what the PveCluster would rather have', async () => {
+    it("prefers the Secret's trust settings to the PveCluster's", async () => {
       const spec = {
         tls: {
           caRef: { kind: 'ConfigMap', name: 'evil', key: 'ca.crt' },
@@ -142,7 +142,7 @@ describe('the connection of a PveCluster', () => {
       );
     });
 
-    it('trusts what the PveCluster says where it names only endpoints, and warns of that', async () => {
+    it('trusts what the PveCluster says if it names only endpoints, and warns of that', async () => {
       const secret = { ...TOKEN, endpoints: 'https://pve1.example:8006' };
       const client = createFakeApiClient();
       client.put(credentialsSecret('lab-pve', secret));
@@ -164,7 +164,7 @@ describe('the connection of a PveCluster', () => {
       }
     });
 
-    it('may be held to more by the PveCluster', async () => {
+    it('may be restricted further by the PveCluster', async () => {
       const connection = await read(
         { ...TOKEN, 'ca.crt': PEM },
         { tls: { fingerprints: [OTHER], insecureSkipVerify: false } },
@@ -172,7 +172,7 @@ describe('the connection of a PveCluster', () => {
       expect(connection).to.deep.include({ caCertificates: PEM, fingerprints: [OTHER] });
     });
 
-    it('takes nothing but fingerprints for some', async () => {
+    it('rejects invalid fingerprints', async () => {
       const error = await operatorError(read({ ...TOKEN, fingerprints: `${FINGERPRINT}\nAB:CD` }));
       expect(error.message).to.contain('`pvenode cert info`');
     });

@@ -66,12 +66,12 @@ describe('a kubeconfig', () => {
     expect(await shown({ env })).to.deep.equal({ authorization: 'Bearer token-of-lab' });
   });
 
-  it('is only the named file where one is named', () => {
+  it('is only the named file if one is named', () => {
     const env = { KUBECONFIG: lab };
     expect(loadKubeConfig({ env, kubeconfig: other }).server).to.equal('https://other.example:6443');
   });
 
-  it('shows no credentials to a server without TLS, unless it says that this is wanted', async () => {
+  it('sends no credentials to a server without TLS, unless configured to', async () => {
     const open = { server: 'http://127.0.0.1:8001' };
     const plain = save('plain', kubeconfig('lab', open));
     const wanted = save('wanted', kubeconfig('lab', { ...open, 'insecure-skip-tls-verify': true }));
@@ -147,7 +147,7 @@ describe('a kubeconfig', () => {
     ],
   ];
   for (const [what, source, message] of refused) {
-    it(`says what is wrong with ${what}`, () => {
+    it(`explains what is wrong with ${what}`, () => {
       expect(refusal(source())).to.match(message);
     });
   }

@@ -73,7 +73,7 @@ describe('a guest on the target of its migration', () => {
     });
   }
 
-  it('is told with why it did not start', async () => {
+  it('is reported with the reason why it did not start', async () => {
     const arrival = await arrivalOf('lxc', { status: 'stopped' }, FAILED);
     expect(arrival).to.have.property('message').that.contains("bridge 'vmbr9' does not exist");
   });

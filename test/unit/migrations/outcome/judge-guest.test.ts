@@ -62,7 +62,7 @@ function outcomeOf(traits: Partial<Observation>): string {
   return settlement.kind === 'Ended' ? settlement.outcome : settlement.kind;
 }
 
-describe('a request without an answer', () => {
+describe('a request without a response', () => {
   const ours = task(USER);
   const foreign = task('root@pam');
   const ended = task(USER, { running: false });
@@ -100,7 +100,7 @@ describe('a request without an answer', () => {
     ],
   ];
   for (const [name, traits, expected] of cases) {
-    it(`takes ${name} for ${expected}`, () => {
+    it(`classifies ${name} as ${expected}`, () => {
       expect(outcomeOf(traits)).to.equal(expected);
     });
   }
@@ -173,7 +173,7 @@ describe('the end of a task', () => {
     });
   });
 
-  it('says where the guest is and in what state', () => {
+  it('reports where the guest is and in what state', () => {
     expect(judgeTask('migration problems', { source: present('migrate'), errorText: 'no space' })).to.include(
       {
         message: 'migration problems: no space. The guest is on its source (running, locked (migrate)).',
@@ -183,7 +183,7 @@ describe('the end of a task', () => {
 });
 
 describe('the end of a request to HA', () => {
-  it('is a refusal only where HA itself said no', () => {
+  it('is a refusal only if HA itself said no', () => {
     const refused = "command 'ha-manager migrate vm:100 pve2' failed: exit code 255";
     expect(refusalOfHa({ exitStatus: refused, errorText: undefined })).to.include({
       kind: 'Ended',

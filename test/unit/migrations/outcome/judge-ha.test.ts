@@ -62,7 +62,7 @@ function settle(
   return settlement.kind === 'Ended' ? settlement.outcome : settlement.kind;
 }
 
-describe('judgeGuest, of a guest that HA moves,', () => {
+describe('the evaluation of a guest that HA moves', () => {
   const arrived = { onTarget: present('started'), arrivedTime: QUEUED + 40_000 };
   const left = { onSource: present('started') };
   const ended = { ...left, newerTasks: [task(false)], exitStatus: 'migration problems' };
@@ -132,7 +132,7 @@ describe('judgeGuest, of a guest that HA moves,', () => {
     ['on neither for three minutes', 180, {}, 'Unknown'],
   ];
   for (const [where, seconds, observation, expected] of cases) {
-    it(`takes a guest ${where} for ${expected}`, () => {
+    it(`classifies a guest ${where} as ${expected}`, () => {
       expect(settle(seconds, observation)).to.equal(expected);
     });
   }

@@ -171,16 +171,16 @@ function judged(seconds: number, states: readonly State[], apartSince: number | 
   return judgeMigration(NODES, groupOf(seconds, states), sinceApartMs);
 }
 
-describe('judgeMigration', () => {
+describe('the evaluation of a migration', () => {
   for (const [what, seconds, states, apartSince, expected, message] of CASES) {
-    it(`takes guests of which ${what} for ${expected}`, () => {
+    it(`classifies guests of which ${what} as ${expected}`, () => {
       const settlement = judged(seconds, states, apartSince);
       expect(settlement.kind === 'Ended' ? settlement.outcome : settlement.kind).to.equal(expected);
       if (settlement.kind === 'Ended') expect(settlement.message).to.contain(message);
     });
   }
 
-  it('names a guest that is down on the target, though it runs to HA', () => {
+  it('names a guest that is down on the target, although HA considers it running', () => {
     const [first, second] = groupOf(65, [arrived, arrived]);
     if (!first || !second) throw new Error('no guests');
     const paused: GuestFindings = { ...second, arrival: { kind: 'Down', message: 'Down on pve2.' } };
@@ -192,14 +192,14 @@ describe('judgeMigration', () => {
     });
   });
 
-  it('sees who is apart only once nobody moves any more', () => {
+  it('detects separated guests only once none is moving', () => {
     expect(judged(300, [arrived, left], undefined)).to.have.property('isApart', true);
     for (const other of [moving, arrived])
       expect(judged(300, [arrived, other], undefined)).to.not.have.property('isApart');
     expect(judged(59, [left, left], undefined)).to.not.have.property('isApart');
   });
 
-  it('ends only when nobody moves, and well only when all are on the target; and always ends then', () => {
+  it('ends exactly when no guest is moving, and succeeds only if all are on the target', () => {
     fc.assert(
       fc.property(fc.array(state, { minLength: 2, maxLength: 17 }), (states) => {
         const settlement = judged(1_000, states, 0);

@@ -48,7 +48,7 @@ async function evaluated(
 }
 
 describe('an evaluation', () => {
-  it('looks at the guests it wants to move, and at no others', async () => {
+  it('examines only the guests that it wants to move', async () => {
     const { moves, looked } = await evaluated({});
     expect(moves).to.deep.equal(['101 pve2']);
     expect(looked).to.deep.equal([101]);
@@ -74,7 +74,7 @@ describe('an evaluation', () => {
     expect(looked).to.deep.equal([101]);
   });
 
-  it('plans again only if the look has shown something that matters to the plan', async () => {
+  it('plans again only if an examination affects the plan', async () => {
     const elsewhere = examined({ refusals: [{ node: 'pve3', reasons: ['its storage is missing'] }] });
     expect(await evaluated({ 101: elsewhere })).to.include({ plans: 1 });
     const copied = examined({ volumes: [volume({ local: true })] });
@@ -83,7 +83,7 @@ describe('an evaluation', () => {
     expect(await evaluated({ 101: huge })).to.include({ plans: 2 });
   });
 
-  it('looks at VMs that may hide hugepages, because plans must count these', async () => {
+  it('examines VMs that may hide hugepages, because plans must count these', async () => {
     const idle = { memoryBytes: gib(0.5), memoryHostBytes: gib(0.5), memoryMaxBytes: gib(96) };
     const needs = { ...NO_HARDWARE_NEEDS, hugepages: 'Any' as const };
     const hidden = cluster({ ...model, guests: [...model.guests, guest(200, 'pve2', idle)] });
@@ -107,7 +107,7 @@ describe('an evaluation', () => {
     );
   });
 
-  it('looks at 100 guests at most, says so of the others, and gets further each time', async () => {
+  it('examines 100 guests at most, says so of the others, and gets further each time', async () => {
     const crowd = cluster({
       nodes: [node('pve1', { load: 13 }), node('pve2'), node('pve3')],
       guests: Array.from({ length: 250 }, (_, index) => guest(100 + index, 'pve1', { memoryBytes: gib(1) })),

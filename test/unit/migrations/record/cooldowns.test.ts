@@ -35,7 +35,7 @@ describe('cooldowns', () => {
     expect(restEnds(status.cooldowns ?? [], NOW).get(101)).to.equal(undefined);
   });
 
-  it('are none where the policy wants none, or nothing happened', () => {
+  it('are none if the policy wants none, or nothing happened', () => {
     expect(rests(['Succeeded'], 0).cooldowns).to.deep.equal([]);
     expect(rests(['NotStarted']).cooldowns).to.deep.equal([]);
   });
@@ -49,7 +49,7 @@ describe('cooldowns', () => {
     expect(restMinutes(rests(['Refused']))).to.equal(60);
   });
 
-  it('forget the failures of a guest once it was migrated, or a day after its rest', () => {
+  it("forget a guest's failures once it has migrated, or a day after its cooldown", () => {
     const failed = rests(['Failed', 'Failed'], 0);
 
     expect(restMinutes(withCooldown(failed, GUEST, 'Succeeded', HOUR, NOW))).to.equal(60);
@@ -57,7 +57,7 @@ describe('cooldowns', () => {
     expect(liveCooldowns(failed, NOW + 20 * MINUTE + 24 * HOUR)).to.deep.equal([]);
   });
 
-  it('keep one entry for a guest, and none that says nothing any more', () => {
+  it('keep one entry per guest, and drop obsolete ones', () => {
     const other = withCooldown(rests(['Succeeded']), { ...GUEST, vmid: 200 }, 'Succeeded', HOUR, NOW);
     const later = withCooldown(other, GUEST, 'Succeeded', HOUR, NOW + HOUR);
 
@@ -78,7 +78,7 @@ describe('cooldowns', () => {
     expect(withCooldown(failed, GUEST, 'Failed', HOUR, NOW).cooldowns?.[0]?.failures).to.equal(1_000);
   });
 
-  it('last no longer than one that begins now, once the policy is evaluated', () => {
+  it('last no longer than one that starts now, once the policy is evaluated', () => {
     const status = {
       cooldowns: [
         { ...GUEST, until: '2027-07-01T00:00:00Z', failures: 0 },

@@ -26,15 +26,15 @@ function pauseMinutes(...outcomes: Outcome[]): number | undefined {
   return pause && (pause.until - NOW) / 60_000;
 }
 
-describe('the pause of a policy whose migrations fail', () => {
-  it('begins at the third failure in a row and doubles with each further one, up to six hours', () => {
+describe('the backoff of a policy whose migrations fail', () => {
+  it('starts at the third failure in a row and doubles with each further one, up to six hours', () => {
     expect(pauseMinutes('Failed', 'Failed')).to.equal(undefined);
     expect(pauseMinutes('Failed', 'Refused', 'Unknown')).to.equal(10);
     expect(pauseMinutes('Failed', 'Failed', 'Failed', 'Failed')).to.equal(20);
     expect(pauseMinutes(...Array<Outcome>(20).fill('Failed'))).to.equal(360);
   });
 
-  it('does not begin while all failures are of one target, which is avoided then', () => {
+  it('does not start while all failures are of one target, which is avoided then', () => {
     const failed = history('Failed', 'Failed', 'Failed', 'Failed').history;
     const ofOneTarget = { history: failed.map((entry) => ({ ...entry, target: 'pve2' })) };
     expect(failingPause(ofOneTarget, NOW)).to.equal(undefined);

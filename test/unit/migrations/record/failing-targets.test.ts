@@ -39,14 +39,14 @@ function isAvoidedWith(vmid: number, status: string, uptimeMinutes: number): boo
 }
 
 describe('a target of migrations that fail', () => {
-  it('rests from the second failure in a row, twice as long each time, up to six hours', () => {
+  it('is avoided from the second consecutive failure, twice as long each time, up to six hours', () => {
     expect(restMinutes(statusAfter('Failed'))).to.equal(0);
     expect(restMinutes(statusAfter('Failed', 'Refused'))).to.equal(10);
     expect(restMinutes(statusAfter('Failed', 'Unknown', 'Failed'))).to.equal(20);
     expect(restMinutes(statusAfter(...Array<Outcome>(12).fill('Failed')))).to.equal(360);
   });
 
-  it('is forgiven after a success, and what says nothing about it changes nothing', () => {
+  it('is reset by a success, and unaffected by unrelated outcomes', () => {
     expect(statusAfter('Failed', 'Failed', 'Succeeded').failingTargets).to.deep.equal([]);
     expect(statusAfter('Failed', 'Superseded', 'NotStarted').failingTargets).to.have.lengthOf(1);
     expect(statusAfter('Succeeded')).to.deep.equal({});

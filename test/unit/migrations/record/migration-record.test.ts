@@ -99,7 +99,7 @@ describe('the record of migrations', () => {
       expect(statusProblems('BalancePolicy', status)).to.deep.equal([]);
   });
 
-  it('takes each step twice without harm, and leaves a status without the entry alone', () => {
+  it('applies each step idempotently, and leaves a status without the entry alone', () => {
     const running = withTask(intent('a'), 'a', TASK);
     expect(withTask(running, 'a', TASK)).to.deep.equal(running);
     const ended = withEnd(running, 'a', DONE, 50);
@@ -147,7 +147,7 @@ describe('the record of migrations', () => {
     expect(status.totals?.succeeded).to.equal(8);
   });
 
-  it('adopts a task without its companions where there is no room for them', () => {
+  it('adopts a task without its companions if there is no room for them', () => {
     const companions = Array.from({ length: 16 }, (_, index) => companion(200 + index, 'db'));
     let status: BalancePolicyStatus = {};
     for (let index = 0; index < 5; index += 1) {

@@ -45,7 +45,7 @@ function running(vmid: number, traits: Partial<RunningMigration> = {}): RunningM
   };
 }
 
-describe('hasRoomFor', () => {
+describe('the concurrency check', () => {
   const next = { source: 'pve1', target: 'pve2' };
   const cases: readonly (readonly [string, readonly MigratingGuest[], number, number, boolean])[] = [
     ['nothing under way', [], 1, 1, true],
@@ -66,7 +66,7 @@ describe('hasRoomFor', () => {
   }
 });
 
-describe('hasRoomFor guests that move together', () => {
+describe('the concurrency check for guests that move together', () => {
   const pair = { source: 'pve1', target: 'pve2', companions: [{}] };
   const other = { source: 'pve3', target: 'pve4' };
   const cases: readonly (readonly [string, readonly MigratingGuest[], number, number, boolean])[] = [
@@ -87,7 +87,7 @@ describe('hasRoomFor guests that move together', () => {
 });
 
 describe('migratingGuests', () => {
-  it('count each guest that moves along, and its task as none more', () => {
+  it('count each companion once, and not its task as well', () => {
     const group = entry(100, { companions: [companion(101), companion(102)] });
     const root = { user: 'root@pam' };
     const tasks = [running(100, root), running(101, root), running(103, root)];
@@ -108,7 +108,7 @@ describe('migratingGuests', () => {
   });
 });
 
-describe('unaccounted', () => {
+describe('untracked migrations', () => {
   const none = new Set<string>();
 
   it('are not the tasks of guests that move along, though they are of our user', () => {
@@ -123,7 +123,7 @@ describe('unaccounted', () => {
     expect(unaccounted([], [running(100, { user: 'root@pam' })], USER, none)).to.deep.equal([]);
   });
 
-  it('are not what an entry without a task may be, nor what is known to have ended', () => {
+  it('exclude tasks that may belong to an entry without a UPID, and finished ones', () => {
     expect(unaccounted([entry(100, { state: 'Pending' })], [running(100)], USER, none)).to.deep.equal([]);
     expect(unaccounted([], [running(100)], USER, new Set(['UPID:100']))).to.deep.equal([]);
   });

@@ -93,7 +93,7 @@ describe('the turn of a migration', () => {
   }
 });
 
-describe('what stands against a migration', () => {
+describe('an obstacle to a migration', () => {
   const cases: readonly (readonly [string, Partial<RunState>, boolean])[] = [
     ['when nothing else happens', {}, false],
     ['behind one that has nothing to do with it', { before: [move('201 pve3 pve4')] }, false],

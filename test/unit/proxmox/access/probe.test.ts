@@ -32,7 +32,7 @@ function run(change: Record<string, unknown> = {}) {
 }
 
 describe('probe', () => {
-  it('says who and how the cluster is', async () => {
+  it("reports the cluster's identity and health", async () => {
     const { loads, ...found } = await run();
     expect([...loads.nodes.keys()]).to.deep.equal(['pve1', 'pve2', 'pve3']);
     expect(found).to.deep.equal({
@@ -91,13 +91,13 @@ describe('probe', () => {
     expect(other.identity).not.to.equal(first.identity);
   });
 
-  it('does not take a cluster it cannot reach for another one', async () => {
+  it('does not mistake an unreachable cluster for another one', async () => {
     const error = await operatorError(run({ [CERTIFICATES]: fixtureError('595_node_unreachable_refused') }));
 
     expect(error.code).to.equal('NodeUnreachable');
   });
 
-  it('names all missing privileges when they do not suffice to look', async () => {
+  it('names all missing privileges even if the token cannot read', async () => {
     const error = await operatorError(
       run({
         '/access/permissions': fixtureData('9.1/GET_access_permissions_none'),

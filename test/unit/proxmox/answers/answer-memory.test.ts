@@ -17,7 +17,7 @@ function take(account: AnswerAccount, bytes: number): string {
   }
 }
 
-describe('the memory for answers', () => {
+describe('the memory for responses', () => {
   it('gives one tenant no more than is left for the others, however many clusters it has', () => {
     const memory = createAnswerMemory(1_000);
     const hostile = Array.from({ length: 10 }, () => memory.open('hostile', 400));
@@ -29,7 +29,7 @@ describe('the memory for answers', () => {
     expect(take(memory.open('other', 400), 250)).to.equal('taken');
   });
 
-  it('gets back what a closed account had, and has nothing for those who still read for it', () => {
+  it("reclaims a closed account's memory, and grants none to its remaining readers", () => {
     const memory = createAnswerMemory(1_000);
     const first = memory.open('a', 500);
     expect(take(first, 500)).to.equal('taken');
@@ -40,7 +40,7 @@ describe('the memory for answers', () => {
     expect(take(memory.open('b', 500), 500)).to.equal('taken');
   });
 
-  it('tells what no cluster needs from what has no room just now', () => {
+  it('distinguishes an oversized response from a temporary shortage', () => {
     const memory = createAnswerMemory(1_000);
     expect(take(memory.open('a', 400), 401)).to.equal('UnexpectedAnswer');
     expect(take(memory.open('a', 4_000), 501)).to.equal('UnexpectedAnswer');
@@ -71,7 +71,7 @@ describe('the estimate of what a JSON text takes', () => {
     expect(read(`"${'a'.repeat(1_000)}`, '日"')).to.be.greaterThan(2_000);
   });
 
-  it('is high where the parser would take long, because it has to learn new sequences of keys', () => {
+  it('is high if the parser would take long, because it has to learn new sequences of keys', () => {
     const objects = (keysOf: (object: number) => readonly string[]) =>
       Array.from({ length: 100 }, (_, object) =>
         JSON.stringify(Object.fromEntries(keysOf(object).map((key) => [key, 0]))),

@@ -30,13 +30,13 @@ describe('tasksNewerThan', () => {
     );
   });
 
-  it('tells tasks of one second apart by when their process started', () => {
+  it('distinguishes tasks of one second by when their process started', () => {
     const tasks = [task(1, 30), task(1, 10), task(1, 20)];
     expect(tasksNewerThan(task(1, 10).upid, tasks)).to.deep.equal([task(1, 20), task(1, 30)]);
     expect(newestUpid(tasks)).to.equal(task(1, 30).upid);
   });
 
-  it('goes by the time of day first, for processes count anew after a boot', () => {
+  it('orders by time first, because process start times reset at boot', () => {
     expect(tasksNewerThan(task(1, 900_000).upid, [task(2, 5)])).to.have.lengthOf(1);
   });
 

@@ -11,7 +11,7 @@ import {
 const TEXT = 'UPID:pve1:000956CC:0AD0BE16:6921A596:qmigrate:102:balancer@pve!operator:';
 
 describe('UPID', () => {
-  it('says where, when, what and who', () => {
+  it('reports where, when, what and who', () => {
     expect(parseUpid(TEXT)).to.deep.equal({
       node: 'pve1',
       pid: 0x956cc,
@@ -58,7 +58,7 @@ describe('UPID', () => {
     expect(formatUpid(parseUpid(TEXT) ?? expect.fail())).to.equal(TEXT);
   });
 
-  it('types tell migrations and guest types', () => {
+  it('types identify migrations and guest types', () => {
     expect(['qmigrate', 'vzmigrate', 'hamigrate', 'vzdump', 'qmstart'].map(isMigrateTask)).to.deep.equal([
       true,
       true,

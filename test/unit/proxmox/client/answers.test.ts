@@ -39,7 +39,7 @@ const fixtures = readdirSync(new URL('../../../fixtures/proxmox/errors/', import
 
 const openAccount = () => createAnswerMemory().open('', 1024 ** 2);
 
-describe('Proxmox client: answers', () => {
+describe('Proxmox client: responses', () => {
   let server: LoopbackServer;
   let answer: (response: ServerResponse) => void;
 
@@ -113,7 +113,7 @@ describe('Proxmox client: answers', () => {
     });
   });
 
-  describe('answers that are not of PVE', () => {
+  describe('responses that are not from PVE', () => {
     const html = '<html><head><title>500</title></head><body>Internal Server Error</body></html>';
     const envelope = '{"data":null,"message":"no"}';
     const foreign: readonly (readonly [string, number, Record<string, string>, string])[] = [
@@ -146,7 +146,7 @@ describe('Proxmox client: answers', () => {
       ['a date that is none', { ...HEADERS, Date: 'yesterday' }, '{"data":1}'],
     ];
     for (const [what, headers, body] of unusable) {
-      it(`a 200 with ${what} is an unexpected answer`, async () => {
+      it(`a 200 with ${what} is an unexpected response`, async () => {
         reply(200, 'OK', headers, body);
         const error = await operatorError(client().get('/version'));
 
@@ -184,7 +184,7 @@ describe('Proxmox client: answers', () => {
       }
     });
 
-    it('null data is handed on for the reader to judge', async () => {
+    it('null data is handed on for the reader to evaluate', async () => {
       reply(200, 'OK', HEADERS, '{"data":null}');
 
       expect((await client().get('/version')).data).to.equal(null);
@@ -222,7 +222,7 @@ describe('Proxmox client: answers', () => {
     expect([...asked]).to.deep.equal(['/api2/json/version']);
   });
 
-  it('what took long to fail is not waited for again', async () => {
+  it('a slow failure is not retried', async () => {
     const clock = impatientClock();
     let asked = 0;
     answer = (response) => {
@@ -249,7 +249,7 @@ describe('Proxmox client: answers', () => {
     ['broken gzip', 'gzip', gzipSync('{"data":1}'.repeat(9)).fill(7, 12, 20)],
     ['broken deflate', 'deflate', Buffer.from('x1y2z3')],
   ] as const) {
-    it(`${what} is an unexpected answer: a GET is repeated, a POST is not`, async () => {
+    it(`${what} is an unexpected response: a GET is repeated, a POST is not`, async () => {
       let asked = 0;
       answer = (response) => {
         asked += 1;
@@ -267,7 +267,7 @@ describe('Proxmox client: answers', () => {
     });
   }
 
-  it('what is not HTTP is an unexpected answer', async () => {
+  it('what is not HTTP is an unexpected response', async () => {
     answer = (response) => response.socket?.end('SSH-2.0-OpenSSH_9.2\r\n');
 
     const error = await operatorError(client().get('/version'));
@@ -327,7 +327,7 @@ describe('Proxmox client: answers', () => {
     expect(error.message).to.contain('It is nested too deeply');
   });
 
-  it('tells what an error page is without reading all of it', async () => {
+  it('recognizes an error page without reading all of it', async () => {
     reply(
       502,
       'Bad Gateway',

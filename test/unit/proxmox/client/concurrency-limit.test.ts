@@ -30,12 +30,12 @@ describe('a concurrency limit', () => {
     expect(found).to.deep.equal({ begun: inOrder, most: 1 });
   });
 
-  it('lets others begin while tasks take long, as many as it allows', async () => {
+  it('lets others start while tasks take long, as many as it allows', async () => {
     const found = await run(createConcurrencyLimit(3, 0), (running) => running === 3);
     expect(found).to.deep.equal({ begun: inOrder, most: 3 });
   });
 
-  it('goes on after a task that failed', async () => {
+  it('continues after a task that failed', async () => {
     const limit = createConcurrencyLimit(1, LONG_MS);
     const failing = limit(async () => {
       throw new Error('a fault');

@@ -46,7 +46,7 @@ describe('Proxmox client: connections', () => {
     await Promise.all(servers.splice(0).map((server) => server.close()));
   });
 
-  it('can be stopped at any time after an answer', async () => {
+  it('can be stopped at any time after a response', async () => {
     // In a thread of its own a server can answer before the client knows that its request was sent.
     const worker = new Worker(SERVER, { eval: true });
     const errors: unknown[] = [];
@@ -82,7 +82,7 @@ describe('Proxmox client: connections', () => {
       expect(answer.data).to.equal(1);
     });
 
-    it('refuses a certificate of another CA before anything is sent', async () => {
+    it('rejects a certificate of another CA before anything is sent', async () => {
       const server = await start();
       const other = await start();
       const client = testClient([server.url], { caCertificates: other.caCertificate });
@@ -104,7 +104,7 @@ describe('Proxmox client: connections', () => {
       );
     });
 
-    it('verifies even where the environment says not to', async () => {
+    it('verifies even if the environment says not to', async () => {
       const server = await start();
       const before = process.env.NODE_TLS_REJECT_UNAUTHORIZED;
       process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
@@ -118,7 +118,7 @@ describe('Proxmox client: connections', () => {
       }
     });
 
-    it('refuses a certificate for another name', async () => {
+    it('rejects a certificate for another name', async () => {
       const server = await start({ certificateName: 'pve9.example' });
 
       const error = await operatorError(
@@ -129,7 +129,7 @@ describe('Proxmox client: connections', () => {
       expect(error.message).to.contain('other names');
     });
 
-    it('refuses an expired certificate', async () => {
+    it('rejects an expired certificate', async () => {
       const server = await start({ expired: true });
 
       const error = await operatorError(
@@ -171,7 +171,7 @@ describe('Proxmox client: connections', () => {
       expect(contexts.map((context) => context === first)).to.deep.equal([true, true, true]);
     });
 
-    it('refuses a CA that is none', () => {
+    it('rejects an invalid CA', () => {
       for (const caCertificates of [
         '',
         'not PEM',
@@ -208,7 +208,7 @@ describe('Proxmox client: connections', () => {
     expect(server.requests).to.have.lengthOf(101);
   });
 
-  it('asks again at once, over a new connection, where the server has given up the old ones', async () => {
+  it('asks again immediately, over a new connection, if the server has given up the old ones', async () => {
     const served = new WeakMap<object, number>();
     const server = await start({
       handler(request, response) {
@@ -267,7 +267,7 @@ describe('Proxmox client: connections', () => {
     expect(server.requests).to.have.lengthOf(6);
   });
 
-  it('does not wait for ever', () =>
+  it('does not wait forever', () =>
     withHeldTimers(async (pass) => {
       const server = await start({ handler: () => pass(REQUEST_TIMEOUT_MS) });
       const client = testClient([server.url], { caCertificates: server.caCertificate });
@@ -282,7 +282,7 @@ describe('Proxmox client: connections', () => {
       expect(server.requests).to.have.lengthOf(before + 1);
     }));
 
-  it('a body that stops halfway is no answer', async () => {
+  it('a body that stops halfway is no response', async () => {
     const server = await start({
       handler(_request, response) {
         response.writeHead(200, { ...HEADERS, 'Content-Length': '100' });
@@ -316,7 +316,7 @@ describe('Proxmox client: connections', () => {
       'http://pve1.example:8006',
       'https://root:pw@pve1.example:8006',
     ]) {
-      it(`refuses the endpoint ${endpoint}`, () => {
+      it(`rejects the endpoint ${endpoint}`, () => {
         expect(() => testClient([endpoint]))
           .to.throw()
           .with.property('code', 'InvalidSpec');
@@ -335,7 +335,7 @@ describe('Proxmox client: connections', () => {
       { id: 'balancer@pve!operator', secret: '' },
       { id: 'balancer@pve!operator', secret: 'two\nlines' },
     ]) {
-      it(`refuses the token ${JSON.stringify(token)}`, () => {
+      it(`rejects the token ${JSON.stringify(token)}`, () => {
         expect(() => testClient(['https://pve1.example:8006'], { credentials: { kind: 'Token', ...token } }))
           .to.throw()
           .with.property('code', 'CredentialsInvalid');

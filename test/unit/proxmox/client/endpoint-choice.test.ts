@@ -21,7 +21,7 @@ describe('the choice of an endpoint', () => {
     expect(endpoints.active).to.equal(undefined);
   });
 
-  it('stays with the one that answers, and puts those that fail last', () => {
+  it('stays with the one that responds, and puts those that fail last', () => {
     const { endpoints } = choice();
     endpoints.failed('a', FAULT);
     endpoints.answered('b');
@@ -42,7 +42,7 @@ describe('the choice of an endpoint', () => {
     expect(endpoints.forRead()[0]).to.equal('b');
   });
 
-  it('returns to the preferred one when it answers, whoever answers later', () => {
+  it('returns to the preferred one when it responds, whoever responds later', () => {
     const { endpoints } = choice();
     endpoints.failed('a', FAULT);
     endpoints.answered('b');
@@ -53,7 +53,7 @@ describe('the choice of an endpoint', () => {
     expect(endpoints.forWrite()[0]).to.equal('a');
   });
 
-  it('asks for a dead one ever more rarely, up to every five minutes', async () => {
+  it('retries a dead one with backoff, up to five minutes', async () => {
     const { clock, endpoints } = choice();
     endpoints.failed('a', FAULT);
     endpoints.answered('b');
@@ -69,7 +69,7 @@ describe('the choice of an endpoint', () => {
     expect(tried).to.deep.equal([30, 90, 210, 450, 750, 1_050, 1_350, 1_650]);
   });
 
-  it('tries all of them where none works', () => {
+  it('tries all of them if none works', () => {
     const { endpoints } = choice();
     for (const endpoint of LIST) endpoints.failed(endpoint, FAULT);
 
@@ -77,7 +77,7 @@ describe('the choice of an endpoint', () => {
     expect(endpoints.forWrite()).to.deep.equal(LIST);
   });
 
-  it('tells who waited that the endpoint failed meanwhile, until it answers', () => {
+  it('reports a failed endpoint to waiting callers until it responds', () => {
     const { endpoints } = choice();
     const mark = endpoints.mark();
     endpoints.failed('a', FAULT);

@@ -75,7 +75,7 @@ describe('Proxmox client: several endpoints', () => {
     for (const close of closing.splice(0)) await close();
   });
 
-  it('asks only the first while that answers', async () => {
+  it('asks only the first while that responds', async () => {
     const [first, second] = [await start(), await start()];
     const client = clientOf([first, second]);
 
@@ -87,7 +87,7 @@ describe('Proxmox client: several endpoints', () => {
     expect(client.activeEndpoint).to.equal(first.url);
   });
 
-  it('goes on with the next when the first breaks off, and returns when that is back', async () => {
+  it('continues with the next when the first breaks off, and returns when that is back', async () => {
     let handler = breakOff;
     const first = await start({ handler: (request, response) => handler(request, response) });
     const second = await start();
@@ -143,7 +143,7 @@ describe('Proxmox client: several endpoints', () => {
     expect(second.requests).to.deep.equal([]);
   });
 
-  it('a wrong certificate on the first is passed over', async () => {
+  it('a wrong certificate on the first is skipped', async () => {
     const [first, second] = [await start(), await start()];
     const client = clientOf([first, second], { caCertificates: second.caCertificate });
 
@@ -174,7 +174,7 @@ describe('Proxmox client: several endpoints', () => {
     });
   }
 
-  it('one slow node is no fault of the endpoint, and told as such', () =>
+  it('one slow node is no fault of the endpoint, and reported as such', () =>
     withHeldTimers(async (pass) => {
       const handler = (request: IncomingMessage, response: ServerResponse) => {
         if (request.url?.includes('/nodes/slow/')) pass(REQUEST_TIMEOUT_MS);
@@ -192,7 +192,7 @@ describe('Proxmox client: several endpoints', () => {
       expect(client.activeEndpoint).to.equal(first.url);
     }));
 
-  it('an endpoint that accepts connections and says nothing is passed over, and named', () =>
+  it('an endpoint that accepts connections and says nothing is skipped, and named', () =>
     withHeldTimers(async (pass) => {
       const mute = await startMute(() => pass(CONNECT_TIMEOUT_MS));
       const second = await start();
@@ -229,7 +229,7 @@ describe('Proxmox client: several endpoints', () => {
       expect(lost).to.have.lengthOf(3);
     }));
 
-  it('takes an endpoint that is given twice for one', async () => {
+  it('deduplicates endpoints', async () => {
     const server = await start({ handler: breakOff });
     const client = clientOf([server, server]);
 
@@ -238,7 +238,7 @@ describe('Proxmox client: several endpoints', () => {
     expect(server.requests).to.have.lengthOf(3);
   });
 
-  it('does not go elsewhere because an answer is useless', async () => {
+  it('does not go elsewhere because a response is useless', async () => {
     const handler = (_request: IncomingMessage, response: ServerResponse) => {
       response.writeHead(200, { ...HEADERS, 'Content-Encoding': 'gzip' });
       response.end('this is not gzip');

@@ -44,7 +44,7 @@ describe('Proxmox client: pinned certificates', () => {
       expect(server.connections).to.have.lengthOf(5);
     });
 
-    it(`refuses another certificate before a byte is sent: ${maxTlsVersion}`, async () => {
+    it(`rejects another certificate before a byte is sent: ${maxTlsVersion}`, async () => {
       const { url, caCertificate, received } = await startListener(maxTlsVersion);
 
       for (let count = 0; count < 5; count += 1) {
@@ -133,7 +133,7 @@ describe('Proxmox client: pinned certificates', () => {
   });
 
   describe('insecureSkipVerify', () => {
-    it('takes any certificate, and says so in the log', async () => {
+    it('takes any certificate, and reports it in the log', async () => {
       const server = await start({ expired: true, certificateName: 'pve9.example' });
       const logger = createRecordingLogger();
       const client = testClient([server.url], { insecureSkipVerify: true, logger });

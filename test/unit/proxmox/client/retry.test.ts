@@ -78,7 +78,7 @@ describe('Proxmox client: retries', () => {
     });
   }
 
-  it('keeps a refused token back for growing pauses, and starts anew once it is accepted', async () => {
+  it('backs off with a rejected token, and resets once it is accepted', async () => {
     const clock = impatientClock();
     const client = testClient([FIRST], { clock, random: () => 0.5 });
     let asked = 0;
@@ -157,7 +157,7 @@ describe('Proxmox client: retries', () => {
     });
   }
 
-  it('uses the first endpoint that answers, and stays with it', async () => {
+  it('uses the first endpoint that responds, and stays with it', async () => {
     nock(FIRST).get('/api2/json/version').replyWithError(fault('ECONNREFUSED'));
     nock(SECOND).get('/api2/json/version').twice().reply(200, { data: 1 }, HEADERS);
     const client = testClient([FIRST, SECOND]);
@@ -168,7 +168,7 @@ describe('Proxmox client: retries', () => {
     expect(client.activeEndpoint).to.equal(SECOND);
   });
 
-  it('names every endpoint when none answers', async () => {
+  it('names every endpoint when none responds', async () => {
     nock(FIRST).get('/api2/json/version').thrice().replyWithError(fault('ECONNREFUSED'));
     nock(SECOND).get('/api2/json/version').thrice().replyWithError(fault('ENOTFOUND'));
 
@@ -205,7 +205,7 @@ describe('Proxmox client: retries', () => {
     expect(asked).to.have.lengthOf(2);
   });
 
-  it('tells its observer of every request, what went wrong with it, and when it is over', async () => {
+  it('reports every request, its error and its end to the observer', async () => {
     const seen: string[] = [];
     const observer: ProxmoxClientObserver = {
       opened: (endpoints) => seen.push(`opened ${endpoints}`),

@@ -119,7 +119,7 @@ describe('Proxmox client: login by password', () => {
     return testClient(endpoints, { caCertificates: server.caCertificate, credentials, clock });
   }
 
-  it('logs in once, and shows the ticket, URL-encoded, with every call', async () => {
+  it('logs in once, and sends the URL-encoded ticket with every call', async () => {
     const ours = client();
 
     await ours.get('/version');
@@ -133,7 +133,7 @@ describe('Proxmox client: login by password', () => {
     expect(seen[0]?.headers).not.to.have.property('csrfpreventiontoken');
   });
 
-  it('shows the CSRF token with a POST', async () => {
+  it('sends the CSRF token with a POST', async () => {
     expect((await client().post(MIGRATE, { target: 'pve2' })).kind).to.equal('Done');
   });
 
@@ -146,7 +146,7 @@ describe('Proxmox client: login by password', () => {
     expect(seen).to.have.lengthOf(13);
   });
 
-  it('one who gives up does not take the login from the others', async () => {
+  it('an aborted caller does not cancel the login for the others', async () => {
     const ours = client();
     const stopped = new AbortController();
 
@@ -197,7 +197,7 @@ describe('Proxmox client: login by password', () => {
     ]);
   });
 
-  it('goes on with a ticket that could not be renewed for want of an answer, and tries again later', async () => {
+  it('continues with a ticket that could not be renewed for lack of a response, and tries again later', async () => {
     const ours = client();
     await ours.get('/version');
     guard.answer = () => ({ nonsense: true });
@@ -213,7 +213,7 @@ describe('Proxmox client: login by password', () => {
     expect(seen.at(-1)?.headers.cookie).to.contain('6921A593');
   });
 
-  it('does not show a ticket that expired while it could not be renewed', async () => {
+  it('does not send a ticket that expired while it could not be renewed', async () => {
     const ours = client();
     await ours.get('/version');
     guard.answer = () => ({ nonsense: true });
@@ -227,7 +227,7 @@ describe('Proxmox client: login by password', () => {
     expect(guard.logins.at(-1)).to.deep.equal(LOGIN);
   });
 
-  it('does not go back to a ticket that was refused while it was being renewed', async () => {
+  it('does not go back to a ticket that was rejected while it was being renewed', async () => {
     const { signal } = new AbortController();
     const renewal = Promise.withResolvers<TicketAnswer>();
     const proofs: string[] = [];
@@ -254,7 +254,7 @@ describe('Proxmox client: login by password', () => {
     expect(proofs).to.deep.equal([LOGIN.password, 'PVE:1', LOGIN.password]);
   });
 
-  it('after a 401 logs in anew and repeats a GET, once', async () => {
+  it('after a 401 logs in again and repeats a GET, once', async () => {
     const ours = client();
     await ours.get('/version');
     guard.valid.clear();
@@ -265,7 +265,7 @@ describe('Proxmox client: login by password', () => {
     expect(guard.logins).to.deep.equal([LOGIN, LOGIN]);
   });
 
-  it('does not go round in circles when no ticket is taken', async () => {
+  it('does not loop if every ticket is rejected', async () => {
     guard.reply = (_request, response) => sendFixture(response, '401_bad_token_or_ticket');
 
     const error = await operatorError(client().get('/version'));
@@ -275,7 +275,7 @@ describe('Proxmox client: login by password', () => {
     expect(guard.logins).to.have.lengthOf(2);
   });
 
-  it('does not repeat a POST after a 401, but logs in anew for the next call', async () => {
+  it('does not repeat a POST after a 401, but logs in again for the next call', async () => {
     const ours = client();
     await ours.get('/version');
     guard.valid.clear();
@@ -335,14 +335,14 @@ describe('Proxmox client: login by password', () => {
     { username: 'balancer@pve', ticket: 'PVE:a', CSRFPreventionToken: 'x\r\ny' },
     { username: 7, ticket: 'PVE:a', CSRFPreventionToken: 'x' },
   ]) {
-    it(`a login answered with ${JSON.stringify(answer)} is an unexpected answer`, async () => {
+    it(`a login answered with ${JSON.stringify(answer)} is an unexpected response`, async () => {
       guard.answer = () => Object(answer);
 
       expect((await operatorError(client().get('/version'))).code).to.equal('UnexpectedAnswer');
     });
   }
 
-  it('is who the realm says, for what case the realm does not mind', async () => {
+  it('uses the user name as a case-insensitive realm returns it', async () => {
     guard.answer = (_form, ticket) => ({
       username: 'Balancer@pve',
       ticket,
@@ -355,7 +355,7 @@ describe('Proxmox client: login by password', () => {
     expect(ours.user).to.equal('Balancer@pve');
   });
 
-  it('logs in through the endpoint that answers; the ticket is good for all', async () => {
+  it('logs in through the endpoint that responds; the ticket is good for all', async () => {
     const ours = client(['https://127.0.0.1:1', server.url]);
 
     expect((await ours.get('/version')).data).to.equal(1);
@@ -375,7 +375,7 @@ describe('Proxmox client: login by password', () => {
     { username: 'balancer@pve!operator', password: 'x' },
     { username: 'balancer@pve', password: '' },
   ]) {
-    it(`refuses ${JSON.stringify(login)}`, () => {
+    it(`rejects ${JSON.stringify(login)}`, () => {
       const credentials = { kind: 'Password', ...login } as const;
       expect(() => testClient(['https://pve1.example:8006'], { credentials }))
         .to.throw()

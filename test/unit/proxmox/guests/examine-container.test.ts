@@ -110,7 +110,7 @@ describe('examination of a container', () => {
     expect(volumes[0]).to.include({ inSnapshot: true });
   });
 
-  it('locked is refused, malformed could not be looked at', async () => {
+  it('is refused if locked, and unreadable if malformed', async () => {
     expect(await ofContainer({ migrate: fixtureError('500_ct_locked') })).to.deep.equal({
       kind: 'Refused',
       detail: 'CT is locked (backup)',

@@ -123,7 +123,7 @@ describe('examination of a VM', () => {
     }
   });
 
-  it('knows of no allowed nodes where PVE does not tell (before 8.4)', async () => {
+  it('knows of no allowed nodes if PVE does not report (before 8.4)', async () => {
     const { allowed_nodes: _, not_allowed_nodes: __, ...migrate } = vmMigrate;
     expect(await ofVm({ migrate })).to.deep.include({ allowedNodes: undefined, refusals: [] });
   });
@@ -235,7 +235,7 @@ describe('examination of a VM', () => {
     });
   }
 
-  it('reads what a custom CPU type is based on, where Proxmox shows it', async () => {
+  it('reads what a custom CPU type is based on, if Proxmox shows it', async () => {
     const model = { cputype: 'custom-mine', 'reported-model': 'EPYC', flags: '+avx512f' };
     const config = { cpu: 'custom-mine,flags=-pcid' };
     const path = '/cluster/qemu/custom-cpu-models/custom-mine';
@@ -273,7 +273,7 @@ describe('examination of a VM', () => {
     });
   }
 
-  it('takes a lock as a refusal, and what else fails as a guest that could not be looked at', async () => {
+  it('treats a lock as a refusal, and other failures as an unreadable guest', async () => {
     expect(await ofVm({ migrate: fixtureError('500_vm_locked') })).to.deep.equal({
       kind: 'Refused',
       detail: 'VM is locked (backup)',
@@ -295,7 +295,7 @@ describe('examination of a VM', () => {
     }
   });
 
-  it('throws when nothing at all can be had of the cluster', async () => {
+  it('throws if the whole cluster is unreadable', async () => {
     const unreachable = new OperatorError('Unreachable', 'nobody answers');
     expect((await operatorError(ofVm({ config: unreachable }))).code).to.equal('Unreachable');
     const error = await operatorError(ofVm({ migrate: fixtureError('401_bad_token_or_ticket') }));

@@ -58,7 +58,7 @@ describe('guest', () => {
     });
   }
 
-  describe('on a node that does not answer', () => {
+  describe('on a node that does not respond', () => {
     const path = '/nodes/pve1/qemu/100/status/current';
     const members = (names: readonly string[], quorate = 1) => [
       { type: 'cluster', name: 'lab', quorate },

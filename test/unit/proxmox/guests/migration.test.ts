@@ -64,7 +64,7 @@ describe('migration', () => {
     expect(answer).to.deep.equal({ kind: 'Accepted', upid, proxmoxTime: DATE });
   });
 
-  it('of a running VM takes its connections along where both nodes can', async () => {
+  it('of a running VM takes its connections along if both nodes can', async () => {
     const sent = [];
     for (const [migration, capable] of [
       [VM, ['pve1', 'pve2']],
@@ -88,7 +88,7 @@ describe('migration', () => {
     expect(limits.map((post) => post.form.bwlimit)).to.deep.equal([102_400, 1, 1]);
   });
 
-  it('copies local disks where it is to, which containers do by themselves', async () => {
+  it('copies local disks if it is to, which containers do by themselves', async () => {
     const forms = [];
     for (const migration of [VM, CONTAINER]) {
       const { posts } = await start(done('none'), { ...migration, withLocalDisks: true });
@@ -128,7 +128,7 @@ describe('migration', () => {
     expect((await start(done(upid))).answer.kind).to.equal('Accepted');
   });
 
-  it('takes the time of its task where the answer has none', async () => {
+  it('takes the time of its task if the response has none', async () => {
     const upid = fixtureData('9.1/POST_nodes_{node}_qemu_{vmid}_migrate');
     const { answer } = await start(done(upid, { date: undefined }));
 

@@ -131,7 +131,7 @@ describe('what a node lacks', () => {
       expect(await minutesUntilAsked(bridge)).to.equal(60);
     });
 
-    it('after five minutes if the node does not have it, or does not tell', async () => {
+    it('after five minutes if the node does not have it, or does not report', async () => {
       expect(await minutesUntilAsked(MISSING)).to.equal(5);
       expect(await minutesUntilAsked(hidden)).to.equal(5);
     });
@@ -152,7 +152,7 @@ describe('what a node lacks', () => {
     expect(await lacks.find(needs, NOW, signal)).to.deep.equal([]);
   });
 
-  describe('with several who wait for the same answer', () => {
+  describe('with several who wait for the same response', () => {
     /** Each request is answered by hand. */
     function slow() {
       const requests: PromiseWithResolvers<ProxmoxAnswer>[] = [];
@@ -183,7 +183,7 @@ describe('what a node lacks', () => {
       expect(requests).to.have.lengthOf(1);
     });
 
-    it('keeps the newer answer when an older request fails late', async () => {
+    it('keeps the newer response when an older request fails late', async () => {
       const { requests, open, find } = slow();
       const first = find(NOW).catch((error: unknown) => error);
       const second = find(NOW + 300_000);

@@ -30,7 +30,7 @@ describe('the size of a cluster that can be planned for', () => {
     expect((await inventoryWith(1_000, 5)).cluster.guests).to.have.lengthOf(5_000);
   });
 
-  it('ends where a plan would take so long that nobody else gets one', async () => {
+  it('is limited so that one plan cannot starve the others', async () => {
     const error = await operatorError(inventoryWith(20, 5_000));
     expect(error.code).to.equal('UnexpectedAnswer');
     expect(error.message).to.contain('keep 5000 guests apart').and.to.contain('split them');

@@ -3,7 +3,7 @@ import { clusterResponses, fixtureData } from '../../../support/proxmox-api/prox
 import { guest, guestEntry, inventoryOf } from '../../../support/proxmox-api/recorded-inventory.ts';
 
 describe('inventory', () => {
-  it('knows whether the cluster tells tags apart by case alone', async () => {
+  it('knows whether the cluster distinguishes tags by case alone', async () => {
     const styles = [
       undefined,
       null,
@@ -73,7 +73,7 @@ describe('inventory', () => {
       expect(guest(inventory, 102)).to.equal(undefined);
     });
 
-    it('a stopped guest needs no figures, and a nameless one is called by its VMID', async () => {
+    it('a stopped guest needs no statistics, and a nameless one is called by its VMID', async () => {
       const responses = clusterResponses();
       for (const field of ['cpu', 'maxcpu', 'mem', 'maxmem', 'uptime', 'name'])
         delete guestEntry(responses, 110)[field];
@@ -93,7 +93,7 @@ describe('inventory', () => {
     });
   });
 
-  describe('statistics that are not of the present place', () => {
+  describe("statistics that predate a guest's current placement", () => {
     it('belong to a guest that has just arrived or started', async () => {
       const responses = clusterResponses();
       const [arrived] = fixtureData('degraded-9.1/GET_cluster_resources_vm_right_after_migration');

@@ -178,13 +178,13 @@ describe('The state of HA in an inventory', () => {
       expect([ha.hold, ha.rules.map(({ name }) => name)]).to.deep.equal([undefined, ['prefer-1']]);
     });
 
-    it('holds HA guests while a node with 9.1 follows rules that the endpoint cannot tell', async () => {
+    it('holds HA guests while a node with 9.1 follows rules that the endpoint cannot report', async () => {
       expect((await inventoryOf(upgrading('pve2'))).cluster.ha.hold).to.match(
         /rules that pve2 applies for HA/,
       );
     });
 
-    it('reads rules where they are told, and whether groups have failback', async () => {
+    it('reads rules if they are reported, and whether groups have failback', async () => {
       const responses = upgrading('pve2');
       const group = {
         rule: 'ha-group-prefer-1',

@@ -94,7 +94,7 @@ describe('HA in an inventory', () => {
     });
   });
 
-  it('of 8.4: groups in the place of rules', async () => {
+  it('of 8.4: groups instead of rules', async () => {
     const inventory = await inventoryOf(clusterResponses('8.4'));
 
     expect(inventory.cluster.ha.rules).to.deep.equal([
@@ -118,7 +118,7 @@ describe('HA in an inventory', () => {
     expect(inventory.apiCalls).to.be.at.most(9 + 2 * 3);
   });
 
-  it('asks for no groups where no resource has one', async () => {
+  it('asks for no groups if no resource has one', async () => {
     const responses = clusterResponses('8.4');
     responses['/cluster/ha/resources'] = [{ sid: 'vm:100' }];
     responses['/cluster/ha/groups'] = 'must not be read';
@@ -126,7 +126,7 @@ describe('HA in an inventory', () => {
     expect((await inventoryOf(responses)).cluster.ha.rules).to.deep.equal([]);
   });
 
-  it('gives nothing while rules and groups cannot be had (an upgrade under way)', async () => {
+  it('gives nothing while rules and groups are unavailable during an upgrade', async () => {
     const snapshot = createSnapshotReader({ responses: clusterResponses('8.4') });
     const reader: ProxmoxReader = {
       async get(path, query) {

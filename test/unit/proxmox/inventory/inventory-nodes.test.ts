@@ -30,7 +30,7 @@ describe('inventory', () => {
       expect(guest(inventory, 104)).to.deep.include({ node: 'pve3', status: 'unknown' });
     });
 
-    it('offline for long: guests without any figures do not disturb', async () => {
+    it('offline for long: guests without any statistics do not disturb', async () => {
       const responses = clusterResponses();
       responses['/cluster/status'] = fixtureData('degraded-9.1/GET_cluster_status_offline');
       responses['/cluster/resources'] = [
@@ -163,7 +163,7 @@ describe('inventory', () => {
       });
     });
 
-    it('without statistics, where a node with an older version may have been asked: says so', async () => {
+    it('without statistics, if a node with an older version may have been asked: says so', async () => {
       const responses = clusterResponses();
       for (const name of ['pve2', 'pve3']) nodeEntry(responses, name).status = 'unknown';
       responses['/nodes/pve1/status'].pveversion = 'pve-manager/8.4.1/2a5fa54a8503f96d';

@@ -88,7 +88,7 @@ describe('inventory', () => {
       expect(await availability(90_000, 20, 'jane@pam')).to.equal('Online');
     });
 
-    it('that were migrations and succeeded tell who moved which guest; what HA does by itself tells nothing', async () => {
+    it('that were migrations and succeeded report who moved which guest; what HA does by itself reports nothing', async () => {
       const responses = clusterResponses();
       const ended = (type: string, vmid: number, status: string) => ({
         upid: `UPID:pve1:000956CC:0AD0BE16:6921A596:${type}:${vmid}:jane@pam:`,
@@ -163,7 +163,7 @@ describe('inventory', () => {
       ]);
     });
 
-    it('of a dead node go nowhere, though the list shows them for ever', async () => {
+    it('of a dead node go nowhere, though the list shows them forever', async () => {
       const responses = clusterResponses();
       responses[logPath] = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_log');
       for (const entry of responses['/cluster/status']) if (entry.name === 'pve1') entry.online = 0;

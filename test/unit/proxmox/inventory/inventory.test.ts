@@ -10,7 +10,7 @@ import { guest, inventoryOf, node, nodeEntry } from '../../../support/proxmox-ap
 const signal = new AbortController().signal;
 
 describe('inventory', () => {
-  it('takes no foreign object for a yes, even one that cannot become a number', async () => {
+  it('does not read a foreign object as true, even one that cannot become a number', async () => {
     const responses = clusterResponses();
     const strange = [{ valueOf: 1, toString: 1 }];
     responses['/cluster/options'] = { 'tag-style': { 'case-sensitive': strange } };
@@ -18,7 +18,7 @@ describe('inventory', () => {
   });
 
   describe('of a healthy cluster', () => {
-    it('takes over the figures of every node', async () => {
+    it('takes over the statistics of every node', async () => {
       const inventory = await inventoryOf(clusterResponses());
 
       expect(inventory.cluster.nodes.map(({ name, availability }) => [name, availability])).to.deep.equal([
@@ -81,7 +81,7 @@ describe('inventory', () => {
       expect(guest(inventory, 200)?.ha?.state).to.equal('started');
     });
 
-    it('takes the time of its oldest answer and counts its calls', async () => {
+    it('takes the time of its oldest response and counts its calls', async () => {
       const responses = clusterResponses();
       const snapshot = createSnapshotReader({ responses });
       const reader: ProxmoxReader = {
@@ -197,7 +197,7 @@ describe('inventory', () => {
       expect((await operatorError(inventoryOf(responses))).code).to.equal('UnexpectedAnswer');
     });
 
-    it('is refused when no cluster can be so large, or nobody could plan it', async () => {
+    it('is rejected if the cluster is implausibly large, or too large to plan', async () => {
       const entries = (type: string, count: number) =>
         Array.from({ length: count }, (_, index) => ({ type, node: `pve${index}`, status: 'online' }));
       const errorWith = (nodes: number, guests: number) => {

@@ -67,7 +67,7 @@ describe('the CPU history of guests', () => {
     ['fails', fail],
     ['is malformed', () => [{ time: 'noon' }]],
   ] as const) {
-    it(`is unread if the response ${title}, until the operator has watched for 40 minutes`, async () => {
+    it(`is unreadable if the response ${title}, until the operator has watched for 40 minutes`, async () => {
       const { historyAt } = watch(2, (vmid) => (vmid === 101 ? respond() : []));
 
       expect((await historyAt(0)).unread).to.have.members([100, 101]);

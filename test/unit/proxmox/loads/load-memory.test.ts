@@ -57,7 +57,7 @@ function loadOf(
 }
 
 describe('the memory of loads', () => {
-  it('begins with the history of the nodes, each guest having its present part of it', async () => {
+  it('starts with the history of the nodes, each guest having its current part of it', async () => {
     const loads = createLoadMemory(fakeReader(answers()));
     await loads.observe(observeLoads(RESOURCES), START + 1_000, signal);
     const past = loads.samples().slice(0, -1);
@@ -71,7 +71,7 @@ describe('the memory of loads', () => {
     expect(loadOf(loads.samples().slice(-1), 101)).to.deep.equal([3, 10]);
   });
 
-  it('knows what ZFS caches where a node tells', async () => {
+  it('knows what ZFS caches if a node reports', async () => {
     const loads = createLoadMemory(fakeReader(answers()));
     await loads.observe(observeLoads(RESOURCES), START, signal);
 
@@ -81,7 +81,7 @@ describe('the memory of loads', () => {
     ]);
   });
 
-  it('knows how long nodes have waited, which of them do not report it, and of which nothing is known', async () => {
+  it("knows each node's pressure, and distinguishes unsupported from unknown", async () => {
     const waiting = history(0.1, gib(8)).map((minute) => ({
       ...minute,
       pressurecpusome: 2.5,
@@ -102,14 +102,14 @@ describe('the memory of loads', () => {
     expect(loads.pasts.get('pve3')).to.deep.equal({});
   });
 
-  it('begins anew where no history can be read', async () => {
+  it('starts over if no history can be read', async () => {
     const loads = createLoadMemory(fakeReader({}));
     await loads.observe(observeLoads(RESOURCES), START, signal);
 
     expect(loads.samples().map(({ time }) => time)).to.deep.equal([START]);
   });
 
-  describe('once it has begun', () => {
+  describe('once it has started', () => {
     let loads: LoadMemory;
     const observe = async (minutes: number, resources: readonly ResourceEntry[] = RESOURCES) => {
       await loads.observe(observeLoads(resources), START + minutes * MINUTE, signal);
@@ -135,7 +135,7 @@ describe('the memory of loads', () => {
       expect(loads.samples().at(-1)?.parties).to.have.members([101, 102, 'pve1', 'pve2']);
     });
 
-    it('goes on when the clock of the cluster is set back', async () => {
+    it('continues when the clock of the cluster is set back', async () => {
       await observe(10);
       await observe(5);
 
@@ -143,7 +143,7 @@ describe('the memory of loads', () => {
     });
   });
 
-  it('keeps fewer samples where there is no memory for more, and gives all of it back', async () => {
+  it('keeps fewer samples if there is no memory for more, and gives all of it back', async () => {
     const memory = createAnswerMemory(400);
     const accounts = groupAccounts((bytes) => memory.open('lab', bytes));
     const loads = createLoadMemory(fakeReader(answers()), accounts.open);

@@ -119,7 +119,7 @@ async function weights(world: CephWorld) {
   return (await read(world))?.health.map(({ weight, check }) => [weight, check ?? ''].join(' ').trimEnd());
 }
 
-describe('what Ceph has to say about a node that goes down', () => {
+describe("Ceph's objection to a node outage", () => {
   it('is nothing while all is well', async () => {
     expect(await findings({ pgs: { 'active+clean': 120, 'active+clean+scrubbing+deep': 8 } })).to.deep.equal(
       [],
@@ -157,7 +157,7 @@ describe('what Ceph has to say about a node that goes down', () => {
     });
   }
 
-  it('counts missing copies that no check tells of', async () => {
+  it('counts missing copies that no check reports', async () => {
     const [found] = await findings({ pgs: { 'active+clean': 100, 'active+undersized+degraded': 28 } });
     expect(found).to.deep.equal({
       subject: 'Ceph',
@@ -206,12 +206,12 @@ describe('what Ceph has to say about a node that goes down', () => {
     });
   }
 
-  it('is unknown while the Ceph that is in use does not answer', async () => {
+  it('is unknown while the Ceph that is in use does not respond', async () => {
     const fault = 'rados_connect failed - Connection timed out';
     expect(await findings({ fault, storages: [RBD] })).to.have.nested.property('[0].verdict', 'Unknown');
   });
 
-  it('is unknown while it does not answer and a node has a monitor, although no storage uses it', async () => {
+  it('is unknown while it does not respond and a node has a monitor, although no storage uses it', async () => {
     const responses = { '/nodes/pve2/ceph/mon': [{ name: 'a', host: 'pve1', service: 1 }] };
     const found = await findings({ fault: 'got timeout', responses });
     expect(found).to.have.nested.property('[0].verdict', 'Unknown');
@@ -266,7 +266,7 @@ describe('what Ceph has to say about a node that goes down', () => {
     });
   }
 
-  it('lets a room fail only if the CRUSH rule spreads replicas over rooms', async () => {
+  it('lets a server room fail only if the CRUSH rule spreads replicas over rooms', async () => {
     const osdHosts = [...NODES, 'pve4', 'pve5', 'pve6'];
     const world = { osdHosts, buckets: osdHosts.map((node, id) => `room=r${id % 3} host=${node}`) };
     const room = { kind: 'Failure', nodes: ['pve2', 'pve5'] } as const;

@@ -4,7 +4,7 @@ import { readInterfaces } from '../../../../src/proxmox/nodes/reboot.ts';
 import { fakeReader } from '../../../support/proxmox-api/fake-reader.ts';
 
 describe('readInterfaces', () => {
-  it('tells the interfaces that a node has from those that only its configuration names', async () => {
+  it('distinguishes existing interfaces from merely configured ones', async () => {
     const data = [
       { iface: 'eno1', type: 'eth', active: 1, exists: 1 },
       { iface: 'enp3s0np0', type: 'eth', exists: 1 },

@@ -12,7 +12,7 @@ function task(type: string, id: string, seconds: number, user: string): object {
 }
 
 describe('a guest that a reboot shut down and that runs again', () => {
-  it('is left alone when somebody then stops all guests of the node', async () => {
+  it('is left alone when a user then stops all guests of the node', async () => {
     const tasks = [
       task('stopall', '', 2, 'root@pam'),
       task('qmshutdown', '901', 3, 'root@pam'),

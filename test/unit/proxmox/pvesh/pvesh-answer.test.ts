@@ -109,7 +109,7 @@ const CASES: readonly Case[] = [
   },
 ];
 
-describe('the answers of pvesh', () => {
+describe('the responses of pvesh', () => {
   it('have data and the time of the node, whatever was printed before', () => {
     const stdout = 'trying to acquire lock...\n OK\n{"version":"9.1.2"}\n';
 
@@ -137,7 +137,7 @@ describe('the answers of pvesh', () => {
   });
 
   for (const { what, stderr, exitCode = 255, path, code, says } of CASES) {
-    it(`tell ${what}`, () => {
+    it(`report ${what}`, () => {
       const error = errorOf(
         answer({ stderr: stderr.join('\n') }, exitCode, path),
         'root@pam',

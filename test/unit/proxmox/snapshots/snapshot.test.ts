@@ -15,14 +15,14 @@ const OPTIONAL = [
 
 describe('snapshot', () => {
   for (const json of [null, [], 'text', {}, { responses: [] }, { responses: { '/cluster/resources': {} } }]) {
-    it(`refuses ${JSON.stringify(json)}`, () => {
+    it(`rejects ${JSON.stringify(json)}`, () => {
       expect(() => createSnapshotReader(json))
         .to.throw(OperatorError)
         .with.property('code', 'InvalidInput');
     });
   }
 
-  it('answers with the data of a path', async () => {
+  it('responds with the data of a path', async () => {
     const reader = createSnapshotReader({ responses: clusterResponses() }, 7_000);
 
     expect(await reader.get('/cluster/replication')).to.deep.equal({
@@ -39,7 +39,7 @@ describe('snapshot', () => {
     expect(error).to.have.property('message').that.contains('/nodes/pve9/status');
   });
 
-  it('takes what a plan can do without as unproblematic, and says so', async () => {
+  it('takes what a plan can do without as unproblematic, and reports it', async () => {
     const responses = clusterResponses();
     for (const path of OPTIONAL) delete responses[path];
     const reader = createSnapshotReader({ responses });
@@ -55,7 +55,7 @@ describe('snapshot', () => {
     ]);
   });
 
-  it('has the storages of their configuration where it lacks their state', async () => {
+  it('has the storages of their configuration if it lacks their state', async () => {
     const responses = clusterResponses();
     const resources = responses['/cluster/resources'] as readonly { readonly type: string }[];
     responses['/cluster/resources'] = resources.filter(({ type }) => type !== 'storage');
@@ -73,7 +73,7 @@ describe('snapshot', () => {
     ]);
   });
 
-  it('assumes nothing of a whole one', async () => {
+  it('makes no assumptions if it is complete', async () => {
     const reader = createSnapshotReader({ responses: clusterResponses() });
     await readInventory(reader);
 

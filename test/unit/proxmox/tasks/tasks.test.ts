@@ -18,7 +18,7 @@ function read(status: unknown, log?: unknown) {
 }
 
 describe('task', () => {
-  it('that runs tells how far it is', async () => {
+  it('that runs reports how far it is', async () => {
     const status = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_running');
 
     expect(await read(status, fixtureData(LOG))).to.deep.equal({
@@ -29,7 +29,7 @@ describe('task', () => {
     });
   });
 
-  it('that ended well has an unknown downtime if its log cannot be read', async () => {
+  it('that succeeded has an unknown downtime if its log cannot be read', async () => {
     const status = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_ok');
 
     expect(await read(status)).to.deep.equal({
@@ -41,7 +41,7 @@ describe('task', () => {
     });
   });
 
-  it('that was aborted tells why', async () => {
+  it('that was aborted reports why', async () => {
     const status = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_aborted');
 
     expect(await read(status, fixtureData(`${LOG}_aborted`))).to.deep.include({
@@ -50,7 +50,7 @@ describe('task', () => {
     });
   });
 
-  it('is read without its log when that cannot be had', async () => {
+  it('is read without its log when that is unavailable', async () => {
     const status = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_killed');
 
     expect(await read(status, fixtureError('595_node_unreachable_refused'))).to.deep.include({
@@ -202,7 +202,7 @@ describe('task log', () => {
     });
   }
 
-  it('gives no progress where there is none', () => {
+  it('gives no progress if there is none', () => {
     expect(progressOf([])).to.equal(undefined);
     expect(progressOf(['transferred 1.0 GiB of 0.0 B VM-state'])).to.equal(undefined);
     expect(progressOf(['migration active, transferred 20.0 GiB of 16.0 GiB VM-state, 1 MiB/s'])).to.equal(99);

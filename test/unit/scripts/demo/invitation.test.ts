@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { inviteToStay } from '../../../../scripts/demo/invitation.ts';
 
-describe('what the demo says while everything goes on running', () => {
-  it('has commands to paste, and what may surprise people', () => {
+describe('what the demo says while everything continues running', () => {
+  it('has commands to paste, and what may surprise users', () => {
     const lab = { adminKubeconfig: '/tmp/lab/admin.kubeconfig' };
     const lines = inviteToStay(lab, 20).split('\n');
     const status = lines.indexOf('  kubectl cslb status --namespace proxmox');

@@ -24,15 +24,15 @@ const EVALUATED: BalancePolicyStatus = {
   ],
 };
 
-describe("the demo's news", () => {
-  it('tells each evaluation once', () => {
+describe("the demo's progress messages", () => {
+  it('reports each evaluation once', () => {
     expect(told(EVALUATED, { ...EVALUATED, inFlight: 0 })).to.deep.equal([
       ['Imbalance 61.5%, tolerated 20.0%; memory: pve1 72.5%, pve2 -'],
       [],
     ]);
   });
 
-  it('tells that a migration runs and how it ended, and not each step between', () => {
+  it('reports that a migration runs and how it ended, and not each step between', () => {
     expect(
       told(
         { migrations: [runningEntry(101, { state: 'Pending' })] },
@@ -50,7 +50,7 @@ describe("the demo's news", () => {
     ]);
   });
 
-  it('tells what keeps the policy from its job', () => {
+  it('reports what keeps the policy from its job', () => {
     const ready = {
       type: 'Ready',
       status: 'False',

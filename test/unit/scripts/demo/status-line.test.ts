@@ -30,7 +30,7 @@ describe("the demo's status line", () => {
     expect(await terminal.lines()).to.deep.equal(['above', 'second', 'page', 'is longer']);
   });
 
-  it('is a line for each text where there is no terminal', () => {
+  it('is a line for each text if there is no terminal', () => {
     const written: string[] = [];
     const status = createStatusLine({ write: (text) => written.push(text) }, plain, false);
     status.say('  etcd ...');

@@ -31,8 +31,8 @@ function contradictionsOf(cluster: Cluster, history: readonly HistoryEntry[]): s
   );
 }
 
-describe("the demo's last look at the cluster", () => {
-  it('finds nothing where the history is true', () => {
+describe("the demo's final check of the cluster", () => {
+  it('finds nothing if the history is true', () => {
     const { cluster, entry } = migrated();
     expect(contradictionsOf(cluster, [entry])).to.deep.equal([]);
   });

@@ -37,7 +37,7 @@ describe("the demo's values", () => {
     expect(parse(operatorValues(PORTS))).to.deep.equal(written);
   });
 
-  it('fit each other: namespace, references, and rights to read just what there is', () => {
+  it('fit each other: namespace, references, and permissions to read just what there is', () => {
     const operator = parse(operatorValues(PORTS));
     const { policies } = parse(policiesValues(CONNECTION));
     expect(operator.watchNamespaces).to.deep.equal([NAMESPACE]);

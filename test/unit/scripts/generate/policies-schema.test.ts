@@ -32,7 +32,7 @@ describe('the schema of the values of clusters and policies', () => {
     });
   }
 
-  it('refuses what no CRD has, however deep', () => {
+  it('rejects what no CRD has, however deep', () => {
     const spec = { clusterRef: { name: 'lab' }, mode: 'Approve', exclusions: { guests: [] } };
     expect(validate({ policies: { lab: { spec } } })).to.equal(false);
     expect(validate.errors?.map(({ instancePath, params }) => ({ instancePath, ...params }))).to.deep.equal([

@@ -13,7 +13,7 @@ describe('versions in files', () => {
     );
   });
 
-  it('are missed where they are not', () => {
+  it('are reported if missing', () => {
     const stamp = { place: /^(version: )(.*)$/m, version: '1.2.3' };
     expect(() => stamped('Chart.yaml', 'name: x\n', [stamp])).to.throw('Chart.yaml has no version');
   });

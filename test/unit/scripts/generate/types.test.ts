@@ -12,7 +12,7 @@ describe('the generated types', () => {
     }
   });
 
-  it('have as present what a default or a rule makes sure of, and as absent what may be', async () => {
+  it('mark a field as required only if a default or a rule guarantees it', async () => {
     const files = await generateTypes(ROOT);
     const policy = files.find(({ path }) => path.endsWith('balance-policy.ts'))?.text;
     for (const line of [

@@ -20,7 +20,7 @@ describe('pictures of a terminal', () => {
     ]);
   });
 
-  it('refuse what they could not show', () => {
+  it('reject what they could not show', () => {
     expect(() => runsOf('\u001b[2Jgone')).to.throw('Not a colour or weight');
     expect(() => runsOf(styled('magenta', 'odd'))).to.throw('35');
   });
@@ -33,7 +33,7 @@ describe('pictures of a terminal', () => {
     expect(svg).to.match(/^<svg [^>]*width="\d+" height="\d+"/);
   });
 
-  it('leave lines out where an output is too long, and say so', () => {
+  it('leave lines out if an output is too long, and say so', () => {
     const lines = ['Name', 'Spec:', ' a', 'Status:', ' b', ' c', 'Events:', ' d'];
     const passages = [
       { from: 'Name', lines: 1 },

@@ -29,7 +29,7 @@ describe('the changelog', () => {
     expect(sectionOf(TEXT, 'Unreleased')).to.equal(undefined);
   });
 
-  it('tells of the version in package.json', () => {
+  it('reports the version in package.json', () => {
     const read = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');
     const { version } = JSON.parse(read('package.json'));
     expect(sectionOf(read('CHANGELOG.md'), version)).to.match(/^### (Added|Changed|Fixed)$/m);

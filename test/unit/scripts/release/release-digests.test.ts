@@ -37,7 +37,7 @@ describe('the recording of a release', () => {
     'no folder any more': () => rmSync(join(releases, 'first'), { recursive: true }),
   };
   for (const [what, change] of Object.entries(changes)) {
-    it(`is refused with ${what}`, () => {
+    it(`is rejected with ${what}`, () => {
       change();
       expect(changedReleases(releases)).to.deep.equal(['first']);
     });

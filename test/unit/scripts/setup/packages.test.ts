@@ -34,7 +34,7 @@ describe('installed packages', () => {
     expect(matchesLock(locked, all, ['', 'test'])).to.equal(true);
   });
 
-  it('are stale where any has another version or another content', () => {
+  it('are stale if any has another version or another content', () => {
     for (const change of [{ version: '2.3.2' }, { integrity: 'sha512-d' }]) {
       const installed = { 'node_modules/got': got, 'node_modules/fsevents': { ...fsevents, ...change } };
       expect(matchesLock(locked, { packages: installed }, [''])).to.equal(false);

@@ -54,18 +54,18 @@ describe('counts of a test run', () => {
     expect(judgeMochaRun(failed, 2)).to.deep.equal(failed);
   });
 
-  it('hold a failure where no test ran', () => {
+  it('hold a failure if no test ran', () => {
     expect(requireTests(PASSED)).to.deep.equal(PASSED);
     expect(requireTests(NOTHING)).to.deep.equal({ ...NOTHING, failures: ['no test ran'] });
   });
 
-  it('hold a failure where mocha broke off before it reported', () => {
+  it('hold a failure if mocha broke off before it reported', () => {
     const brokeOff = { ...NOTHING, failures: ['mocha broke off'] };
     expect(judgeMochaRun(undefined, 1)).to.deep.equal(brokeOff);
     expect(judgeMochaRun(undefined, null)).to.deep.equal(brokeOff);
   });
 
-  it('hold a failure where mocha was killed after all its tests had passed', () => {
+  it('hold a failure if mocha was killed after all its tests had passed', () => {
     expect(judgeMochaRun(PASSED, null)).to.deep.equal({
       ...PASSED,
       failures: ['mocha ended badly after its last test: exit code null'],

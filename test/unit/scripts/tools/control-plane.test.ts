@@ -25,7 +25,7 @@ describe('the control plane', () => {
     ]);
   });
 
-  it('is etcd, kube-apiserver and kubectl, in a folder that KUBEBUILDER_ASSETS may name', () => {
+  it('is etcd, kube-apiserver and kubectl, in a directory that KUBEBUILDER_ASSETS may name', () => {
     expect(CONTROL_PLANE.variable).to.equal('KUBEBUILDER_ASSETS');
     expect(CONTROL_PLANE.tools.map(({ name }) => name)).to.have.members([
       'etcd',

@@ -80,7 +80,7 @@ describe('tools of the tests and the demo', () => {
       'has the wrong checksum',
     ],
   ] as const) {
-    it(`are built where ${situation}, and the reason is shown`, async () => {
+    it(`are built if ${situation}, and the reason is shown`, async () => {
       installGo(join(folder, 'bin'));
       const { set, environment } = given(new URL(at, url).href, sum);
       const directory = await ensureTools(set, environment);
@@ -90,7 +90,7 @@ describe('tools of the tests and the demo', () => {
     });
   }
 
-  it('come from conda-forge where the releases cannot be reached, in exact versions and without a trace', async () => {
+  it('come from conda-forge if the releases cannot be reached, in exact versions and without a trace', async () => {
     const bin = join(folder, 'bin');
     const { set, environment } = given(new URL('/missing.tar.gz', url).href);
     installMicromamba(bin, set.condaPackages);
@@ -115,7 +115,7 @@ describe('tools of the tests and the demo', () => {
     expect(contentOf(directory, 'kubectl')).to.equal('built');
   });
 
-  it('are built where conda-forge lacks a version, and the reason is shown', async () => {
+  it('are built if conda-forge lacks a version, and the reason is shown', async () => {
     const bin = join(folder, 'bin');
     const { set, environment } = given(new URL('/missing.tar.gz', url).href);
     installMicromamba(bin, { etcd: 'etcd=1.2.2' });
@@ -125,7 +125,7 @@ describe('tools of the tests and the demo', () => {
     expect(progress.join('\n')).to.include('etcd=1.2.3 does not exist');
   });
 
-  it('are built where the server cannot be reached', async () => {
+  it('are built if the server cannot be reached', async () => {
     installGo(join(folder, 'bin'));
     server.close();
     const { set, environment } = given(url);
@@ -133,7 +133,7 @@ describe('tools of the tests and the demo', () => {
     expect(contentOf(directory, 'etcd')).to.equal('built');
   });
 
-  it('are not waited for when a server never answers', async () => {
+  it('are not waited for when a server never responds', async () => {
     const silent = createServer(() => undefined).listen(0, '127.0.0.1');
     await once(silent, 'listening');
     const { port } = silent.address() as AddressInfo;
@@ -148,7 +148,7 @@ describe('tools of the tests and the demo', () => {
     }
   });
 
-  it('are refused in one line where they can neither be downloaded nor built', async () => {
+  it('are rejected in one line if they can neither be downloaded nor built', async () => {
     const { set, environment } = given(new URL('/missing.tar.gz', url).href);
     expect(await failure(ensureTools(set, environment))).to.match(
       new RegExp(
@@ -183,12 +183,12 @@ describe('tools of the tests and the demo', () => {
   for (const set of [CONTROL_PLANE, CHART_TOOLS]) {
     const names = set.tools.map(({ name }) => name);
 
-    it(`come from ${set.variable} where that is set`, async () => {
+    it(`come from ${set.variable} if that is set`, async () => {
       for (const name of names) writeFileSync(join(folder, name), '');
       expect(await ensureTools(set, { [set.variable]: folder })).to.equal(folder);
     });
 
-    it(`are refused in one line where ${set.variable} lacks one, naming it`, async () => {
+    it(`are rejected in one line if ${set.variable} lacks one, naming it`, async () => {
       writeFileSync(join(folder, String(names[0])), '');
       const missing = names.slice(1).join(', no ');
       expect(await failure(ensureTools(set, { [set.variable]: folder }))).to.match(
@@ -198,7 +198,7 @@ describe('tools of the tests and the demo', () => {
       );
     });
 
-    it(`of ${set.variable} are published for each platform on which people develop`, () => {
+    it(`of ${set.variable} are published for each platform on which users develop`, () => {
       expect(Object.keys(set.archives)).to.have.members([
         'darwin-amd64',
         'darwin-arm64',

@@ -117,7 +117,7 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
 
 describe('the condition Drained', () => {
   for (const [what, [situation, expected]] of Object.entries(CASES)) {
-    it(`judges ${what}`, () => {
+    it(`evaluates ${what}`, () => {
       expect(drainedIn(situation)).to.equal(expected);
     });
   }

@@ -66,7 +66,7 @@ describe('the conditions of a policy', () => {
     expect(messageOf(updates, 'Stalled')).to.equal(undefined);
   });
 
-  it('tell first what is required and not so yet where the load is even', () => {
+  it('report unmet requirements first if the load is even', () => {
     const plan: Plan = { ...balanced, strategy: 'Optimize', balanced: false, unmet: { before: 3, after: 1 } };
     const updates = evaluatedConditions(plan, { kind: 'DryRun' }, undefined);
     expect(messageOf(updates, 'Balanced')).to.match(
@@ -86,7 +86,7 @@ describe('the conditions of a policy', () => {
     );
   });
 
-  it('name full nodes where the load is even, and say why an uneven load does not matter', () => {
+  it('name full nodes if the load is even, and say why an uneven load does not matter', () => {
     const { imbalance, migrations } = imbalanced;
     const fullNodes = [{ name: 'pve1', resource: 'memory', usedShare: 0.994, relieveAbove: 0.92 }] as const;
     const full: Plan = { ...balanced, strategy: 'Optimize', balanced: false, fullNodes, migrations };
@@ -168,7 +168,7 @@ describe('the conditions of a policy', () => {
     });
   }
 
-  it('never has Reconciling and Stalled at once, in whatever order things happen', () => {
+  it('never has Reconciling and Stalled at the same time, in whatever order things happen', () => {
     for (const [, first] of POLICY_SITUATIONS) {
       // The first is only ever written where there is nothing.
       for (const [, second] of POLICY_SITUATIONS.slice(1)) {

@@ -48,7 +48,7 @@ describe('the plan in a status', () => {
     });
   });
 
-  it('shows the spread of each resource, and what is required and not so, where the strategy looks at them', () => {
+  it("shows each resource's spread and the unmet requirements, if the strategy considers them", () => {
     const nodes = [node('pve1'), node('pve2')];
     const plan = planCslb(cluster({ nodes, guests: [] }), settings());
     const { imbalance } = planFigures(
