@@ -44,7 +44,7 @@ Options:
 ${describeOptions(OPTIONS)}
 
 Example:
-  cslb simulate --scenario skewed.yaml --listen 127.0.0.1:0 --speed 30 --ca-out /tmp/ca.pem
+  cslb simulate --scenario examples/skewed.yaml --listen 127.0.0.1:0 --speed 30 --ca-out /tmp/ca.pem
 `,
   options: OPTIONS,
   async run(args, io) {

@@ -10,11 +10,6 @@ function read(page: string): string {
   return readFileSync(new URL(page, ROOT), 'utf8');
 }
 
-/** What the first group of the pattern finds, each time. */
-function figures(page: string, pattern: RegExp): readonly number[] {
-  return [...page.matchAll(pattern)].map(({ 1: figure }) => Number(figure));
-}
-
 describe('CONTRIBUTING.md', () => {
   const page = read('CONTRIBUTING.md');
 
@@ -44,18 +39,12 @@ describe('the documentation', () => {
 });
 
 describe('README.md', () => {
-  it('promises no more than docs/benchmarks.md has measured', () => {
-    const readme = read('README.md').replaceAll(/\s+/g, ' ');
+  it('has the trace results of docs/benchmarks.md', () => {
     const benchmarks = read('docs/benchmarks.md');
-    const promised = (pattern: RegExp) => Number(pattern.exec(readme)?.[1]);
-    const [gap] = figures(benchmarks, /([\d.]+) % to the proven bound/g);
-    const planMs = figures(benchmarks, /^\| 100 x 10000 \| [^|]+ \| \d+ \| yes \| \d+ \| (\d+) \|/gm);
-    const [one, many] = figures(benchmarks, /^\| memory, \d+ clusters?, MiB \| (\d+) \|/gm);
-
-    expect(planMs).to.not.be.empty;
-    expect(gap).to.be.below(promised(/cost less than (\d+) % more/));
-    expect(Math.max(...planMs)).to.be.below(1_000 * promised(/takes less than (\d+) seconds/));
-    expect(one).to.be.below(promised(/less than (\d+) MiB for one cluster/));
-    expect(many).to.be.below(promised(/less than (\d+) MiB for 200 clusters/));
+    const rows = [...read('README.md').matchAll(/^\| (\S+) \| ([\d.]+) \| ([\d.]+) \| (\d+) \|$/gm)];
+    expect(rows).to.not.be.empty;
+    expect(benchmarks).to.include(rows.map((row) => row[1]).join(' | '));
+    expect(benchmarks).to.include(rows.map((row) => `${row[2]} / 0`).join(' | '));
+    expect(benchmarks).to.include(rows.map((row) => `${row[3]} / ${row[4]}`).join(' | '));
   });
 });
