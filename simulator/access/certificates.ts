@@ -1,4 +1,5 @@
-// The Reflect polyfill must load before x509, whose dependency injection needs it (docs/development/decisions/libraries.md).
+// The Reflect polyfill must load before x509, whose dependency injection needs it
+// (docs/development/decisions/libraries.md).
 import 'reflect-metadata';
 
 import { createHash, X509Certificate as NodeCertificate, webcrypto } from 'node:crypto';
@@ -122,7 +123,10 @@ async function createNodeCertificate(
   return toPem(certificate, keys);
 }
 
-/** Returns the SHA-256 fingerprint in upper-case hexadecimal with colons (docs/proxmox-api.md §1.17). */
+/**
+ * Returns the SHA-256 fingerprint in upper-case hexadecimal with colons (docs/development/proxmox-api.md
+ * §1.17).
+ */
 export function fingerprintOf(pem: string): string {
   const digest = createHash('sha256').update(new NodeCertificate(pem).raw).digest('hex').toUpperCase();
   return digest.replaceAll(/(..)(?=.)/g, '$1:');

@@ -1,7 +1,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { trimEndOf } from '../../src/lib/trim-end.ts';
 
-/** The result of a login (docs/proxmox-api.md §2.3). */
+/** The result of a login (docs/development/proxmox-api.md §2.3). */
 export interface TicketPair {
   readonly ticket: string;
   readonly csrfToken: string;

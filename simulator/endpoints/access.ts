@@ -3,7 +3,10 @@ import { ApiError, permissionError } from './api-error.ts';
 import { FLAG, TEXT } from './parameters.ts';
 import { type Call, get, post, type Route } from './route.ts';
 
-/** POST /access/ticket: login, its second step, and renewal (docs/proxmox-api.md §2.3, §2.5, §2.6). */
+/**
+ * POST /access/ticket: login, its second step, and renewal (docs/development/proxmox-api.md §2.3, §2.5,
+ * §2.6).
+ */
 function createTicket(call: Call) {
   const { accounts, tickets, parameters } = call;
   const now = call.cluster.now();

@@ -33,7 +33,7 @@ export function permissionError(path: string, anyOf: readonly string[]): ApiErro
   return new ApiError(403, `Permission check failed (${path}, ${anyOf.join('|')})\n`);
 }
 
-/** Returns the response of a PVE method that dies with `text` (docs/proxmox-api.md §3.3). */
+/** Returns the response of a PVE method that dies with `text` (docs/development/proxmox-api.md §3.3). */
 export function serverError(text: string): ApiError {
   return new ApiError(500, `${text}\n`);
 }

@@ -5,7 +5,7 @@ import { AUDIT, type Call, get, type Route } from './route.ts';
 export const OSDS_PER_NODE = 2;
 export const MAY_READ = { permission: { path: '/', anyOf: ['Sys.Audit', 'Datastore.Audit'] } };
 
-/** Throws PVE's error on nodes without Ceph (docs/proxmox-api.md §14.5). */
+/** Throws PVE's error on nodes without Ceph (docs/development/proxmox-api.md §14.5). */
 export function cephOf({ cluster: { ceph }, node }: Call): Ceph {
   if (ceph?.nodes.includes(node)) return ceph;
   throw serverError('binary not installed: /usr/bin/ceph-mon');

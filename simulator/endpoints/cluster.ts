@@ -59,7 +59,7 @@ function members({ cluster }: Call) {
   }));
 }
 
-/** GET /cluster/config/qdevice: empty unless a QDevice is running (docs/proxmox-api.md §14.6). */
+/** GET /cluster/config/qdevice: empty unless a QDevice is running (docs/development/proxmox-api.md §14.6). */
 function qdevice({ cluster }: Call) {
   if (cluster.corosync.qdevice !== 'running') return {};
   return {

@@ -8,7 +8,10 @@ import { AUDIT_GUEST, type Call, get, type Route } from './route.ts';
 
 const MIB = 1024 ** 2;
 
-/** The guest's configuration as a flat object. Its values have the same types as PVE's (docs/proxmox-api.md §4.8). */
+/**
+ * The guest's configuration as a flat object. Its values have the same types as PVE's
+ * (docs/development/proxmox-api.md §4.8).
+ */
 function config(call: Call, type: GuestType) {
   const guest = guestOf(call, type);
   const content = {

@@ -8,7 +8,7 @@ export function visibleGuests(call: Call): Guest[] {
 
 /**
  * Returns a guest's list entry with its last statistics from pvestatd. Only `node` is always up to date
- * (docs/proxmox-api.md §4.3).
+ * (docs/development/proxmox-api.md §4.3).
  */
 export function guestEntry(call: Call, guest: Guest) {
   const { cluster } = call;

@@ -11,7 +11,10 @@ import { AUDIT_GUEST, type Call, get, type Route } from './route.ts';
 export type GuestType = Guest['type'];
 export const GUEST_TYPES: readonly GuestType[] = ['qemu', 'lxc'];
 
-/** The guest in the request's path. Throws PVE's 500 when the guest is not on that node (docs/proxmox-api.md §4.7). */
+/**
+ * The guest in the request's path. Throws PVE's 500 when the guest is not on that node
+ * (docs/development/proxmox-api.md §4.7).
+ */
 export function guestOf(call: Call, type: GuestType): Guest {
   const vmid = call.parameters.number('vmid') ?? 0;
   const guest = call.cluster.guests.get(vmid);

@@ -10,8 +10,8 @@ import { NODE } from './parameters.ts';
 import { AUDIT, type Call, get, post, type Route } from './route.ts';
 
 /**
- * Returns a resource's configured settings, limited to those that the release supports (docs/proxmox-api.md
- * §4.11).
+ * Returns a resource's configured settings, limited to those that the release supports
+ * (docs/development/proxmox-api.md §4.11).
  */
 export function settingsOf({ profile: { features }, cluster: { ha } }: Call, resource: HaResource) {
   return {

@@ -9,7 +9,8 @@ function nodeList(nodes: ReadonlyMap<string, number>): string {
   return [...nodes].map(([node, priority]) => (priority === 0 ? node : `${node}:${priority}`)).join(',');
 }
 
-// While there are groups, they also appear as the rules that will replace them (docs/proxmox-api.md §4.11).
+// While there are groups, they also appear as the rules that will replace them
+// (docs/development/proxmox-api.md §4.11).
 function rules(call: Call) {
   return call.cluster.ha.rules.map((rule, index) => entry(call, rule, index + 1));
 }

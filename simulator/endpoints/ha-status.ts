@@ -18,8 +18,8 @@ function masterOf(cluster: Cluster): Node | undefined {
 }
 
 /**
- * GET /cluster/ha/status/manager_status: the raw state of the manager and the agents (docs/proxmox-api.md
- * §4.11, §4.12).
+ * GET /cluster/ha/status/manager_status: the raw state of the manager and the agents
+ * (docs/development/proxmox-api.md §4.11, §4.12).
  */
 function managerStatus(call: Call) {
   const { cluster } = call;

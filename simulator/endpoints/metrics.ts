@@ -13,8 +13,8 @@ interface Metric {
 }
 
 /**
- * GET /cluster/metrics/export: the latest metrics of every online node (docs/proxmox-api.md §4.10). The
- * simulator keeps no older metrics, so `history` has no effect.
+ * GET /cluster/metrics/export: the latest metrics of every online node (docs/development/proxmox-api.md
+ * §4.10). The simulator keeps no older metrics, so `history` has no effect.
  */
 function exportMetrics(call: Call) {
   const { cluster, parameters } = call;

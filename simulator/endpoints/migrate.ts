@@ -33,8 +33,8 @@ const PARAMETERS: Readonly<Record<GuestType, ParameterDeclarations>> = {
 };
 
 /**
- * POST .../migrate: runs PVE's checks in the same order, then starts the task (docs/proxmox-api.md §6.2,
- * §6.3).
+ * POST .../migrate: runs PVE's checks in the same order, then starts the task
+ * (docs/development/proxmox-api.md §6.2, §6.3).
  */
 function migrate(call: Call, type: GuestType): string {
   const { cluster, parameters } = call;

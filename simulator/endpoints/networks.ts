@@ -6,8 +6,8 @@ import { AUDIT_NODE, type Call, get, type Route } from './route.ts';
 const TYPES = 'bridge,bond,eth,alias,vlan,OVSBridge,any_bridge,any_local_bridge,vnet'.split(',');
 
 /**
- * GET /nodes/{node}/network: the bridges and VNets that the caller may use or audit (docs/proxmox-api.md
- * §4.14).
+ * GET /nodes/{node}/network: the bridges and VNets that the caller may use or audit
+ * (docs/development/proxmox-api.md §4.14).
  */
 function list(call: Call) {
   const type = call.parameters.text('type') ?? 'bridge';

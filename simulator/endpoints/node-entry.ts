@@ -2,7 +2,7 @@ import type { Cluster } from '../world/cluster.ts';
 import { type Node, ROOT_DISK_BYTES } from '../world/node.ts';
 import type { Call } from './route.ts';
 
-/** The age at which the cluster discards statistics from pvestatd (docs/proxmox-api.md §4.3). */
+/** The age at which the cluster discards statistics from pvestatd (docs/development/proxmox-api.md §4.3). */
 const EXPIRY_MS = 300_000;
 
 /**

@@ -1,8 +1,8 @@
 import { isList } from '../scenario/values.ts';
 import { type Call, get, type Route } from './route.ts';
 
-// The only sub-options that PVE returns as numbers. Other numeric values are strings (docs/proxmox-api.md
-// §4.13).
+// The only sub-options that PVE returns as numbers. Other numeric values are strings
+// (docs/development/proxmox-api.md §4.13).
 const FLAGS = ['ha-rebalance-on-start', 'ha-auto-rebalance', 'case-sensitive'];
 const LISTS = ['registered-tags', 'user-allow-list'];
 // The options that are visible without Sys.Audit.

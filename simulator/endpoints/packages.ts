@@ -1,7 +1,10 @@
 import { newestFirst } from '../world/node.ts';
 import { AUDIT_NODE, type Call, get, type Route } from './route.ts';
 
-/** GET /nodes/{node}/apt/versions: the packages that matter, as `pveversion -v` lists them (docs/proxmox-api.md §14.4). */
+/**
+ * GET /nodes/{node}/apt/versions: the packages that matter, as `pveversion -v` lists them
+ * (docs/development/proxmox-api.md §14.4).
+ */
 function versions({ node }: Call) {
   const { profile, kernel, installedKernels } = node;
   const [major = '9'] = profile.version.split('.');

@@ -37,7 +37,7 @@ export const COUNT: Parameter = { type: 'integer', minimum: 0, optional: true };
 
 const UNKNOWN = 'property is not defined in schema and the schema does not allow additional properties';
 
-/** Throws PVE's 400, which names all invalid parameters (docs/proxmox-api.md §3.2). */
+/** Throws PVE's 400, which names all invalid parameters (docs/development/proxmox-api.md §3.2). */
 export function checkParameters(
   declared: ParameterDeclarations,
   given: Readonly<Record<string, unknown>>,

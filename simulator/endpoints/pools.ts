@@ -5,7 +5,7 @@ import { TEXT } from './parameters.ts';
 import { storageEntry } from './resources.ts';
 import { type Call, get, post, put, type Route, remove } from './route.ts';
 
-/** GET /pools: all pools, or one with its members (docs/proxmox-api.md §4.13). */
+/** GET /pools: all pools, or one with its members (docs/development/proxmox-api.md §4.13). */
 function list(call: Call) {
   const poolid = call.parameters.text('poolid');
   if (poolid !== undefined) {

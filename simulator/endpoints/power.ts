@@ -16,8 +16,8 @@ const QUEUE_MS = 1_000;
 const DEFAULT_TIMEOUT_SECONDS = 60;
 
 /**
- * POST /nodes/{node}/status: reboots or shuts down the node without returning a task (docs/proxmox-api.md
- * §14.1).
+ * POST /nodes/{node}/status: reboots or shuts down the node without returning a task
+ * (docs/development/proxmox-api.md §14.1).
  */
 function commandNode({ cluster, node, parameters }: Call): null {
   judgePowerCommand(cluster, node);

@@ -11,7 +11,7 @@ import { type Call, get, type Route } from './route.ts';
 
 /**
  * GET .../qemu/{vmid}/migrate. Keys use underscores, and `not_allowed_nodes` has an empty object for each
- * allowed node (docs/proxmox-api.md §6.1).
+ * allowed node (docs/development/proxmox-api.md §6.1).
  */
 function vmPreconditions(call: Call) {
   const { cluster } = call;

@@ -1,7 +1,7 @@
 import type { Guest, GuestStatistics } from '../world/guest.ts';
 import type { Call } from './route.ts';
 
-/** Returns the statistics that QEMU reports about a VM (docs/proxmox-api.md §4.6). */
+/** Returns the statistics that QEMU reports about a VM (docs/development/proxmox-api.md §4.6). */
 export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistics) {
   if (guest.status === 'stopped') return { qmpstatus: 'stopped' };
   const { netin, netout, diskread, diskwrite } = statistics.counters;

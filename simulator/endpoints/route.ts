@@ -23,7 +23,7 @@ export interface Route {
   readonly permission?: { readonly path: string; readonly anyOf: readonly string[] };
   /**
    * Whether the request is forwarded to the node in the path, and so fails if that node is unreachable
-   * (docs/proxmox-api.md §1.12, §1.15).
+   * (docs/development/proxmox-api.md §1.12, §1.15).
    */
   readonly forwarded: boolean;
   /**

@@ -10,8 +10,8 @@ const MINUTE = 60;
 const HOUR = 60 * MINUTE;
 
 /**
- * The step in seconds and the row count of each timeframe (docs/proxmox-api.md §4.9). PVE 9 has a finer
- * resolution than 8.4.
+ * The step in seconds and the row count of each timeframe (docs/development/proxmox-api.md §4.9). PVE 9 has a
+ * finer resolution than 8.4.
  */
 const FRAMES_9: Readonly<Record<string, readonly [number, number]>> = {
   hour: [MINUTE, 60],

@@ -9,7 +9,7 @@ function isVisible(call: Call, storage: StorageSpecification): boolean {
   return call.may(`/storage/${storage.name}`, 'Datastore.Audit', 'Datastore.AllocateSpace');
 }
 
-/** GET /storage: the cluster's storage configuration (docs/proxmox-api.md §4.13). */
+/** GET /storage: the cluster's storage configuration (docs/development/proxmox-api.md §4.13). */
 function configuration(call: Call) {
   const type = call.parameters.text('type');
   const storages = call.cluster.scenario.storages.filter(

@@ -6,7 +6,10 @@ import { type Call, type Delayed, get, type Paged, paged, type Route, remove } f
 
 const CLUSTER_TASKS_PER_NODE = 25;
 
-/** GET /cluster/tasks: per node all running tasks and the newest finished ones (docs/proxmox-api.md §4.13). */
+/**
+ * GET /cluster/tasks: per node all running tasks and the newest finished ones
+ * (docs/development/proxmox-api.md §4.13).
+ */
 function clusterTasks(call: Call) {
   const visible = call.cluster.tasks.all().filter((task) => seesInCluster(call, task));
   const entries = [...call.cluster.nodes.keys()].flatMap((node) => {

@@ -24,7 +24,10 @@ import {
 const MOVE_MS = 1_000;
 const POLL_MS = 100;
 
-/** `vzmigrate` (docs/proxmox-api.md §6.3): a running container is shut down, moved and started again. */
+/**
+ * `vzmigrate` (docs/development/proxmox-api.md §6.3): a running container is shut down, moved and started
+ * again.
+ */
 export function* migrateContainer(work: MigrationWork): Process {
   const { cluster, task, guest, target, options, log } = work;
   yield* takeMigrationLock(work);

@@ -2,7 +2,7 @@ import type { MappingSpecification } from '../scenario/document.ts';
 import type { Cluster } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
 
-/** The host devices that a VM's configuration uses (docs/proxmox-api.md §6.1). */
+/** The host devices that a VM's configuration uses (docs/development/proxmox-api.md §6.1). */
 export interface LocalDevices {
   /** The configuration keys or names of devices that prevent a migration. */
   readonly blocking: readonly string[];

@@ -1,7 +1,10 @@
 import type { Cluster } from '../world/cluster.ts';
 import { type Task, TaskFailure } from '../world/task.ts';
 
-/** Writes a migration task's log as PVE does, each line with the node's wall clock in front (docs/proxmox-api.md §6.6). */
+/**
+ * Writes a migration task's log as PVE does, each line with the node's wall clock in front
+ * (docs/development/proxmox-api.md §6.6).
+ */
 export interface MigrationLog {
   line(text: string): void;
   /** Logs that a check rejected the migration before it started. */

@@ -97,7 +97,7 @@ function partOf(guest: Guest, { exitStatus, leaves }: PlannedFailure) {
   return early ? 'preparation' : 'transfer';
 }
 
-// The guest is on the target, and only a later step fails (docs/proxmox-api.md §6.6).
+// The guest is on the target, and only a later step fails (docs/development/proxmox-api.md §6.6).
 function failureAtEnd(
   log: MigrationLog,
   guest: Guest,

@@ -15,8 +15,8 @@ export type StartFailure = readonly string[];
 const START_MS = 3_000;
 
 /**
- * Starts a `qmstart` or `vzstart` task, which fails if the guest is running or locked (docs/proxmox-api.md
- * §14.3).
+ * Starts a `qmstart` or `vzstart` task, which fails if the guest is running or locked
+ * (docs/development/proxmox-api.md §14.3).
  */
 export function requestStart(cluster: Cluster, guest: Guest, user: string): Task {
   const node = cluster.node(guest.node);

@@ -10,7 +10,10 @@ export interface StopOptions {
   readonly force: boolean;
 }
 
-/** `qmshutdown` and `vzshutdown`: asks a guest to stop, as its power button does (docs/proxmox-api.md §14.3). */
+/**
+ * `qmshutdown` and `vzshutdown`: asks a guest to stop, as its power button does
+ * (docs/development/proxmox-api.md §14.3).
+ */
 export function requestStop(
   cluster: Cluster,
   guest: Guest,

@@ -6,8 +6,8 @@ import { localDisks, missingVolume, unavailableStorages, volumeFault } from './v
 const SENDS_SNAPSHOTS = ['zfspool', 'dir', 'nfs', 'btrfs'];
 
 /**
- * Runs the checks of `qmigrate` before the transfer. Throws a `TaskFailure` if one fails (docs/proxmox-api.md
- * §6.6).
+ * Runs the checks of `qmigrate` before the transfer. Throws a `TaskFailure` if one fails
+ * (docs/development/proxmox-api.md §6.6).
  */
 export function checkVm(work: MigrationWork): void {
   const { cluster, guest, target, options, log } = work;

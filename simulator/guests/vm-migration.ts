@@ -31,7 +31,10 @@ const UNKNOWN_OPTION: StartFailure = [
   'qm start <vmid> [OPTIONS]',
 ];
 
-/** `qmigrate` (docs/proxmox-api.md §6.2, §6.6): live when the VM runs, else only its configuration and local disks move. */
+/**
+ * `qmigrate` (docs/development/proxmox-api.md §6.2, §6.6): live when the VM runs, else only its configuration
+ * and local disks move.
+ */
 export function* migrateVm(work: MigrationWork): Process {
   const { cluster, task, guest, target, log } = work;
   yield* takeMigrationLock(work);

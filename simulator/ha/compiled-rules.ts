@@ -6,8 +6,8 @@ import { findRuleErrors, keptTogether } from './rule-errors.ts';
 const LEAST = -1;
 
 /**
- * Drops invalid rules and derives the implied ones (docs/proxmox-api.md §10.2). Guests with a positive
- * affinity share their node affinity. A negative affinity to one of them applies to all of them.
+ * Drops invalid rules and derives the implied ones (docs/development/proxmox-api.md §10.2). Guests with a
+ * positive affinity share their node affinity. A negative affinity to one of them applies to all of them.
  */
 export function compileRules(rules: readonly HaRule[], nodes: readonly string[]): CompiledRules {
   const errors = findRuleErrors(rules, nodes.length);

@@ -11,8 +11,9 @@ const TIMEOUT_MS = 60_000;
 const IDLE = ['stopped', 'freeze', 'error', 'request_start'];
 
 /**
- * Stops the HA agent of a node that shuts down (docs/proxmox-api.md §14.2). The cluster's `shutdown_policy`
- * decides what happens to its guests. With `migrate`, the shutdown waits until all of them have left.
+ * Stops the HA agent of a node that shuts down (docs/development/proxmox-api.md §14.2). The cluster's
+ * `shutdown_policy` decides what happens to its guests. With `migrate`, the shutdown waits until all of them
+ * have left.
  */
 export function* leaveHa(cluster: Cluster, node: Node, command: 'reboot' | 'shutdown'): Process {
   if (!node.maintenanceMode) node.agentMode = agentMode(cluster, command);

@@ -15,7 +15,7 @@ const MAX_RELOCATE = 1;
 
 /**
  * One round of HA's manager. It updates the states of the nodes, handles requests, and then decides the next step of
- * every service (docs/proxmox-api.md §6.4, §10). Without quorum it decides nothing.
+ * every service (docs/development/proxmox-api.md §6.4, §10). Without quorum it decides nothing.
  */
 export function managerRound(cluster: Cluster): void {
   const { ha } = cluster;

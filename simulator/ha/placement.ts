@@ -3,7 +3,10 @@ import { type Guest, serviceId } from '../world/guest.ts';
 import { recoveryScores } from './recovery-scores.ts';
 import { hasFailback, nodeChoice, partners } from './rules.ts';
 
-/** The guests that a requested move takes along, and what blocks it (docs/proxmox-api.md §6.1, §10.2). */
+/**
+ * The guests that a requested move takes along, and what blocks it (docs/development/proxmox-api.md §6.1,
+ * §10.2).
+ */
 export interface MoveCheck {
   readonly comigrated: readonly Guest[];
   readonly blocking: readonly Blocking[];
@@ -49,7 +52,7 @@ export function availableNodes(cluster: Cluster): string[] {
 }
 
 /**
- * Returns the node that HA selects for the guest, if any (docs/proxmox-api.md §10.2).
+ * Returns the node that HA selects for the guest, if any (docs/development/proxmox-api.md §10.2).
  *
  * @param failedNodes Nodes to avoid because the guest failed to start there.
  */

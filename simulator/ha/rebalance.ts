@@ -11,8 +11,9 @@ const DEFAULT_MARGIN = 10;
 const DEFAULT_HOLD_ROUNDS = 3;
 
 /**
- * PVE 9.2's own balancing (docs/proxmox-api.md §10.1). When the nodes' loads have been too far apart for some rounds
- * and nothing moves, it queues the one move that helps most. It weighs CPU and memory alike.
+ * PVE 9.2's own balancing (docs/development/proxmox-api.md §10.1). When the nodes' loads have been too far
+ * apart for some rounds and nothing moves, it queues the one move that helps most. It weighs CPU and memory
+ * alike.
  */
 export function rebalance(cluster: Cluster): void {
   const { ha } = cluster;

@@ -6,7 +6,7 @@ const WEIGHTS = [1, 2, 5, 10];
 
 /**
  * Rates the available nodes for a guest that HA has to start elsewhere; less is better
- * (docs/proxmox-api.md §10.6). The dynamic scheduler is simulated like the static one.
+ * (docs/development/proxmox-api.md §10.6). The dynamic scheduler is simulated like the static one.
  *
  * @param nodesOf The nodes on which an HA service counts.
  */

@@ -7,8 +7,9 @@ export interface GuestsTogether {
 }
 
 /**
- * Returns the errors of each invalid rule, by rule name. An invalid rule has no effect (docs/proxmox-api.md
- * §10.2). HA checks all rules together, so a conflict with an invalid rule is still an error.
+ * Returns the errors of each invalid rule, by rule name. An invalid rule has no effect
+ * (docs/development/proxmox-api.md §10.2). HA checks all rules together, so a conflict with an invalid rule
+ * is still an error.
  *
  * @param nodeCount The number of nodes in the cluster, including offline ones.
  */

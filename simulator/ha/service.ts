@@ -2,7 +2,10 @@ import type { Cluster } from '../world/cluster.ts';
 import { type Guest, serviceId } from '../world/guest.ts';
 import type { Service } from '../world/service.ts';
 
-/** Whether HA is in use. Until it is, HA reports no node states (docs/proxmox-api.md §4.11, §4.12). */
+/**
+ * Whether HA is in use. Until it is, HA reports no node states (docs/development/proxmox-api.md §4.11,
+ * §4.12).
+ */
 export function usesHa(cluster: Cluster): boolean {
   if ([...cluster.nodes.values()].some((node) => node.maintenanceMode)) return true;
   return [...cluster.guests.values()].some(isHaResource);

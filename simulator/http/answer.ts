@@ -42,7 +42,10 @@ export function failure(error: ApiError, format: Format): Answer {
   return { status: 200, reason: 'OK', contentType: JSON_TYPE, body };
 }
 
-/** Writes the same headers and body as pveproxy (docs/proxmox-api.md §1.6 to §1.8). `now` is the simulated time. */
+/**
+ * Writes the same headers and body as pveproxy (docs/development/proxmox-api.md §1.6 to §1.8). `now` is the
+ * simulated time.
+ */
 export function send(
   request: IncomingMessage,
   response: ServerResponse,

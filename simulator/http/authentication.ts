@@ -22,7 +22,10 @@ export interface Attempt {
   readonly now: number;
 }
 
-/** Finds out who sent a request. Throws a 401 or 403 when its credentials are not valid (docs/proxmox-api.md §2.1, §2.4, §2.7). */
+/**
+ * Finds out who sent a request. Throws a 401 or 403 when its credentials are not valid
+ * (docs/development/proxmox-api.md §2.1, §2.4, §2.7).
+ */
 export function authenticate(credentials: Credentials, attempt: Attempt): Caller {
   const { request, path } = attempt;
   const isToken = request.headers.authorization?.startsWith('PVEAPIToken') ?? false;

@@ -30,7 +30,7 @@ export interface Dispatched {
   readonly delayMs: number;
 }
 
-/** A node waits this long for another node, or for its own daemon (docs/proxmox-api.md §1.13). */
+/** A node waits this long for another node, or for its own daemon (docs/development/proxmox-api.md §1.13). */
 const FORWARD_TIMEOUT_MS = 30_000;
 
 /**
@@ -80,7 +80,7 @@ function findRoute(request: ApiRequest, node: Node): Match {
   throw new ApiError(501, `Method '${request.method} ${request.path}' not implemented`);
 }
 
-// `localhost` is the node that received the request (docs/proxmox-api.md §1.12).
+// `localhost` is the node that received the request (docs/development/proxmox-api.md §1.12).
 function withLocalNode(
   pathParameters: Readonly<Record<string, string>>,
   localNode: Node,

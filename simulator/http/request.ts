@@ -5,7 +5,9 @@ import type { Format } from './answer.ts';
 const METHODS = ['GET', 'POST', 'PUT', 'DELETE'];
 const LONGEST_BODY_BYTES = 512 * 1024;
 
-/** Rejects the requests that PVE rejects before authentication (docs/proxmox-api.md §1.2, §1.3). */
+/**
+ * Rejects the requests that PVE rejects before authentication (docs/development/proxmox-api.md §1.2, §1.3).
+ */
 export function checkHead(request: IncomingMessage): void {
   const method = request.method ?? '';
   if (!METHODS.includes(method))

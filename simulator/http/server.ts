@@ -60,7 +60,7 @@ function start(options: ServerOptions): Running {
       key: options.certificate.key,
       cert: options.certificate.certificate,
       maxHeaderSize: LONGEST_HEAD_BYTES,
-      // PVE closes idle connections after 5 s without notice (docs/proxmox-api.md §1.8).
+      // PVE closes idle connections after 5 s without notice (docs/development/proxmox-api.md §1.8).
       keepAliveTimeout: IDLE_MS,
       keepAliveTimeoutBuffer: 0,
     },

@@ -30,8 +30,8 @@ export function turnOn(cluster: Cluster, node: Node): void {
 }
 
 /**
- * The effect of POST /nodes/{node}/status. Does nothing if the node is already shutting down (docs/proxmox-api.md
- * §14.1, §14.2).
+ * The effect of POST /nodes/{node}/status. Does nothing if the node is already shutting down
+ * (docs/development/proxmox-api.md §14.1, §14.2).
  */
 export function startPowerCycle(cluster: Cluster, node: Node, what: PowerCommand): void {
   node.powerCycle ??= runProcess(cyclePower(cluster, node, what), (error) => {

@@ -71,7 +71,10 @@ export function resourceInState(state: string): HaResource {
   return HA_RESOURCE.fill({ state: state === 'ignored' || state === 'stopped' ? state : 'started' });
 }
 
-/** PVE stores each tag once, sorted, and in lower case unless `tag-style` has `case-sensitive` (docs/proxmox-api.md §4.13). */
+/**
+ * PVE stores each tag once, sorted, and in lower case unless `tag-style` has `case-sensitive`
+ * (docs/development/proxmox-api.md §4.13).
+ */
 function storedTags(tags: readonly string[], options: OptionsDocument): readonly string[] {
   const style = options['tag-style'];
   const parts = typeof style === 'object' && !isList(style) ? style : {};

@@ -1,4 +1,7 @@
-/** A Proxmox VE release that can be simulated, with its differences from others (docs/proxmox-api.md §9). */
+/**
+ * A Proxmox VE release that can be simulated, with its differences from others
+ * (docs/development/proxmox-api.md §9).
+ */
 export interface Profile {
   readonly version: string;
   readonly release: Release;

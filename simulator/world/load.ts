@@ -19,8 +19,8 @@ export interface NodeLoad {
   readonly memoryUsedBytes: number;
   readonly zfsCacheBytes: number;
   /**
-   * The free memory. It is less than total − used, because caches count as neither (docs/proxmox-api.md
-   * §4.5).
+   * The free memory. It is less than total − used, because caches count as neither
+   * (docs/development/proxmox-api.md §4.5).
    */
   readonly memoryFreeBytes: number;
 }

@@ -1,7 +1,7 @@
 import type { HaResource } from '../scenario/ha-document.ts';
 import type { Task } from './task.ts';
 
-/** The HA manager's state for one guest (docs/proxmox-api.md §4.11). */
+/** The HA manager's state for one guest (docs/development/proxmox-api.md §4.11). */
 export interface Service {
   resource: HaResource;
   state: string;

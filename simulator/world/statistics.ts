@@ -14,7 +14,7 @@ const ROUND_MS = 10_000;
 
 /**
  * Simulates pvestatd. Every 10 s, at staggered times, each node reports statistics for itself and its guests.
- * The cluster serves the last report even after the node goes offline (docs/proxmox-api.md §4.3).
+ * The cluster serves the last report even after the node goes offline (docs/development/proxmox-api.md §4.3).
  */
 export function startStatistics(cluster: Cluster): void {
   const nodes = [...cluster.nodes.values()];

@@ -11,7 +11,10 @@ export interface Task extends Upid {
   endedAt: number | undefined;
   exitStatus: string | undefined;
   process: RunningProcess | undefined;
-  /** Whether the task reacts too slowly to an interrupt, and so gets killed (docs/proxmox-api.md §6.7). */
+  /**
+   * Whether the task reacts too slowly to an interrupt, and so gets killed (docs/development/proxmox-api.md
+   * §6.7).
+   */
   slowToEnd: boolean;
   /** Whether the task was interrupted and had time to clean up. */
   endsInOrder: boolean;

@@ -1,4 +1,7 @@
-/** The parts of a task's id (docs/proxmox-api.md §7.1). `user` is `user@realm` or `user@realm!token`. */
+/**
+ * The parts of a task's id (docs/development/proxmox-api.md §7.1). `user` is `user@realm` or
+ * `user@realm!token`.
+ */
 export interface Upid {
   readonly node: string;
   readonly pid: number;

@@ -3,8 +3,9 @@ import type { NodeRefusal } from './guest-examination.ts';
 import { isInUse } from './volumes.ts';
 
 /**
- * Returns the nodes to which Proxmox VE cannot clone the guest (docs/proxmox-api.md §6.9). Proxmox creates
- * every clone on the source guest's node, and can assign it to another node only if its storage is shared.
+ * Returns the nodes to which Proxmox VE cannot clone the guest (docs/development/proxmox-api.md §6.9).
+ * Proxmox creates every clone on the source guest's node, and can assign it to another node only if its
+ * storage is shared.
  *
  * @param storage The target storage of a full clone, or undefined to use the guest's storages.
  */

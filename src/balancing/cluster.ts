@@ -74,7 +74,7 @@ export type ClusterNode = OnlineNode | AbsentNode;
 export interface NodeFigures {
   /**
    * The clock speed (`cpuinfo.mhz`), or 0 if unknown. It fluctuates on nodes with frequency scaling
-   * (docs/proxmox-api.md §4.5).
+   * (docs/development/proxmox-api.md §4.5).
    */
   readonly cpuMhz: number;
   /** The physical cores of all sockets (`cpuinfo.cores`). PVE always reports 1 on ARM. */
@@ -98,7 +98,7 @@ export interface NodeFigures {
   readonly memoryUsedBytes: number;
   /**
    * PVE's `memory.free`. On PVE 9 it is less than total − used, because the page cache counts as neither used
-   * nor free (docs/proxmox-api.md §4.5).
+   * nor free (docs/development/proxmox-api.md §4.5).
    */
   readonly memoryFreeBytes: number;
   readonly ksmSharedBytes: number;
@@ -143,8 +143,8 @@ export interface Guest {
   /** Set if a VM's uptime counts from a recent live migration, not from its boot. */
   readonly arrivedLive?: true;
   /**
-   * Whether the guest migrated or started so recently that its statistics are stale (docs/proxmox-api.md
-   * §4.3, Staleness).
+   * Whether the guest migrated or started so recently that its statistics are stale
+   * (docs/development/proxmox-api.md §4.3, Staleness).
    */
   readonly settling: boolean;
   /** The end of the guest's cooldown after a successful or failed migration, in RFC 3339 format. */

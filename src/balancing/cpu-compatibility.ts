@@ -8,7 +8,7 @@ export type NodeCpu = Pick<NodeFigures, 'architecture' | 'cpuModel' | 'cpuFlags'
 
 /**
  * Returns why a VM might crash or fail to start on the target's CPU, or undefined if the CPU is compatible.
- * PVE does not check this before a migration (docs/proxmox-api.md §6.6).
+ * PVE does not check this before a migration (docs/development/proxmox-api.md §6.6).
  *
  * - A VM that uses the host CPU needs the same model, with at least the same features.
  * - A VM with a named CPU type needs the features of that type which the source has.

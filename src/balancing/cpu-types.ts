@@ -1,6 +1,6 @@
 /**
  * The host CPU features that each Proxmox VE CPU type requires, with their `/proc/cpuinfo` names
- * (docs/proxmox-api.md §6.6). Only features that differ between current processors are listed.
+ * (docs/development/proxmox-api.md §6.6). Only features that differ between current processors are listed.
  */
 
 const V2 = 'pni ssse3 sse4_1 sse4_2 popcnt';

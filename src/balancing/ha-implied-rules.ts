@@ -20,8 +20,8 @@ export function partnersByRules(rules: readonly HaRule[]): Partners {
 }
 
 /**
- * Adds the rules that HA infers (docs/proxmox-api.md §10.2). Guests that HA keeps together inherit each
- * other's node affinities and negative resource affinities.
+ * Adds the rules that HA infers (docs/development/proxmox-api.md §10.2). Guests that HA keeps together
+ * inherit each other's node affinities and negative resource affinities.
  */
 export function withImpliedRules(rules: readonly HaRule[], partners: Partners): readonly HaRule[] {
   return rules.flatMap((rule): readonly HaRule[] => {

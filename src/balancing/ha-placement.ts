@@ -5,7 +5,7 @@ import type { HaRule, NodeAffinity } from './high-availability.ts';
 
 /**
  * Returns a block if an HA rule forbids the target, or would make HA move the guest away again
- * (docs/proxmox-api.md §10.2, §10.3). HA rules apply only to guests that HA manages.
+ * (docs/development/proxmox-api.md §10.2, §10.3). HA rules apply only to guests that HA manages.
  */
 export function haTargetBlock(guest: Guest, target: string, index: ClusterIndex): TargetBlock | undefined {
   if (!guest.ha) return undefined;

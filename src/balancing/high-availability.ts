@@ -1,4 +1,7 @@
-/** The state and rules of PVE's HA manager that migrations must respect (docs/proxmox-api.md §4.11, §10). */
+/**
+ * The state and rules of PVE's HA manager that migrations must respect (docs/development/proxmox-api.md
+ * §4.11, §10).
+ */
 
 /** The HA state of a managed guest. Resources in the state `ignored` do not count as managed. */
 export interface HaService {

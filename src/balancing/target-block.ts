@@ -170,8 +170,8 @@ function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | unde
 
 /**
  * Returns why the guest could not start on the target, or could outgrow it. Proxmox checks none of this
- * before a migration (docs/proxmox-api.md §6.6). If the start fails, a VM keeps running on its source, but a
- * container stays down.
+ * before a migration (docs/development/proxmox-api.md §6.6). If the start fails, a VM keeps running on its
+ * source, but a container stays down.
  *
  * @param source The stats of the guest's current node, or undefined if they are unknown.
  */

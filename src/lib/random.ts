@@ -10,8 +10,8 @@ export function createRandom(seed: number): () => number {
 }
 
 /**
- * Returns a shuffled copy. PVE's lists come from Perl hashes, so they are unordered too (docs/proxmox-api.md
- * §1.6).
+ * Returns a shuffled copy. PVE's lists come from Perl hashes, so they are unordered too
+ * (docs/development/proxmox-api.md §1.6).
  */
 export function shuffled<T>(list: readonly T[], random: () => number): T[] {
   const result = [...list];

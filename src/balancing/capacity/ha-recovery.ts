@@ -28,7 +28,7 @@ const LEFT_ALONE: readonly (string | undefined)[] = ['error', 'freeze', 'disable
 
 /**
  * Predicts HA's recovery. HA assigns all guests in the order of their IDs, and then relocates those that fail
- * to start (docs/proxmox-api.md §10.2). Guests that HA ignores are not in the result.
+ * to start (docs/development/proxmox-api.md §10.2). Guests that HA ignores are not in the result.
  */
 export function recoverByHa(
   known: KnownCluster,

@@ -2,8 +2,8 @@ import type { ClusterNode, Guest } from '../cluster.ts';
 import type { HaSchedulerName } from '../high-availability.ts';
 
 /**
- * Which guests HA counts towards a node's load: only HA services, or all running guests (docs/proxmox-api.md
- * §10.6).
+ * Which guests HA counts towards a node's load: only HA services, or all running guests
+ * (docs/development/proxmox-api.md §10.6).
  */
 export type HaCounting = 'Services' | 'Guests';
 

@@ -1,6 +1,6 @@
 import type { Reading } from './outage.ts';
 
-/** The Ceph cluster that runs on the Proxmox nodes (docs/proxmox-api.md §14.5). */
+/** The Ceph cluster that runs on the Proxmox nodes (docs/development/proxmox-api.md §14.5). */
 export interface CephState {
   readonly monitors: readonly CephDaemon[];
   readonly metadataServers: readonly MetadataServer[];

@@ -1,7 +1,7 @@
 import { someOf } from '../../lib/listing.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';
 
-/** Corosync's votes (docs/proxmox-api.md §14.6). */
+/** Corosync's votes (docs/development/proxmox-api.md §14.6). */
 export interface Quorum {
   readonly members: readonly QuorumMember[];
   readonly qdevice: QDevice | undefined;

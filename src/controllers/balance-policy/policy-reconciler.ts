@@ -35,7 +35,7 @@ export interface PolicyReconcilerOptions extends Surroundings {
   readonly reports?: ReportWriter;
 }
 
-/** The poll interval for in-flight migrations (docs/proxmox-api.md §7.7). */
+/** The poll interval for in-flight migrations (docs/development/proxmox-api.md §7.7). */
 const POLL_MS = 2_000;
 /** The poll interval while waiting for fresh statistics, which Proxmox updates every 10 s. */
 const SETTLE_POLL_MS = 5_000;

@@ -101,7 +101,7 @@ export interface Settling {
 
 /**
  * The time after which a request without effect counts as lost. Proxmox normally starts the shutdown and its
- * task 2 s after the request (docs/proxmox-api.md).
+ * task 2 s after the request (docs/development/proxmox-api.md).
  */
 const LOST_AFTER_MS = 300_000;
 const MOST_REQUESTS = 3;

@@ -30,7 +30,7 @@ import { resumeReboot, unknownReboot } from './restored-reboot.ts';
 import { guestsToReturn, returnGuests } from './return-guests.ts';
 import { countDepartures, whyUndone } from './undone-drain.ts';
 
-/** How often the operator checks in-flight migrations (docs/proxmox-api.md §7.7). */
+/** How often the operator checks in-flight migrations (docs/development/proxmox-api.md §7.7). */
 const MIGRATING_POLL_MS = 2_000;
 /** How often the operator checks whether policies have ended their migrations. */
 const CLAIM_POLL_MS = 5_000;

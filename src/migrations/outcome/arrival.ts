@@ -4,7 +4,8 @@ import type { MigrationContext } from '../migration-context.ts';
 
 /**
  * The state of a guest on its migration target. Proxmox does not check this: the task can end with `OK`
- * although the VM stays paused or the container stops right after starting (docs/proxmox-api.md §6.6).
+ * although the VM stays paused or the container stops right after starting (docs/development/proxmox-api.md
+ * §6.6).
  */
 export type Arrival =
   /** The guest is running, or a user put it into its current state. */

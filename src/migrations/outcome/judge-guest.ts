@@ -42,8 +42,8 @@ export interface TaskEnd {
 }
 
 /**
- * A request that was handed to Proxmox HA (docs/proxmox-api.md §6.4). `OK` from our task only confirms the
- * handover.
+ * A request that was handed to Proxmox HA (docs/development/proxmox-api.md §6.4). `OK` from our task only
+ * confirms the handover.
  */
 export interface HaRequest extends TaskEnd {
   readonly by: 'HA';
@@ -101,7 +101,10 @@ const NEVER_ARRIVED: Readonly<Record<Place, Verdict>> = {
   ),
 };
 
-/** Exit statuses that reveal neither the guest's location nor its state (docs/proxmox-api.md §6.6). */
+/**
+ * Exit statuses that reveal neither the guest's location nor its state (docs/development/proxmox-api.md
+ * §6.6).
+ */
 const VAGUE = ['migration problems', 'unexpected status'];
 
 function afterTask(

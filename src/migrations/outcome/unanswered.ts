@@ -3,8 +3,8 @@ import type { MigrateTask } from '../../proxmox/tasks/tasks.ts';
 import type { Ended, Verdict } from './judge-guest.ts';
 
 /**
- * Decides from a guest's tasks whether a request without a response reached Proxmox (docs/proxmox-api.md
- * §1.13, §7.4). This file is pure, and uses Proxmox time.
+ * Decides from a guest's tasks whether a request without a response reached Proxmox
+ * (docs/development/proxmox-api.md §1.13, §7.4). This file is pure, and uses Proxmox time.
  */
 
 /**
@@ -53,7 +53,10 @@ export function judgeUnanswered({
   return { kind: isSilent ? 'Silent' : 'Undecided' };
 }
 
-/** Whether HA started this task for our request. HA runs its tasks as root (docs/proxmox-api.md §6.4). */
+/**
+ * Whether HA started this task for our request. HA runs its tasks as root (docs/development/proxmox-api.md
+ * §6.4).
+ */
 function isWorkOfHa(
   task: MigrateTask,
   ours: MigrateTask | undefined,

@@ -8,7 +8,7 @@ import { WITHOUT_MEMORY } from '../record/migration-record.ts';
 /**
  * Reports containers that a failed migration leaves stopped. Proxmox VE aborts the migration if the shutdown
  * takes too long, but the container may still stop later. Neither Proxmox nor the operator restarts it
- * (docs/proxmox-api.md §6.3).
+ * (docs/development/proxmox-api.md §6.3).
  */
 
 /** How long a container is watched after the failure, in Proxmox time. */

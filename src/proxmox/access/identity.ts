@@ -5,7 +5,7 @@ import { list, object, partial, text } from '../answers/schema.ts';
 const FINGERPRINT = text({ pattern: '^([A-Fa-f0-9]{2}:){31}[A-Fa-f0-9]{2}$' });
 /** GET /nodes/{node}/certificates/info. */
 export const certificates = list(partial({ filename: text(), fingerprint: FINGERPRINT, pem: text() }));
-/** GET /nodes (docs/proxmox-api.md §4.4). */
+/** GET /nodes (docs/development/proxmox-api.md §4.4). */
 const nodeList = list(object({ node: text() }, { ssl_fingerprint: FINGERPRINT }), { minItems: 1 });
 
 const LONGEST_PEM = 16 * 1024;

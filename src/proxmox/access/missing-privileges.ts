@@ -4,14 +4,14 @@ import { type AnswerOf, oneOf, record } from '../answers/schema.ts';
 export type Permissions = AnswerOf<typeof permissions>;
 
 /**
- * GET /access/permissions (docs/proxmox-api.md §4.13): privileges by path. 1 means that the privilege
- * propagates.
+ * GET /access/permissions (docs/development/proxmox-api.md §4.13): privileges by path. 1 means that the
+ * privilege propagates.
  */
 export const permissions = record(record(oneOf(0, 1)));
 
 /**
- * The minimal privileges for balancing (docs/proxmox-api.md §8), as listed in docs/guides/proxmox.md. The guest
- * privileges may be limited to some guests or pools.
+ * The minimal privileges for balancing (docs/development/proxmox-api.md §8), as listed in
+ * docs/guides/proxmox.md. The guest privileges may be limited to some guests or pools.
  */
 export const NEEDED_PRIVILEGES = [
   needed('Sys.Audit', '/', [], 'to read quorum, HA, tasks and options of the cluster'),

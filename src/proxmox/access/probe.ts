@@ -14,7 +14,7 @@ import {
   permissions,
 } from './missing-privileges.ts';
 
-/** GET /version (docs/proxmox-api.md §4.1). */
+/** GET /version (docs/development/proxmox-api.md §4.1). */
 const version = object({ version: text({ minLength: 1, maxLength: 64 }) });
 
 /** The timeout for reading host memory, so that one hanging node does not fail the cluster's probe. */

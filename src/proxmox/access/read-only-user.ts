@@ -58,7 +58,7 @@ export function createReadOnlyUser<R extends ProxmoxReader>(reader: R) {
   };
 }
 
-/** Builds a VM's precondition response from its configuration (docs/proxmox-api.md §6.1). */
+/** Builds a VM's precondition response from its configuration (docs/development/proxmox-api.md §6.1). */
 function boundBy(config: GuestConfig, localStorages: ReadonlySet<string>): VmPrecondition {
   return {
     local_disks: volumesIn(config, DRIVES)

@@ -23,8 +23,8 @@ export interface ResourceEntry {
 }
 
 /**
- * GET /cluster/resources (docs/proxmox-api.md §4.3). Entries are checked one by one, so that a bad one hides
- * no others.
+ * GET /cluster/resources (docs/development/proxmox-api.md §4.3). Entries are checked one by one, so that a
+ * bad one hides no others.
  */
 export const clusterResources = list(schema<ResourceEntry>(object({ type: text() })), { maxItems: 100_000 });
 

@@ -22,7 +22,7 @@ export const MAX_NODES = 250;
 
 export type ClusterStatusEntry = AnswerOf<typeof clusterStatus>[number];
 
-/** GET /cluster/status (docs/proxmox-api.md §4.2). A standalone host has no `cluster` entry. */
+/** GET /cluster/status (docs/development/proxmox-api.md §4.2). A standalone host has no `cluster` entry. */
 export const clusterStatus = list(
   byType({
     cluster: object({ name: text({ maxLength: 1_000 }), quorate: FLAG }),
@@ -54,8 +54,8 @@ export function isQuorate(status: readonly ClusterStatusEntry[]): boolean {
 export type DatacenterOptions = AnswerOf<typeof datacenterOptions>;
 
 /**
- * GET /cluster/options (docs/proxmox-api.md §4.13): the cluster resource scheduler, how tags are shown and
- * compared, and what HA does with its guests when a node shuts down.
+ * GET /cluster/options (docs/development/proxmox-api.md §4.13): the cluster resource scheduler, how tags are
+ * shown and compared, and what HA does with its guests when a node shuts down.
  */
 export const datacenterOptions = partial({ crs: ANYTHING, 'tag-style': ANYTHING, ha: ANYTHING });
 
@@ -86,7 +86,7 @@ export async function removedSince(
 
 export type TaskEntry = AnswerOf<typeof taskList>[number];
 
-/** GET /cluster/tasks and GET /nodes/{node}/tasks (docs/proxmox-api.md §4.13, §7.4). */
+/** GET /cluster/tasks and GET /nodes/{node}/tasks (docs/development/proxmox-api.md §4.13, §7.4). */
 export const taskList = list(
   object(
     { upid: text({ maxLength: 512 }), node: NODE_NAME, type: text(), id: text(), starttime: TIME },

@@ -29,8 +29,8 @@ export function guestPath(guest: GuestOnNode, ...rest: readonly string[]): strin
 export type GuestConfig = Readonly<Record<string, unknown>>;
 
 /**
- * GET /nodes/{node}/qemu/{vmid}/config (docs/proxmox-api.md §4.8), a flat object. Only the fields that we use
- * are checked.
+ * GET /nodes/{node}/qemu/{vmid}/config (docs/development/proxmox-api.md §4.8), a flat object. Only the fields
+ * that we use are checked.
  */
 export const vmConfig = schema<GuestConfig>({
   type: 'object',
@@ -67,7 +67,9 @@ const DEPENDENTS = anyOf(list(text()), NULL);
 export type LocalDisk = VmPrecondition['local_disks'][number];
 export type VmPrecondition = AnswerOf<typeof vmPrecondition>;
 
-/** GET /nodes/{node}/qemu/{vmid}/migrate (docs/proxmox-api.md §6.1). Most keys have underscores. */
+/**
+ * GET /nodes/{node}/qemu/{vmid}/migrate (docs/development/proxmox-api.md §6.1). Most keys have underscores.
+ */
 export const vmPrecondition = object(
   {
     /** The volumes on storage that is not shared. `referenced_in_snapshot` has snapshots by name. */
@@ -94,7 +96,7 @@ export const vmPrecondition = object(
   },
 );
 
-/** GET /nodes/{node}/lxc/{vmid}/migrate (docs/proxmox-api.md §6.3). The keys have dashes. */
+/** GET /nodes/{node}/lxc/{vmid}/migrate (docs/development/proxmox-api.md §6.3). The keys have dashes. */
 export const containerPrecondition = partial({
   'allowed-nodes': list(text()),
   'not-allowed-nodes': REFUSALS,

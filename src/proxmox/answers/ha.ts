@@ -15,8 +15,9 @@ import {
 export type HaManagerStatus = AnswerOf<typeof haManagerStatus>;
 
 /**
- * GET /cluster/ha/status/manager_status (docs/proxmox-api.md §4.11); nearly empty while HA was never used.
- * The entries of nodes and services are checked one by one, so that a bad one does not hide the others.
+ * GET /cluster/ha/status/manager_status (docs/development/proxmox-api.md §4.11); nearly empty while HA was
+ * never used. The entries of nodes and services are checked one by one, so that a bad one does not hide the
+ * others.
  */
 export const haManagerStatus = partial({
   manager_status: partial({
@@ -32,8 +33,8 @@ export const haManagerStatus = partial({
 });
 
 /**
- * GET /cluster/ha/resources (docs/proxmox-api.md §4.11). An entry without `sid` makes the whole response
- * unusable.
+ * GET /cluster/ha/resources (docs/development/proxmox-api.md §4.11). An entry without `sid` makes the whole
+ * response unusable.
  */
 export const haResources = list(object({ sid: text() }));
 
@@ -55,7 +56,7 @@ const NODES = text({ pattern: '^[A-Za-z0-9-]+(:\\d{1,4})?([,;\\s]+[A-Za-z0-9-]+(
 const RESOURCES = text({ pattern: '^[a-z]+:\\d+([,;\\s]+[a-z]+:\\d+)*$', maxLength: 100_000 });
 const AFFINITY = oneOf('positive', 'negative');
 
-/** An active HA rule (docs/proxmox-api.md §4.11). */
+/** An active HA rule (docs/development/proxmox-api.md §4.11). */
 export const haRule = byType({
   'node-affinity': object(
     { rule: NAME, resources: RESOURCES, nodes: NODES },
@@ -67,5 +68,5 @@ export const haRule = byType({
 /** The guests of a rule. Readable even if the rest of the rule is not. */
 export const haRuleResources = object({ resources: RESOURCES });
 
-/** A group of PVE 8 (docs/proxmox-api.md §4.11). */
+/** A group of PVE 8 (docs/development/proxmox-api.md §4.11). */
 export const haGroup = object({ group: NAME, nodes: NODES }, { restricted: FLAG, nofailback: FLAG });

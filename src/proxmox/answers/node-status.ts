@@ -17,7 +17,7 @@ const COUNT = integer(0, 8192);
 
 export type NodeStatus = AnswerOf<typeof nodeStatus>;
 
-/** GET /nodes/{node}/status (docs/proxmox-api.md §4.5). */
+/** GET /nodes/{node}/status (docs/development/proxmox-api.md §4.5). */
 export const nodeStatus = object(
   {
     uptime: SECONDS,

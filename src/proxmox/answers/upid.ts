@@ -5,7 +5,10 @@ export type Upid = NonNullable<ReturnType<typeof parseUpid>>;
 const UPID =
   /^UPID:([A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?):([0-9A-Fa-f]{8}):([0-9A-Fa-f]{8,9}):([0-9A-Fa-f]{8}):([^:\s/]+):([^:\s/]*):([^:\s/]+):$/;
 
-/** The parts of a task's identifier (docs/proxmox-api.md §7.1). Undefined if the text is not a UPID. */
+/**
+ * The parts of a task's identifier (docs/development/proxmox-api.md §7.1). Undefined if the text is not a
+ * UPID.
+ */
 export function parseUpid(text: string) {
   const match = UPID.exec(text);
   if (!match) return undefined;

@@ -6,7 +6,7 @@ import type { Logger } from '../../lib/logger.ts';
 import { type AnswerOf, object, schema, text } from '../answers/schema.ts';
 import type { Redaction } from './redaction.ts';
 
-/** Authenticates each request (docs/proxmox-api.md §2). */
+/** Authenticates each request (docs/development/proxmox-api.md §2). */
 export interface Authentication {
   /** Returns valid headers, logging in if necessary. Throws an `OperatorError` if authentication fails. */
   headers(signal: AbortSignal): Promise<LoginHeaders>;
@@ -87,8 +87,8 @@ export function createRefusedLogin(clock: Pick<Clock, 'monotonic'>, random: () =
 export type TicketAnswer = AnswerOf<typeof ticketAnswer>;
 
 /**
- * The response to POST /access/ticket (docs/proxmox-api.md §2.3, §2.6). The ticket and the CSRF token are
- * sent back in headers, so they must not contain line breaks.
+ * The response to POST /access/ticket (docs/development/proxmox-api.md §2.3, §2.6). The ticket and the CSRF
+ * token are sent back in headers, so they must not contain line breaks.
  */
 export const ticketAnswer = object(
   // The name is spelled as in the realm.
@@ -115,7 +115,7 @@ interface TicketAuthenticationOptions {
   readonly tokenSetting: string;
 }
 
-/** PVE accepts a ticket for two hours (docs/proxmox-api.md §2.5). We renew it after one. */
+/** PVE accepts a ticket for two hours (docs/development/proxmox-api.md §2.5). We renew it after one. */
 const LIFETIME_MS = 7_200_000;
 const RENEWAL_MS = LIFETIME_MS / 2;
 /** The delay before a failed renewal is retried. */

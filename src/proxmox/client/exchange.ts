@@ -35,7 +35,7 @@ export interface Exchanger {
 export interface ConnectionOptions extends TlsTrust {
   /**
    * The timeout of one request. It should exceed the 30 s that PVE waits for another node's response
-   * (docs/proxmox-api.md §1.13).
+   * (docs/development/proxmox-api.md §1.13).
    */
   readonly requestTimeoutMs: number;
   /** The idle timeout of a connection. It must be shorter than PVE's own, which is 5 s. */

@@ -26,7 +26,7 @@ export interface FailoverOptions {
   readonly observer?: ProxmoxClientObserver;
 }
 
-/** A pveproxy has three workers (docs/proxmox-api.md §1.10). */
+/** A pveproxy has three workers (docs/development/proxmox-api.md §1.10). */
 const IN_FLIGHT = 3;
 /**
  * How long a call waits to reuse the previous call's connection. Opening another connection takes as much CPU

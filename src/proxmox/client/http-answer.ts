@@ -46,7 +46,7 @@ export function envelopeOf(answer: HttpAnswer): AnswerOf<typeof envelopeSchema> 
 /**
  * Whether Proxmox VE itself sent the response, and not a proxy in front of it. PVE names itself in `Server`.
  * Its body is the JSON envelope, empty, or plain text without a content type for errors below the API layer
- * (docs/proxmox-api.md §1.6, §2.7, §3.5). A proxy puts its own name into `Server` or sends HTML.
+ * (docs/development/proxmox-api.md §1.6, §2.7, §3.5). A proxy puts its own name into `Server` or sends HTML.
  */
 export function isFromProxmox(answer: HttpAnswer): boolean {
   if (answer.server !== undefined && !namesProxmox(answer)) return false;

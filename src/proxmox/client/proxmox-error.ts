@@ -29,7 +29,7 @@ const PERMISSION = /\((\/[^,()]*), ([^()]+)\)/;
 
 /**
  * Returns the error for a non-2xx response. PVE never returns 404, 409 or 429. It returns 500 for every error
- * inside an API method (docs/proxmox-api.md §2.7, §2.8, §3, §1.15).
+ * inside an API method (docs/development/proxmox-api.md §2.7, §2.8, §3, §1.15).
  *
  * Messages quote only Proxmox VE. Otherwise, a user who may create a PveCluster could name any server that
  * the operator can reach and read its responses in the status.
@@ -79,7 +79,10 @@ export function errorOf(answer: HttpAnswer, user: string, clean: (text: string) 
   }
 }
 
-/** Errors from below PVE's API layer are plain text without a content type (docs/proxmox-api.md §3.5). */
+/**
+ * Errors from below PVE's API layer are plain text without a content type (docs/development/proxmox-api.md
+ * §3.5).
+ */
 function plainText(answer: HttpAnswer): string {
   return answer.contentType === undefined && !/^\s*[<{[]/.test(answer.body) ? answer.body : '';
 }

@@ -63,7 +63,7 @@ export const PVE_CLUSTER_SETTINGS: SettingNames = {
   token: '`tokenId` and `tokenSecret` in the Secret',
 };
 
-/** An API token or a login (docs/proxmox-api.md §2). */
+/** An API token or a login (docs/development/proxmox-api.md §2). */
 export type Credentials =
   | { readonly kind: 'Token'; readonly id: string; readonly secret: string }
   /** `username` has the form `user@realm`. */

@@ -17,9 +17,9 @@ import { keysOf } from './ties/guest-options.ts';
 import { parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
 /**
- * Reads a guest's configuration and migration preconditions (docs/proxmox-api.md §6.1, §6.3), and checks
- * whether the other nodes have what the guest needs to start. An error that affects only this guest is part
- * of the result. Cluster-wide errors are thrown.
+ * Reads a guest's configuration and migration preconditions (docs/development/proxmox-api.md §6.1, §6.3), and
+ * checks whether the other nodes have what the guest needs to start. An error that affects only this guest is
+ * part of the result. Cluster-wide errors are thrown.
  *
  * This takes 3 calls for a VM and 2 for a container, plus one for each cache miss in `targetChecks`.
  */
@@ -52,7 +52,7 @@ export async function examineGuest(
 }
 
 async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
-  // PVE 8 and older have no preconditions for containers (docs/proxmox-api.md §6.3).
+  // PVE 8 and older have no preconditions for containers (docs/development/proxmox-api.md §6.3).
   const precondition = unlessError(
     reader.read(containerPrecondition, guestPath(guest, 'migrate')),
     'NotImplemented',
@@ -81,8 +81,8 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
 }
 
 /**
- * Lists the volumes, because PVE does not check whether the target has their storages (docs/proxmox-api.md
- * §6.3).
+ * Lists the volumes, because PVE does not check whether the target has their storages
+ * (docs/development/proxmox-api.md §6.3).
  */
 function volumesOf(vmid: number, config: GuestConfig): readonly GuestVolume[] {
   // `parent` is the latest snapshot, and the only trace of snapshots in the configuration.

@@ -21,7 +21,8 @@ import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts
 const vmMachine = partial({ 'running-machine': text() });
 
 /**
- * GET /cluster/qemu/custom-cpu-models/{cputype} (docs/proxmox-api.md §6.6). The flags are like `+avx2;-pcid`.
+ * GET /cluster/qemu/custom-cpu-models/{cputype} (docs/development/proxmox-api.md §6.6). The flags are like
+ * `+avx2;-pcid`.
  */
 const cpuModel = partial({ 'reported-model': text(), flags: text() });
 
@@ -116,7 +117,7 @@ function volumesOf(vmid: number, config: GuestConfig, localDisks: readonly Local
   return [...drives, ...others];
 }
 
-/** Returns the hardware that a node must have to start the VM (docs/proxmox-api.md §6.6). */
+/** Returns the hardware that a node must have to start the VM (docs/development/proxmox-api.md §6.6). */
 function hardwareNeeds(config: GuestConfig): HardwareNeeds {
   const sockets = countOf(config.sockets ?? config.smp);
   const { hugepages } = config;

@@ -12,7 +12,7 @@ export interface GuestToExamine extends GuestOnNode {
 /** The present state of a guest, from its node. */
 export type GuestReading = Awaited<ReturnType<typeof readGuest>>;
 
-/** GET .../status/current of both guest types (docs/proxmox-api.md §4.7). */
+/** GET .../status/current of both guest types (docs/development/proxmox-api.md §4.7). */
 const guestStatus = object(
   { vmid: VMID, status: text({ minLength: 1 }), ha: object({ managed: FLAG }, { state: textOrNull() }) },
   {
@@ -51,7 +51,8 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
   }
 }
 
-// PVE reports a missing guest as a plain 500, so only the message identifies it (docs/proxmox-api.md §4.7).
+// PVE reports a missing guest as a plain 500, so only the message identifies it
+// (docs/development/proxmox-api.md §4.7).
 function absentSince(error: unknown, vmid: number): number | undefined {
   if (!(error instanceof ProxmoxError) || error.code !== 'ServerError') return undefined;
   const missing = /Configuration file '\S*\/(\d+)\.conf' does not exist/.exec(error.text);

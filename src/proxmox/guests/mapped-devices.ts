@@ -2,7 +2,7 @@ import type { ExaminedGuest } from '../../balancing/guest-examination.ts';
 import { listOf } from '../../lib/fields.ts';
 import type { GuestConfig, VmPrecondition } from '../answers/guest-answers.ts';
 
-/** Finds the devices that a VM takes from resource mappings (docs/proxmox-api.md §6.1). */
+/** Finds the devices that a VM takes from resource mappings (docs/development/proxmox-api.md §6.1). */
 export function mappedDevicesOf(
   node: string,
   config: GuestConfig,

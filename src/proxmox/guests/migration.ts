@@ -17,8 +17,8 @@ export interface MigrationRequest extends GuestOnNode {
 export type StartAnswer = RequestAnswer<{ readonly upid: string; readonly proxmoxTime: number }>;
 
 /**
- * Sends the migrate POST at most once (docs/proxmox-api.md §6.2, §6.3), and only if `maySend` returns true
- * right before sending. Never throws.
+ * Sends the migrate POST at most once (docs/development/proxmox-api.md §6.2, §6.3), and only if `maySend`
+ * returns true right before sending. Never throws.
  */
 export async function startMigration(
   client: Pick<ProxmoxClient, 'get' | 'post'>,
@@ -52,7 +52,10 @@ function isTaskOf({ type, vmid, node }: MigrationRequest, task: Upid): boolean {
   return isMigrateTask(task.type) && isOfType && task.id === String(vmid) && task.node === node;
 }
 
-/** GET /nodes/{node}/capabilities/qemu/migration (docs/proxmox-api.md §6.2). PVE 8 has no such path. */
+/**
+ * GET /nodes/{node}/capabilities/qemu/migration (docs/development/proxmox-api.md §6.2). PVE 8 has no such
+ * path.
+ */
 const migrationCapabilities = partial({ 'has-dbus-vmstate': FLAG });
 
 /**

@@ -4,9 +4,11 @@ import { apiPath, type Query } from '../answers/reader.ts';
 import { list, matches, object, text } from '../answers/schema.ts';
 import { OLD_MS, RECENT_MS, type RememberedAnswer, type RememberedAnswers } from './remembered-answers.ts';
 
-/** GET /nodes/{node}/capabilities/qemu/machines (docs/proxmox-api.md §4.15): `10.1`, `9.2+pve1`. */
+/**
+ * GET /nodes/{node}/capabilities/qemu/machines (docs/development/proxmox-api.md §4.15): `10.1`, `9.2+pve1`.
+ */
 const machineTypes = list(object({ version: text({ pattern: '^\\d+\\.\\d+' }) }));
-/** GET /nodes/{node}/network (docs/proxmox-api.md §4.14). */
+/** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
 const networkInterfaces = list(object({ iface: text() }));
 
 /** What a guest needs on a node to start, besides hardware and storages. */
@@ -116,7 +118,7 @@ export function machineVersion(machine: string): string | undefined {
 
 /**
  * Returns the node's newest machine version if it is too old for the VM, and undefined otherwise. PVE makes
- * the same comparison when it starts a VM (docs/proxmox-api.md §6.6).
+ * the same comparison when it starts a VM (docs/development/proxmox-api.md §6.6).
  *
  * @param known The versions that the node's QEMU and qemu-server support, in any order.
  */

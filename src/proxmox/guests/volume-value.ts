@@ -57,7 +57,7 @@ function configuredBytes({ options }: VolumeValue): number {
 }
 
 /**
- * Returns why PVE would not copy a local volume, judging by its name (docs/proxmox-api.md §6.6):
+ * Returns why PVE would not copy a local volume, judging by its name (docs/development/proxmox-api.md §6.6):
  * - It belongs to another VMID, like the Kubernetes volume `local-lvm:vm-9999-pvc-1`.
  * - It is a linked clone, like `zfs:base-900-disk-0/vm-100-disk-0`.
  */

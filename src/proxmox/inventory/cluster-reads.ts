@@ -9,7 +9,7 @@ import { matches } from '../answers/schema.ts';
 import { type HaPlacement, placementOfGroups, placementOfRules, vmidOfSid } from './ha-rules.ts';
 import { readHa, withoutOldStates } from './ha-state.ts';
 
-/** The cluster-wide responses, which any node can serve (docs/proxmox-api.md §1.14). */
+/** The cluster-wide responses, which any node can serve (docs/development/proxmox-api.md §1.14). */
 export type ClusterReads = Awaited<ReturnType<typeof readClusterWide>>;
 
 /**
@@ -43,7 +43,7 @@ export async function readClusterWide(reader: BoundReader) {
 
 /**
  * Whether tags are case-sensitive. By default they are not, and PVE lowercases tags whenever a user changes
- * them (docs/proxmox-api.md §4.13).
+ * them (docs/development/proxmox-api.md §4.13).
  */
 export function hasCaseSensitiveTags(options: unknown): boolean {
   const style = fieldsOf(fieldsOf(options)['tag-style']);
@@ -52,7 +52,8 @@ export function hasCaseSensitiveTags(options: unknown): boolean {
 
 /**
  * Reads the rules of PVE 9, and the groups of PVE 8 if a guest uses one. Both may exist until the last node
- * has PVE 9. The rules then include the groups, but not their `nofailback` (docs/proxmox-api.md §4.11, §9).
+ * has PVE 9. The rules then include the groups, but not their `nofailback` (docs/development/proxmox-api.md
+ * §4.11, §9).
  */
 async function readPlacement(
   reader: BoundReader,

@@ -14,7 +14,7 @@ import { activeTasks } from './running-migration.ts';
 
 /**
  * How long a change takes to show in PVE's statistics: two pvestatd rounds plus their broadcast
- * (docs/proxmox-api.md §4.3, Staleness).
+ * (docs/development/proxmox-api.md §4.3, Staleness).
  */
 export const SETTLE_SECONDS = 25;
 /** The reporting interval of pvestatd. A guest's uptime lags by up to this much. */

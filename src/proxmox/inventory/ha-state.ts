@@ -9,7 +9,7 @@ import { faultOf, matches } from '../answers/schema.ts';
 import { type HaPlacement, vmidOfSid } from './ha-rules.ts';
 
 /**
- * Builds the HA state from four responses (docs/proxmox-api.md §4.11, §10).
+ * Builds the HA state from four responses (docs/development/proxmox-api.md §4.11, §10).
  *
  * @param managed Entries of GET /cluster/ha/resources.
  */
@@ -122,7 +122,10 @@ function servicesOf(status: Fields = {}) {
   });
 }
 
-/** Parses HA's disarm state. Disarmed HA either freezes or ignores its guests (docs/proxmox-api.md §10.4). */
+/**
+ * Parses HA's disarm state. Disarmed HA either freezes or ignores its guests (docs/development/proxmox-api.md
+ * §10.4).
+ */
 function disarmingOf(disarm: unknown) {
   if (disarm === undefined || disarm === null) return { ignoring: false };
   const { mode, state } = fieldsOf(disarm);
@@ -142,8 +145,8 @@ function majorOf(node: ClusterNode): number {
 }
 
 /**
- * Returns the scheduler that HA actually uses (docs/proxmox-api.md §10.1). The dynamic scheduler needs
- * statistics that PVE 8 lacks, so HA falls back to the basic one while a PVE 8 node is online.
+ * Returns the scheduler that HA actually uses (docs/development/proxmox-api.md §10.1). The dynamic scheduler
+ * needs statistics that PVE 8 lacks, so HA falls back to the basic one while a PVE 8 node is online.
  */
 function schedulerOf({ crs }: DatacenterOptions, nodes: readonly ClusterNode[]): HaSchedulerName {
   const { ha: name } = schedulerOptions(crs);
@@ -175,7 +178,7 @@ interface HaNodeStates {
 
 /**
  * Removes the stale node states of an idle HA manager. The manager goes idle when HA has no guests
- * (docs/proxmox-api.md §4.12). The `maintenance` state is kept, because it remains valid.
+ * (docs/development/proxmox-api.md §4.12). The `maintenance` state is kept, because it remains valid.
  */
 export function withoutOldStates({ status, resources }: HaNodeStates, proxmoxTime: number): HaNodeStates {
   if (!isIdle(status, proxmoxTime)) return { status, resources };

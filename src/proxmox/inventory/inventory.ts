@@ -134,7 +134,7 @@ function unlessFailed(node: ClusterNode, failure: string | undefined): ClusterNo
 
 /**
  * Whether a node is shutting down. It stops its guests first and looks healthy meanwhile, so only its
- * `stopall` task reveals the shutdown (docs/proxmox-api.md §14.2).
+ * `stopall` task reveals the shutdown (docs/development/proxmox-api.md §14.2).
  */
 function isShuttingDown(
   { name, availability, uptimeSeconds }: ClusterNode,

@@ -64,7 +64,10 @@ function whyUnread(entries: readonly unknown[]): string {
   return `its entry in /cluster/resources is malformed: ${faultOf(nodeResource, entries[0])}`;
 }
 
-/** pvestatd writes statistics every 10 s. Statistics older than this are stale (docs/proxmox-api.md §4.3). */
+/**
+ * pvestatd writes statistics every 10 s. Statistics older than this are stale
+ * (docs/development/proxmox-api.md §4.3).
+ */
 const STALE_AFTER_SECONDS = 30;
 
 /** The result of a node's own status call. */
@@ -91,7 +94,8 @@ function absenceOf(
     const byRequest = isMaintenanceRequested(name, ha);
     return { availability: 'Maintenance', detail, ...(byRequest && { byRequest }) };
   }
-  // HA may fence a node at any moment if it does not consider it online (docs/proxmox-api.md §4.12).
+  // HA may fence a node at any moment if it does not consider it online (docs/development/proxmox-api.md
+  // §4.12).
   for (const state of [resource?.hastate, own(ha.manager_status?.node_status, name)]) {
     if (state === undefined || state === null || state === '' || state === 'online') continue;
     const words = typeof state === 'string' ? `as '${state.slice(0, 40)}'` : 'in a way that cannot be read';

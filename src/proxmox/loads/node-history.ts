@@ -19,8 +19,8 @@ const FIGURES = {
 };
 
 /**
- * GET /nodes/{node}/rrddata?timeframe=hour, oldest row first (docs/proxmox-api.md §4.9). `memused` includes
- * the ZFS cache, whose size is `arcsize`. `arcsize` and the pressures exist since PVE 9.0.
+ * GET /nodes/{node}/rrddata?timeframe=hour, oldest row first (docs/development/proxmox-api.md §4.9).
+ * `memused` includes the ZFS cache, whose size is `arcsize`. `arcsize` and the pressures exist since PVE 9.0.
  */
 const nodeMinutes = list(object({ time: integer(0, 1e11) }, FIGURES), { maxItems: 1_000 });
 

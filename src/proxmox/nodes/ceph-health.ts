@@ -11,7 +11,7 @@ const CHECK = object(
 export type CephStatus = AnswerOf<typeof cephStatus>;
 type CephCheck = NonNullable<CephStatus['health']['checks']>[string];
 
-/** GET /nodes/{node}/ceph/status (docs/proxmox-api.md §14.5). */
+/** GET /nodes/{node}/ceph/status (docs/development/proxmox-api.md §14.5). */
 export const cephStatus = object(
   {
     health: object({ status: TEXT }, { checks: record(CHECK) }),
@@ -26,8 +26,8 @@ export const cephStatus = object(
 );
 
 /**
- * Classifies Ceph's health for a node shutdown (docs/proxmox-api.md §14.5). What matters is whether all
- * replicas exist. Most warnings are unrelated to that and last for months.
+ * Classifies Ceph's health for a node shutdown (docs/development/proxmox-api.md §14.5). What matters is
+ * whether all replicas exist. Most warnings are unrelated to that and last for months.
  */
 export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealthIssue[] {
   const checks = Object.entries(health.checks ?? {}).map(([name, check]) => findingOf(name, check));

@@ -21,7 +21,10 @@ import { type CephStatus, cephStatus, healthIssues } from './ceph-health.ts';
 import { parseCrushRules } from './crush-rules.ts';
 import { toReading } from './reading.ts';
 
-/** Reads the Ceph cluster of the Proxmox nodes. The responses are described in docs/proxmox-api.md §14.5. */
+/**
+ * Reads the Ceph cluster of the Proxmox nodes. The responses are described in docs/development/proxmox-api.md
+ * §14.5.
+ */
 
 const TEXT = text({ maxLength: 10_000 });
 const REPLICAS = integer(0, 1_000);

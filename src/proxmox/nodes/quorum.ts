@@ -8,7 +8,7 @@ const corosyncNodes = list(object({ node: NODE_NAME }, { quorum_votes: DECIMAL }
 /** GET /cluster/config/qdevice. Empty unless the QDevice daemon runs on the endpoint. */
 const qdeviceStatus = partial({ State: text(), Algorithm: text() });
 
-/** Reads the votes of the nodes and of the QDevice (docs/proxmox-api.md §14.6). */
+/** Reads the votes of the nodes and of the QDevice (docs/development/proxmox-api.md §14.6). */
 export async function readQuorum(
   reader: BoundReader,
   nodes: readonly { readonly name: string; readonly online: boolean | number }[],

@@ -8,7 +8,7 @@ import type { LockAnswer, RebootHolder } from './node-power.ts';
 
 /**
  * The pool that serves as the cluster-wide reboot lock, shared by all operators. Creating a pool is the only
- * atomic create-if-absent operation available to an API token (docs/proxmox-api.md §14.7).
+ * atomic create-if-absent operation available to an API token (docs/development/proxmox-api.md §14.7).
  */
 export const REBOOT_POOL = 'pve-cslb-reboot';
 

@@ -6,7 +6,7 @@ import { answerTo, NOT_AS_PROXMOX, type Post, type RequestAnswer } from '../clie
 import { readNodeTasks } from '../tasks/tasks.ts';
 import type { NodeInterfaces, NodeKernels } from './node-power.ts';
 
-/** Sends the request at most once (docs/proxmox-api.md §14.1). Never throws. */
+/** Sends the request at most once (docs/development/proxmox-api.md §14.1). Never throws. */
 export async function rebootNode(post: Post, node: string): Promise<RequestAnswer> {
   const outcome = await post(apiPath('nodes', node, 'status'), { command: 'reboot' });
   return answerTo(outcome, `the reboot of ${node}`, (data) => (data === null ? {} : NOT_AS_PROXMOX));
@@ -17,7 +17,7 @@ export async function readUptime(reader: BoundReader, node: string) {
   return { uptimeSeconds: data.uptime, proxmoxTime };
 }
 
-/** GET /nodes/{node}/network (docs/proxmox-api.md §4.14). */
+/** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
 const interfaces = list(object({ iface: text() }, { exists: anyOf(FLAG, text()) }));
 
 /** Reads the node's physical network interfaces, which needs no privilege. */
@@ -30,14 +30,14 @@ export async function readInterfaces(reader: BoundReader, node: string): Promise
 
 /**
  * Whether the node has started a `stopall` task since the given time. Every shutdown runs one, even without
- * guests (docs/proxmox-api.md §14.2).
+ * guests (docs/development/proxmox-api.md §14.2).
  */
 export async function isShuttingDown(reader: BoundReader, node: string, since: number): Promise<boolean> {
   const tasks = await readNodeTasks(reader, node, { source: 'all', typefilter: 'stopall' });
   return tasks.some(({ type, starttime }) => type === 'stopall' && starttime * 1_000 >= since);
 }
 
-/** GET /nodes/{node}/apt/versions (docs/proxmox-api.md §14.4). */
+/** GET /nodes/{node}/apt/versions (docs/development/proxmox-api.md §14.4). */
 const packages = list(object({ Package: text({ maxLength: 256 }) }, { CurrentState: text() }));
 
 /**

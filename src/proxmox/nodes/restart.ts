@@ -8,7 +8,9 @@ import { answerTo, NOT_AS_PROXMOX, type Post, type RequestAnswer } from '../clie
 import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
 import type { Restart, StoppedGuests } from './node-power.ts';
 
-/** Requests for the guests that are restarted after a reboot (docs/proxmox-api.md §14.2, §14.3). */
+/**
+ * Requests for the guests that are restarted after a reboot (docs/development/proxmox-api.md §14.2, §14.3).
+ */
 
 const STARTS: readonly string[] = ['qmstart', 'vzstart'];
 const STOPS: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];

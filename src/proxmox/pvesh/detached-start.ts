@@ -29,8 +29,8 @@ const LIST_TASKS = 'pvesh get /nodes/localhost/tasks --source=active --output-fo
  * Returns a script that starts a task with `pvesh create` on the task's node, and prints the UPID without
  * waiting for the task to end.
  *
- * A task dies with its `pvesh` process (docs/proxmox-api.md §13). So `pvesh` runs under systemd, where it
- * survives the loss of cslb, the SSH session or another node.
+ * A task dies with its `pvesh` process (docs/development/proxmox-api.md §13). So `pvesh` runs under systemd,
+ * where it survives the loss of cslb, the SSH session or another node.
  *
  * The script polls for about 25 seconds. It finds the UPID in the title of a child process of `pvesh`, and
  * prints it once the task list shows it too. If `pvesh` fails without any task output, no task has started.

@@ -25,7 +25,7 @@ const FILE_SYSTEM_DOWN = /^ipcc_send_rec\S* failed: /;
 
 /**
  * Converts a `pvesh` result to the HTTP response that pveproxy would have sent, so that callers can treat
- * both transports alike (docs/proxmox-api.md §13).
+ * both transports alike (docs/development/proxmox-api.md §13).
  */
 export function answerOf(request: PveshRequest, result: ScriptResult): HttpAnswer {
   const failure = result.exitCode === 0 ? undefined : failureOf(request, result);

@@ -1,7 +1,7 @@
 /**
  * Extracts the cause of a failure from a task's log. Proxmox repeats an error several times and ends with a
  * summary, so the cause is the first decisive error. If that error is generic, the cause is the line before
- * it (docs/proxmox-api.md §6.6).
+ * it (docs/development/proxmox-api.md §6.6).
  */
 
 /** Lines are truncated, because a guest's hook script may print anything to the log. */

@@ -2,7 +2,7 @@ import { apiPath, type BoundReader, ifReadable } from '../answers/reader.ts';
 import { INTEGER, list, object, text } from '../answers/schema.ts';
 import { parseUpid } from '../answers/upid.ts';
 
-/** GET /nodes/{node}/tasks/{upid}/log (docs/proxmox-api.md §7.3). */
+/** GET /nodes/{node}/tasks/{upid}/log (docs/development/proxmox-api.md §7.3). */
 const taskLog = list(object({ n: INTEGER, t: text() }));
 
 const LINES = 50;
@@ -90,7 +90,8 @@ const TARGET = /\b(?:to|on remote) node ['"]?([A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z
 
 /**
  * Finds the target in the log of a migrate task. Undefined while the log does not name it. PVE may change the
- * wording of its log (docs/proxmox-api.md §7.3, §6.4), so this looks for little more than the name of a node.
+ * wording of its log (docs/development/proxmox-api.md §7.3, §6.4), so this looks for little more than the
+ * name of a node.
  *
  * @param source The node where the task runs, which is never its target.
  */

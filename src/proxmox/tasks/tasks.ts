@@ -10,8 +10,8 @@ import { impactOf, progressOf } from './migration-log.ts';
 import { readLogTail } from './task-log.ts';
 
 /**
- * GET /nodes/{node}/tasks/{upid}/status (docs/proxmox-api.md §7.2). PVE itself reads no more than 4 KiB of an
- * exit status.
+ * GET /nodes/{node}/tasks/{upid}/status (docs/development/proxmox-api.md §7.2). PVE itself reads no more than
+ * 4 KiB of an exit status.
  */
 const taskStatus = object(
   { status: oneOf('running', 'stopped'), starttime: TIME },
@@ -35,7 +35,10 @@ export interface MigrateTask {
 
 const LISTED_TASKS = 100;
 
-/** Reads the state of a task from its own node, because no other node knows it (docs/proxmox-api.md §7.2). */
+/**
+ * Reads the state of a task from its own node, because no other node knows it
+ * (docs/development/proxmox-api.md §7.2).
+ */
 export async function readTask(reader: BoundReader, upid: string) {
   const { node, type } = parseUpid(upid) ?? {};
   if (node === undefined) {
@@ -117,7 +120,7 @@ export async function readNodeTasks(reader: BoundReader, node: string, query: Qu
   return (await reader.read(taskList, path, { ...query, limit: LISTED_TASKS })).data;
 }
 
-/** Whether an exit status means success, with or without warnings (docs/proxmox-api.md §7.2). */
+/** Whether an exit status means success, with or without warnings (docs/development/proxmox-api.md §7.2). */
 export function succeeded(exitStatus: string): boolean {
   return exitStatus === 'OK' || /^WARNINGS: \d+$/.test(exitStatus);
 }

@@ -10,7 +10,7 @@ export interface LoadRange {
   readonly highest: number;
 }
 
-/** One line of `status.loadSeries` (docs/decisions/load-series.md). */
+/** One line of `status.loadSeries` (docs/development/decisions/load-series.md). */
 export interface LoadSample {
   readonly timeMs: number;
   readonly memory: LoadRange;
