@@ -23,8 +23,8 @@ const MANIFEST = new URL('../demo/maintenance.yaml', import.meta.url);
 export async function photographPage(lab: Lab, folder: URL): Promise<PagePictures> {
   const browser = await findBrowser();
   if (!browser) throw new Error('The pictures need chromium.');
-  // The operator reports failover verdicts only on request.
-  const patch = JSON.stringify({ spec: { placement: { failures: 1 } } });
+  // The operator reports failover verdicts only on request. Short plans give the load chart more samples.
+  const patch = JSON.stringify({ spec: { maxMigrations: 2, placement: { failures: 1 } } });
   await lab.kubectl(['patch', 'bpol', LAB, '--namespace', NAMESPACE, '--type=merge', '--patch', patch]);
   const args = ['ui', `--kubeconfig=${lab.adminKubeconfig}`, `--namespace=${NAMESPACE}`];
   const shown = await showPage(KUBECTL_COMMANDS, args);

@@ -9,7 +9,9 @@ const OPTIMIZE = /^(.+?): ((?:CPU|memory) \S+ \d+\.\d%.*)$/;
 /** Cslb starts with the source node: `pve1 weighs 260, ...` or `pve1 is overloaded (...`. */
 const CSLB = /^(.*\. )?((\S+) (weighs \d|is overloaded \().*)$/;
 
-/** Splits a reason. A warning in front of it stays in the summary, and text of any other form is kept whole. */
+/**
+ * Splits a reason. A warning in front of it stays in the summary, and text of any other form is kept whole.
+ */
 export function splitReason(reason: string): MigrationReason {
   const [, purpose, effect] = OPTIMIZE.exec(reason) ?? [];
   if (purpose && effect) {

@@ -88,7 +88,10 @@ function toleratedWidth(name: ScaleName, { imbalance }: BalancePolicyStatus): nu
   return Number.isFinite(mean) ? 2 * tolerance * mean : undefined;
 }
 
-/** Centres a band on the largest group of loads that fits. The lowest group wins a tie, so hot nodes stand out. */
+/**
+ * Centres a band on the largest group of loads that fits. The lowest group wins a tie, so hot nodes stand
+ * out.
+ */
 function majorityBand(loads: readonly number[], width: number, end: number): readonly [number, number] {
   const majority = loads
     .toSorted((a, b) => a - b)
@@ -103,7 +106,9 @@ function isOutside(load: number, { band }: Scale): boolean {
   return band !== undefined && (load < band[0] - ROUNDING || load > band[1] + ROUNDING);
 }
 
-/** Returns a node's load at the last evaluation, its estimated load now, and the forecast if that still holds. */
+/**
+ * Returns a node's load at the last evaluation, its estimated load now, and the forecast if that still holds.
+ */
 function loadOf(node: NodeInPlan, name: ScaleName) {
   const measured = parseLoad(node[LOADS[name].now]);
   const after = parseLoad(node[LOADS[name].after]);
@@ -118,7 +123,9 @@ function parseLoad(load: string | number | undefined): number | undefined {
   return Number.isFinite(number) ? number : undefined;
 }
 
-/** Returns which fraction of a node's planned migrations has succeeded, by memory, and whether any has failed. */
+/**
+ * Returns which fraction of a node's planned migrations has succeeded, by memory, and whether any has failed.
+ */
 function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus) {
   const migrations = (plan?.migrations ?? [])
     .filter(({ source, target }) => source === node || target === node)

@@ -12,7 +12,9 @@ export interface Scale {
   readonly title: string;
   /** The maximum of the axis. Memory and CPU are fractions, so their axes end at 1. */
   readonly end: number;
-  /** The tolerated range, placed around the most nodes. Undefined if the policy does not balance this measure. */
+  /**
+   * The tolerated range, placed around the most nodes. Undefined if the policy does not balance this measure.
+   */
   readonly band: readonly [number, number] | undefined;
 }
 

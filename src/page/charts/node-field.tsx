@@ -11,7 +11,10 @@ interface NodeFieldProps {
   readonly select: (node: string) => void;
 }
 
-/** Draws the nodes of a large cluster side by side, the busiest first. Keyboard users select them in the table. */
+/**
+ * Draws the nodes of a large cluster side by side, the busiest first. Keyboard users select them in the
+ * table.
+ */
 export function NodeField({ scale, nodes, selected, select }: NodeFieldProps) {
   const [hovered, setHovered] = useState<string>();
   const ranked = rankNodes(scale, nodes);

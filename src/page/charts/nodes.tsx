@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks';
-import { present } from '../../lib/listing.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
 import { notableNodes, summarizeNodeFailover, summarizeScale } from '../../presentation/node-summaries.ts';
 import type { NodesView } from '../../presentation/node-view.ts';
@@ -111,24 +110,26 @@ function Outliers({ nodes, scales }: NodesView) {
 
 function FailoverNote({ nodes }: Pick<NodesView, 'nodes'>) {
   const summary = summarizeNodeFailover(nodes);
-  // The table of a small cluster already shows every verdict.
-  const text = present([
-    nodes.length > MAX_ROWS && summary,
-    nodes.some(({ failover }) => failover?.answer === 'Yes')
-      ? 'Yes means that its guests can restart elsewhere; those without HA must be started by hand.'
-      : 'Select a node to see the reason for its verdict.',
-  ]).join(' ');
+  if (summary === undefined) {
+    return (
+      <p class="chart-note">
+        <b>Can I lose a node?</b> Not checked. Set <code>spec.placement.failures</code> in the policy, or run{' '}
+        <code>cslb check</code>.
+      </p>
+    );
+  }
   return (
-    <p class="chart-note">
-      <b>Can I lose a node?</b>{' '}
-      {summary ? (
-        text
-      ) : (
-        <>
-          Not checked. Set <code>spec.placement.failures</code> in the policy, or run <code>cslb check</code>.
-        </>
+    <>
+      {nodes.length > MAX_ROWS && (
+        <p class="chart-note">
+          <b>Can I lose a node?</b> {summary}
+        </p>
       )}
-    </p>
+      <p class="chart-note">
+        You can lose a node if its guests can restart elsewhere. Guests without HA must then be started by
+        hand.
+      </p>
+    </>
   );
 }
 

@@ -5,7 +5,10 @@ import {
 
 export const START_MS = Date.parse('2026-01-01T00:00:00Z');
 
-/** An evaluation of nodes with these memory loads, in percent. CPU loads are half as high. Undefined is unreadable. */
+/**
+ * An evaluation of nodes with these memory loads, in percent. CPU loads are half as high. Undefined is
+ * unreadable.
+ */
 export function loadReading(
   minute: number,
   loads: readonly (number | undefined)[],

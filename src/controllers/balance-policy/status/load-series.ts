@@ -82,7 +82,9 @@ function rangeOf(fractions: readonly number[]): LoadRange {
   };
 }
 
-/** Drops the samples that change the chart least. Nothing is averaged, so peaks and steps keep their height. */
+/**
+ * Drops the samples that change the chart least. Nothing is averaged, so peaks and steps keep their height.
+ */
 function downsample(samples: readonly LoadSample[]): readonly LoadSample[] {
   if (samples.length <= MAX_SAMPLES) return samples;
   const costs = samples.map((sample, index) => removalCost(samples[index - 1], sample, samples[index + 1]));
@@ -98,7 +100,9 @@ function downsample(samples: readonly LoadSample[]): readonly LoadSample[] {
 /** The error, in percentage points, that is charged for moving the edge of a gap or of partial data. */
 const EDGE_ERROR = 100;
 
-/** Returns the area by which the chart would be wrong without a sample. The first and last are never dropped. */
+/**
+ * Returns the area by which the chart would be wrong without a sample. The first and last are never dropped.
+ */
 function removalCost(before: LoadSample | undefined, sample: LoadSample, after: LoadSample | undefined) {
   if (before === undefined || after === undefined) return Number.POSITIVE_INFINITY;
   const spanMs = after.timeMs - before.timeMs;
