@@ -68,9 +68,12 @@ function status(call: Call) {
 }
 
 function certificates(call: Call) {
+  const authority = describe('pve-root-ca.pem', call.certificates.authority);
+  // PVE looks for the node's files in /etc/pve/nodes/localhost, which does not exist.
+  if (call.isLocalhost) return [authority];
   const custom = call.certificates.customOf(call.node.name);
   return [
-    describe('pve-root-ca.pem', call.certificates.authority),
+    authority,
     describe('pve-ssl.pem', call.certificates.ofNode(call.node.name)),
     ...(custom === undefined ? [] : [describe('pveproxy-ssl.pem', custom)]),
   ];

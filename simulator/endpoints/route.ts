@@ -78,6 +78,8 @@ export interface Call {
   readonly localNode: Node;
   /** The node that handles the request: the one in the path for forwarded routes, otherwise `localNode`. */
   readonly node: Node;
+  /** Whether the path names the node as `localhost`. PVE passes that name to the method unchanged. */
+  readonly isLocalhost: boolean;
   readonly certificates: CertificateInformation;
   /** Puts a list into random order, because PVE's lists have no order either. */
   shuffle<T>(list: readonly T[]): T[];

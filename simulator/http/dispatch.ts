@@ -56,6 +56,7 @@ export function dispatch(context: DispatchContext, request: ApiRequest): Dispatc
     caller: request.caller,
     parameters: checkParameters(route.parameters, { ...request.parameters, ...pathParameters }, node.profile),
     node,
+    isLocalhost: match.pathParameters.node === 'localhost',
     shuffle: (list) => shuffled(list, context.random),
     may,
   });

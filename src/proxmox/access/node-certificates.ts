@@ -23,7 +23,10 @@ export async function readClusterCertificates(
   reader: BoundReader,
   status: readonly ClusterStatusEntry[],
 ): Promise<ClusterCertificates> {
-  const { rootCa, served, presented } = await readNode(reader, 'localhost');
+  // The node must be named, because Proxmox returns only the CA for `localhost`.
+  const connected = status.find((entry) => entry.type === 'node' && entry.local);
+  if (!connected) throw unexpected('/cluster/status', 'it marks no node as local');
+  const { rootCa, served, presented } = await readNode(reader, connected.name);
   const nodes = status
     .filter((entry) => entry.type === 'node')
     .toSorted((left, right) => left.name.localeCompare(right.name, 'en', { numeric: true }))

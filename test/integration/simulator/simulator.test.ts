@@ -283,6 +283,7 @@ describe('a simulated cluster', () => {
     expect(second.url).to.equal(first.url);
     expect(await pveGet(second, '/nodes/pve2/certificates/info')).to.deep.equal(certificates);
     const [ca] = certificates;
+    expect(await pveGet(second, '/nodes/localhost/certificates/info')).to.deep.equal([ca]);
     expect(ca.filename).to.equal('pve-root-ca.pem');
     expect(ca.fingerprint).to.equal(new X509Certificate(second.caCertificate).fingerprint256);
     const nodes = await pveGet(second, '/nodes');
