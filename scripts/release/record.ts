@@ -22,7 +22,7 @@ import { storedSituations } from './record/stored-situations.ts';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
 
-const changed = git('status', '--porcelain', '--', 'src', 'simulator', 'crds', 'helm', 'docs');
+const changed = git('status', '--porcelain', '--', 'src', 'simulator', 'crds', 'helm', 'docs', 'examples');
 const commit = git('rev-parse', '--short=7', 'HEAD');
 const folder = `${RELEASES_FOLDER}${commit}/`;
 if (changed !== '') fail(`These files are not committed, so no commit has what they offer:\n${changed}`);
