@@ -190,7 +190,7 @@ describe('kubectl cslb init', () => {
         serviceAccount: { namespace, name: 'guest' },
       });
       expect((await init(cluster, namespace, '--kubeconfig', kubeconfig)).stderr).to.include(
-        'You may not get secrets',
+        'You may not get secrets, create secrets, patch secrets, get pveclusters',
       );
       await lab.kubectl(['delete', 'namespace', namespace, '--wait=false']);
       expect((await init(cluster, namespace, '--name', 'other')).stderr).to.include('being terminated');
@@ -210,6 +210,44 @@ describe('kubectl cslb init', () => {
       );
       await paste(undo);
       expect(await lab.kubectl(['get', 'secrets,pve,bpol', '-n', namespace, '--output=name'])).to.equal('');
+    });
+
+    it('handles a forgotten namespace, a deleted Secret and a pending deletion @extended', async () => {
+      const cluster = await start();
+      const namespace = await createNamespace();
+      await init(cluster, namespace, '--endpoint', cluster.simulator.url);
+      expect((await init(cluster, 'default')).stderr)
+        .to.include('namespace default in Kubernetes context')
+        .and.include(`add --name lab --namespace ${namespace}.`);
+      expect(cluster.tokens()).to.have.length(1);
+
+      await lab.kubectl(['delete', 'secret/lab-pve', '-n', namespace]);
+      const { stdout, stderr } = await init(cluster, namespace);
+      expect(stdout, stderr).to.match(PLANNED_MIGRATION);
+
+      const patch = '--patch={"metadata":{"finalizers":["example.com/hold"]}}';
+      await lab.kubectl(['patch', 'secret/lab-pve', '-n', namespace, patch]);
+      await lab.kubectl(['delete', 'secret/lab-pve', '-n', namespace, '--wait=false']);
+      expect((await init(cluster, namespace)).stderr).to.include('lab-pve is being deleted');
+    });
+
+    it('needs only the RBAC permissions that it asks for @extended', async () => {
+      const cluster = await start();
+      const namespace = await createNamespace();
+      const create = (...args: string[]) => lab.kubectl(['create', ...args, '-n', namespace]);
+      await create('serviceaccount', 'tenant');
+      const kubeconfig = await lab.controlPlane.kubeconfigFor({
+        serviceAccount: { namespace, name: 'tenant' },
+      });
+      const run = () => init(cluster, namespace, '--kubeconfig', kubeconfig);
+      const missing = /You may not (.*) in namespace/.exec((await run()).stderr)?.[1]?.split(', ') ?? [];
+      for (const [verb, resource] of missing.map((permission) => permission.split(' '))) {
+        const role = `${verb}-${resource}`;
+        await create('role', role, `--verb=${verb}`, `--resource=${resource}`);
+        await create('rolebinding', role, `--role=${role}`, `--serviceaccount=${namespace}:tenant`);
+      }
+      const { stdout, stderr } = await run();
+      expect(stdout, stderr).to.match(PLANNED_MIGRATION);
     });
 
     it('runs on Node 20, as does cslb init @extended', async () => {

@@ -78,7 +78,7 @@ export function sshDestinations(settings: ConnectionSettings): readonly string[]
 
 /** Converts a host, HOST:PORT or URL to an endpoint. `source` names the argument in error messages. */
 export function endpointOf(host: string, port = PORT_OF_HTTPS, source = '--proxmox-node'): string {
-  const address = isIPv6(host) ? `[${host}]` : host;
+  const address = isIPv6(host) ? `[${host}]` : host.replace(/\/$/, '');
   const url = host.includes('://') ? host : `https://${address}${/:\d+$/.test(address) ? '' : `:${port}`}`;
   if (URL.canParse(url)) return parseEndpoint(url);
   throw usageError(`${source} is a host, HOST:PORT or a URL, not '${host}'.`);

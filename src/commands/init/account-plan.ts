@@ -4,7 +4,7 @@ import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.t
 import { type ClusterAccess, PENDING_SECRET } from './destination.ts';
 
 /** The comment that identifies a user as created by init. Later versions must recognise it. */
-const USER_COMMENT = 'Created by cslb init';
+export const USER_COMMENT = 'Created by cslb init';
 
 export type Feature = keyof typeof PRIVILEGES_BY_FEATURE;
 type StoredToken = Pick<ClusterAccess, 'tokenId' | 'tokenSecret'>;
@@ -31,13 +31,14 @@ export function planAccount(accounts: Accounts, request: AccountRequest): Accoun
   const { stored } = request;
   const owner = accounts.users.find(({ name }) => stored && name === userOfToken(stored.tokenId));
   const isOwnerManaged = owner?.comment === USER_COMMENT;
+  const isWorking = stored && stored.tokenSecret !== PENDING_SECRET && hasToken(accounts, stored.tokenId);
+  if (isWorking && request.account !== undefined && owner?.name !== `${request.account}@pve`) {
+    throw invalidInput(
+      `The set-up already uses token ${stored.tokenId}: omit --account, or delete that token in Proxmox VE first.`,
+    );
+  }
   // A token that was supplied with --token-id is kept, and its permissions are left alone.
-  if (
-    stored &&
-    stored.tokenSecret !== PENDING_SECRET &&
-    !isOwnerManaged &&
-    owner?.tokenIds.includes(stored.tokenId)
-  ) {
+  if (isWorking && !isOwnerManaged) {
     return { tokenId: stored.tokenId, tokenSecret: stored.tokenSecret, changes: [] };
   }
   const account = request.account ?? (isOwnerManaged ? owner.name.replace(/@pve$/, '') : 'cslb');
@@ -45,10 +46,7 @@ export function planAccount(accounts: Accounts, request: AccountRequest): Accoun
   const userChanges = planUser(accounts, user);
   const token = planToken(accounts, user, request);
   const isGranted = (role: string) =>
-    token.changes.length === 0 &&
-    [user, token.tokenId].every((id) =>
-      accounts.acl.some(({ path, ugid, roleid }) => path === '/' && ugid === id && roleid === role),
-    );
+    token.changes.length === 0 && [user, token.tokenId].every((id) => hasRole(accounts, id, role));
   const ungranted = request.features
     .map((feature) => ({ feature, role: `${account}-${feature}` }))
     .filter(({ role }) => !isGranted(role));
@@ -56,7 +54,7 @@ export function planAccount(accounts: Accounts, request: AccountRequest): Accoun
   return {
     ...token,
     changes: [
-      ...ungranted.flatMap(({ role, feature }) => planRole(accounts, role, feature)),
+      ...ungranted.flatMap(({ role, feature }) => planRole(accounts, role, feature, user)),
       ...userChanges,
       ...token.changes,
       ...(ungranted.length > 0 ? [grant] : []),
@@ -64,11 +62,27 @@ export function planAccount(accounts: Accounts, request: AccountRequest): Accoun
   };
 }
 
-function planRole({ roles }: Accounts, role: string, feature: Feature): readonly AccountChange[] {
+function hasToken({ users }: Accounts, tokenId: string): boolean {
+  return users.some(({ tokens }) => tokens.some(({ id }) => id === tokenId));
+}
+
+function hasRole({ acl }: Accounts, userOrToken: string, role: string): boolean {
+  return acl.some(({ path, ugid, roleid }) => path === '/' && ugid === userOrToken && roleid === role);
+}
+
+function planRole(
+  accounts: Accounts,
+  role: string,
+  feature: Feature,
+  user: string,
+): readonly AccountChange[] {
   const privileges = [...new Set(PRIVILEGES_BY_FEATURE[feature].map(({ privilege }) => privilege))].sort();
-  const existing = roles.find(({ name }) => name === role);
+  const existing = accounts.roles.find(({ name }) => name === role);
   if (!existing) return [{ kind: 'CreateRole', role, privileges }];
-  if (existing.privileges.toSorted().join() === privileges.join()) return [];
+  const isSufficient = privileges.every((privilege) => existing.privileges.includes(privilege));
+  // An admin may have extended the user's own role, for example with VM.PowerMgmt.
+  if (isSufficient && (existing.privileges.length === privileges.length || hasRole(accounts, user, role)))
+    return [];
   throw invalidInput(
     `The role ${role} already exists with other privileges: choose another name with --account.`,
   );
@@ -88,11 +102,11 @@ function planUser({ users }: Accounts, user: string): readonly AccountChange[] {
   );
 }
 
-function planToken({ users }: Accounts, user: string, request: AccountRequest): AccountPlan {
+function planToken(accounts: Accounts, user: string, request: AccountRequest): AccountPlan {
   const { stored, tokenName, tokenComment: comment } = request;
   const own = stored && userOfToken(stored.tokenId) === user ? stored : undefined;
   const tokenId = own?.tokenId ?? `${user}!${tokenName}`;
-  const exists = own !== undefined && users.some(({ tokenIds }) => tokenIds.includes(tokenId));
+  const exists = own !== undefined && hasToken(accounts, tokenId);
   if (exists && own.tokenSecret !== PENDING_SECRET)
     return { tokenId, tokenSecret: own.tokenSecret, changes: [] };
   const create = { kind: 'CreateToken', tokenId, comment } as const;

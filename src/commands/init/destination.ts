@@ -25,6 +25,8 @@ export interface Destination {
   readonly name: string;
   /** What an earlier run stored. */
   readonly stored: ClusterAccess | undefined;
+  /** The endpoints of an existing PveCluster, which a new Secret must allow. */
+  readonly endpointsInUse?: readonly string[] | undefined;
   /** Describes the changes that `finish` will make. Throws if they would be invalid. */
   otherChanges?(access: ClusterAccess): readonly string[];
   /** Stores the token atomically. */

@@ -52,9 +52,10 @@ export type InitOptions = ReturnType<typeof readInitOptions>;
  */
 export function readInitOptions(
   values: OptionValues<typeof INIT_OPTIONS & typeof LOGIN_OPTIONS>,
-  hosts: readonly string[],
+  positionals: readonly string[],
   io: CommandIo,
 ) {
+  const hosts = positionals.map((text) => parseAddress(text, 'HOST'));
   const variables = Object.entries(LOGIN_OPTIONS).flatMap(([name, option]) => variablesOf(name, option));
   const env = Object.fromEntries(variables.map((name) => [name, io.env[name]]));
   // The CA is stored for later HTTPS connections, so it is valid with every backend.
@@ -86,8 +87,17 @@ export function readInitOptions(
   };
 }
 
+/** Removes the query and fragment of a URL that was copied from the Proxmox web UI. */
+function parseAddress(text: string, source: string): string {
+  // The message omits the text, which may contain a password.
+  if (text.includes('@')) {
+    throw usageError(`${source} must not contain a user or password: name the user with --proxmox-user.`);
+  }
+  return text.replace(/[?#].*/s, '');
+}
+
 function parseEndpointOption(text: string): string {
-  const endpoint = endpointOf(text, undefined, '--endpoint');
+  const endpoint = endpointOf(parseAddress(text, '--endpoint'), undefined, '--endpoint');
   if (new URL(endpoint).origin === endpoint) return endpoint;
   throw usageError(`--endpoint '${text}' has a path: give only the host and port.`);
 }

@@ -4,6 +4,7 @@ import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS } from '../../controllers/resou
 import { ApiError } from '../../kubernetes/api-error.ts';
 import type { Json, KubernetesObject } from '../../kubernetes/kubernetes-object.ts';
 import { invalidInput, OperatorError } from '../../lib/errors.ts';
+import { present } from '../../lib/listing.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { CommandIo } from '../command.ts';
 import type { CommandClient } from '../kubectl/kubernetes-options.ts';
@@ -31,7 +32,12 @@ export interface KubernetesTarget {
  * @param skipsOperator Whether the CRDs are enough, because the operator was not installed by its chart.
  */
 export async function checkKubernetes(target: KubernetesTarget, skipsOperator: boolean): Promise<void> {
-  const { client, namespace, contextFlags, signal } = target;
+  const { client, namespace, contextFlags, io, signal } = target;
+  report(
+    io,
+    'waiting',
+    `checking namespace ${namespace} in Kubernetes context ${client.context ?? client.server}`,
+  );
   if ((await client.getDocument(`/apis/${API_VERSION}`, signal)) === undefined) {
     printInstallCommands(target);
     throw invalidInput('The operator is not installed: install it as shown, and run the command again.');
@@ -49,15 +55,18 @@ export async function checkKubernetes(target: KubernetesTarget, skipsOperator: b
     [PVE_CLUSTERS, ['get', 'list', 'create', 'patch']],
     [BALANCE_POLICIES, ['get', 'list', 'create']],
   ] as const;
-  for (const [kind, verbs] of required) {
-    for (const verb of verbs) {
-      if (await client.may({ verb, kind, namespace }, signal)) continue;
-      throw new OperatorError(
-        'Forbidden',
-        `You may not ${verb} ${kind.plural} in namespace '${namespace}': ask for that permission, or use --export.`,
-      );
-    }
-  }
+  const missing = await Promise.all(
+    required.flatMap(([kind, verbs]) =>
+      verbs.map(
+        async (verb) => !(await client.may({ verb, kind, namespace }, signal)) && `${verb} ${kind.plural}`,
+      ),
+    ),
+  ).then(present);
+  if (missing.length === 0) return;
+  throw new OperatorError(
+    'Forbidden',
+    `You may not ${missing.join(', ')} in namespace '${namespace}': ask for these RBAC permissions, or use --export.`,
+  );
 }
 
 async function checkOperator(target: KubernetesTarget): Promise<void> {
@@ -112,7 +121,7 @@ function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
 }
 
 /** Returns `Forbidden` for a 403, because a tenant may be unable to read cluster-wide objects. */
-async function orForbidden<T>(request: Promise<T>): Promise<T | 'Forbidden'> {
+export async function orForbidden<T>(request: Promise<T>): Promise<T | 'Forbidden'> {
   try {
     return await request;
   } catch (error) {

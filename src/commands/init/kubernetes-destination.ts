@@ -1,13 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isInUse } from '../../controllers/pve-cluster/duplicates.ts';
 import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS, type StoredCluster } from '../../controllers/resources.ts';
-import type { KubernetesObject } from '../../kubernetes/kubernetes-object.ts';
+import { type KubernetesObject, objectKey } from '../../kubernetes/kubernetes-object.ts';
 import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/listing.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import { presentPlan } from '../kubectl/present-plan.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
-import type { KubernetesTarget } from './kubernetes-checks.ts';
+import { type KubernetesTarget, orForbidden } from './kubernetes-checks.ts';
 import { accessInSecret, CREATED_FOR, manifestsFor, requireValid } from './manifests.ts';
 import { printSection, report } from './progress.ts';
 import { waitForCluster, waitForPlan } from './readiness.ts';
@@ -28,6 +29,11 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
 
   async function readOwn<T extends KubernetesObject>(kind: ResourceKind, objectName: string) {
     const object = await client.get<T>(kind, namespace, objectName, signal);
+    if (object?.metadata.deletionTimestamp !== undefined) {
+      throw invalidInput(
+        `${kind.kind} ${namespace}/${objectName} is being deleted: run the command again once it is gone.`,
+      );
+    }
     if (!object || object.metadata.annotations?.[CREATED_FOR] === cluster.identity) return object;
     throw invalidInput(
       `${kind.kind} ${namespace}/${objectName} was not created by init for this cluster: choose another --name or --namespace.`,
@@ -46,6 +52,7 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
   return {
     name: `Secret ${namespace}/${secretName}`,
     stored: secret && accessInSecret(secret),
+    endpointsInUse: pveCluster?.spec.endpoints,
     otherChanges(access) {
       requireValid(manifests.pveCluster(access));
       return present([
@@ -117,14 +124,21 @@ async function rejectDuplicate(
   name: string,
   { client, namespace, signal }: KubernetesTarget,
 ): Promise<void> {
-  const { items } = await client.list<StoredCluster>(PVE_CLUSTERS, { namespace }, signal);
+  const all = await orForbidden(client.list<StoredCluster>(PVE_CLUSTERS, {}, signal));
+  const { items } =
+    all === 'Forbidden' ? await client.list<StoredCluster>(PVE_CLUSTERS, { namespace }, signal) : all;
   const isOwn = ({ metadata }: StoredCluster) => metadata.annotations?.[CREATED_FOR] === identity;
+  if (items.some((item) => isOwn(item) && objectKey(item) === `${namespace}/${name}`)) return;
   const existing = items.find((item) =>
-    isOwn(item) ? item.metadata.name !== name : item.status?.identity === identity,
+    item.metadata.namespace === namespace
+      ? item.status?.identity === identity || isOwn(item)
+      : item.status?.identity === identity && isInUse(item),
   );
   if (!existing) return;
-  const advice = isOwn(existing) ? `add --name ${existing.metadata.name}` : 'use it, or delete it first';
+  const { metadata } = existing;
+  const flags = `--name ${metadata.name}${metadata.namespace === namespace ? '' : ` --namespace ${metadata.namespace}`}`;
+  const advice = isOwn(existing) ? `add ${flags}` : 'use it, or delete it first';
   throw invalidInput(
-    `PveCluster ${namespace}/${existing.metadata.name} already connects this cluster: ${advice}.`,
+    `PveCluster ${metadata.namespace}/${metadata.name} already connects this cluster: ${advice}.`,
   );
 }

@@ -49,8 +49,7 @@ export async function logIn(options: InitOptions, io: CommandIo) {
 
 /** Establishes trust in the host's certificate, and only then asks for credentials. */
 async function prepareHttps({ host, login }: InitOptions, io: CommandIo) {
-  // A URL copied from the Proxmox web UI ends in a fragment.
-  const endpoint = endpointOf(host.replace(/#.*/, ''), portOf(login), 'HOST');
+  const endpoint = endpointOf(host, portOf(login), 'HOST');
   const certificate = await inspectCertificate(endpoint);
   if (!certificate) {
     throw new OperatorError(

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
 import { type Document, parseDocument } from 'yaml';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
@@ -49,14 +50,15 @@ export async function readOwnFile(
   return document;
 }
 
-/** Replaces a file atomically with one that only its owner can read. */
+/** Replaces a file atomically with one that only its owner can read. A symbolic link is followed. */
 export async function writePrivateFile(file: string, text: string): Promise<void> {
-  const temporary = `${file}.${randomUUID()}`;
   const write = async () => {
-    await makeFolder(dirname(file));
+    const target = existsSync(file) ? await realpath(file) : file;
+    const temporary = `${target}.${randomUUID()}`;
+    await makeFolder(dirname(target));
     try {
       await writeFile(temporary, text, { mode: 0o600, flag: 'wx', flush: true });
-      await rename(temporary, file);
+      await rename(temporary, target);
     } finally {
       await rm(temporary, { force: true });
     }

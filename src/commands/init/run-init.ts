@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
+import { present } from '../../lib/listing.ts';
 import {
   type AccountChange,
   applyChange,
@@ -23,9 +24,11 @@ import { ANYTHING, list } from '../../proxmox/answers/schema.ts';
 import { checkCaCertificates } from '../../proxmox/client/settings.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { CommandIo } from '../command.ts';
+import { backendOf } from '../connection/connection-options.ts';
 import { openHttpsClient } from '../connection/live-cluster.ts';
 import { readText } from '../files/manifest-file.ts';
-import { type AccountPlan, type Feature, planAccount } from './account-plan.ts';
+import { accountWarnings, undoCommands } from './account-advice.ts';
+import { type Feature, planAccount } from './account-plan.ts';
 import { type ClusterAccess, type Destination, type OpenDestination, PENDING_SECRET } from './destination.ts';
 import { discoverEndpoints } from './discovery.ts';
 import type { InitOptions } from './init-options.ts';
@@ -45,19 +48,16 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
     const { status, ...cluster } = await readCluster(session.reader);
     const destination = await open(cluster);
     const context = { ...session, options, io, destination };
-    const { changes, ...token } = await planCredentials(context);
+    const { changes, undo, ...token } = await planCredentials(context);
     const planned = { ...token, ...(await chooseEndpoints(context, status)) };
     report(io, 'done', `cluster ${cluster.name}: ${planned.endpoints.join(', ')}`);
-    await confirmChanges(context, changes, planned);
+    const hasChanges = await confirmChanges(context, changes, planned);
     const access = await applyChanges(context, changes, planned);
     await verifyToken(context, access);
     await destination.finish(access);
-    if (!destination.stored) {
-      printSection(io, 'To undo the set-up:', [
-        destination.undo,
-        ...changes.toReversed().flatMap(undoCommands),
-      ]);
-    }
+    if (!hasChanges) return;
+    printSection(io, 'To undo the set-up:', present([destination.undo, undo?.token]));
+    if (undo) printSection(io, `Then, only if \`${undo.listTokens}\` shows no other token:`, undo.account);
   } finally {
     await session.client.close();
   }
@@ -91,12 +91,19 @@ export function printDryRun(
       tokenComment: `For ${program}`,
     },
   );
-  const endpoints = options.endpoints ? ['--endpoint', options.endpoints.join(',')] : [];
+  const { login, endpoints } = options;
+  const isHttps = backendOf(login) === 'https';
+  const repeated = Object.entries({
+    '--proxmox-port': isHttps && login['proxmox-port'],
+    '--ca-file': login['ca-file'],
+    '--fingerprint': login.fingerprint?.join(','),
+    '--endpoint': endpoints?.join(','),
+  }).flatMap(([flag, value]) => (value ? [flag, value] : []));
   const lines = [
     '# Run these commands as root on any node. `token add` prints the secret once.',
     ...changes.map(pveumCommand),
     '# Then store the token:',
-    `# ${program} ${commandLine('init', options.host, '--token-id', tokenId, ...endpoints, ...flags)}`,
+    `# ${program} ${commandLine('init', options.host, '--token-id', tokenId, ...repeated, ...flags)}`,
   ];
   io.stdout.write(`${lines.join('\n')}\n`);
 }
@@ -122,16 +129,10 @@ async function readCluster(reader: BoundReader) {
   return { name, identity, status };
 }
 
-async function planCredentials({
-  client,
-  reader,
-  existingToken,
-  options,
-  destination,
-}: InitContext): Promise<AccountPlan> {
+async function planCredentials({ client, reader, existingToken, options, destination, io }: InitContext) {
   if (existingToken) {
     await requirePrivileges(reader, options);
-    return { tokenId: existingToken.id, tokenSecret: existingToken.secret, changes: [] };
+    return { tokenId: existingToken.id, tokenSecret: existingToken.secret, changes: [], undo: undefined };
   }
   const [accounts, vnets] = await Promise.all([
     readAccounts(reader),
@@ -145,7 +146,8 @@ async function planCredentials({
     tokenComment: `Stored in ${destination.name}`,
   });
   const missing = await missingAdminPrivileges(reader, plan.changes);
-  if (missing.length === 0) return plan;
+  for (const warning of accountWarnings(accounts, plan)) report(io, 'warning', warning);
+  if (missing.length === 0) return { ...plan, undo: undoCommands(accounts, plan) };
   throw new OperatorError(
     'Forbidden',
     `${client.user} lacks ${missing.join(', ')}: log in with the Administrator role, or have an admin run the commands that --dry-run prints.`,
@@ -154,18 +156,23 @@ async function planCredentials({
 
 /** Keeps the stored endpoints and CA, which the user may have edited, unless `--endpoint` is given. */
 async function chooseEndpoints(
-  { reader, https, options, io, destination: { stored } }: InitContext,
+  { reader, https, options, io, destination: { stored, endpointsInUse } }: InitContext,
   status: readonly ClusterStatusEntry[],
 ) {
-  if (stored?.endpoints.length && !options.endpoints) return { endpoints: stored.endpoints, ca: stored.ca };
   const caFile = options.login['ca-file'];
   const givenCa = https?.connection.caCertificates ?? (caFile && (await readText(caFile, io)));
   if (givenCa !== undefined) checkCaCertificates(givenCa, '--ca-file');
+  if (stored?.endpoints.length && !options.endpoints) {
+    if (givenCa !== undefined && givenCa.trim() !== stored.ca) {
+      report(io, 'warning', '--ca-file differs from the stored CA, which is replaced only with --endpoint');
+    }
+    return { endpoints: stored.endpoints, ca: stored.ca };
+  }
   const certificates = await readClusterCertificates(reader, status);
   const { endpoints, ca, warnings } = discoverEndpoints({
     ...certificates,
     login: https,
-    endpoints: options.endpoints,
+    endpoints: options.endpoints ?? endpointsInUse,
     ca: givenCa,
   });
   for (const warning of warnings) report(io, 'warning', warning);
@@ -176,27 +183,40 @@ function isStored({ stored }: Destination, access: ClusterAccess): boolean {
   return access.tokenSecret !== PENDING_SECRET && isDeepStrictEqual(stored, access);
 }
 
+function describeSave({ name, stored }: Destination, access: ClusterAccess): readonly string[] {
+  const { tokenId, tokenSecret, endpoints, ca } = access;
+  if (!stored) return [`create ${name} with token ${tokenId}`];
+  const hasNewSecret = tokenSecret === PENDING_SECRET || tokenSecret !== stored.tokenSecret;
+  return present([
+    tokenId === stored.tokenId
+      ? hasNewSecret && `store the secret of token ${tokenId}`
+      : `replace token ${stored.tokenId} with ${tokenId}; the old one is not revoked`,
+    !isDeepStrictEqual(endpoints, stored.endpoints) && `replace the endpoints with ${endpoints.join(', ')}`,
+    ca !== stored.ca &&
+      (ca === undefined ? 'trust the public CAs instead of the stored CA' : 'replace the CA'),
+  ]).map((change) => `update ${name}: ${change}`);
+}
+
+/** Lists the changes and asks for confirmation. Returns false if there are no changes. */
 async function confirmChanges(
   { options, io, destination }: InitContext,
   changes: readonly AccountChange[],
   access: ClusterAccess,
-): Promise<void> {
-  const { name, stored } = destination;
+): Promise<boolean> {
   const lines = [
     ...changes.map(describeChange),
-    ...(isStored(destination, access)
-      ? []
-      : [`${stored ? 'update' : 'create'} ${name} with token ${access.tokenId}`]),
+    ...describeSave(destination, access),
     ...(destination.otherChanges?.(access) ?? []),
   ];
   if (lines.length === 0) {
     report(io, 'done', 'everything is already set up');
-    return;
+    return false;
   }
   printSection(io, 'Planned changes:', lines);
   if (!options.isConfirmed)
     await confirm(io, 'Continue?', 'Nothing was changed: add --yes to confirm without a terminal.');
   io.stderr.write('\n');
+  return true;
 }
 
 async function applyChanges(
@@ -248,18 +268,4 @@ async function requirePrivileges(reader: BoundReader, options: InitOptions): Pro
     featuresOf(options).flatMap((feature) => PRIVILEGES_BY_FEATURE[feature]),
   );
   if (missing.length > 0) throw new MissingPrivilegesError([...new Set(missing)]);
-}
-
-function undoCommands(change: AccountChange): readonly string[] {
-  switch (change.kind) {
-    case 'CreateRole':
-      return [`pveum role delete ${change.role}`];
-    case 'CreateUser':
-      return [`pveum user delete ${change.user}`];
-    case 'CreateToken':
-      return [pveumCommand({ kind: 'DeleteToken', tokenId: change.tokenId })];
-    case 'DeleteToken':
-    case 'Grant':
-      return [];
-  }
 }

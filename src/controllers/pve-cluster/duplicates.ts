@@ -24,7 +24,7 @@ export function olderDuplicate(
  * Whether a PveCluster is Ready and has proven its identity. This is required across namespaces. Otherwise
  * anyone with a Proxmox login, even a revoked one, could lock out the cluster's owner.
  */
-function isInUse({ status }: StoredCluster): boolean {
+export function isInUse({ status }: StoredCluster): boolean {
   return (['IdentityProven', 'Ready'] as const).every(
     (type) => findCondition(status?.conditions, type)?.status === 'True',
   );

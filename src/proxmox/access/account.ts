@@ -25,7 +25,7 @@ export type AccountChange =
   | { readonly kind: 'Grant'; readonly tokenId: string; readonly roles: readonly string[] };
 
 const roleList = list(object({ roleid: text() }, { privs: text() }));
-const tokenList = anyOf(list(object({ tokenid: text() })), NULL);
+const tokenList = anyOf(list(object({ tokenid: text() }, { comment: text() })), NULL);
 const userList = list(
   object({ userid: text() }, { comment: text(), enable: FLAG, expire: DECIMAL, tokens: tokenList }),
 );
@@ -47,7 +47,7 @@ export async function readAccounts(reader: BoundReader) {
       name: userid,
       comment,
       isActive: Boolean(enable) && (Number(expire) === 0 || Number(expire) * 1_000 > users.proxmoxTime),
-      tokenIds: tokens?.map(({ tokenid }) => `${userid}!${tokenid}`) ?? [],
+      tokens: tokens?.map((token) => ({ id: `${userid}!${token.tokenid}`, comment: token.comment })) ?? [],
     })),
     acl: acl.data,
   };

@@ -346,6 +346,23 @@ describe('cslb init', () => {
     expect(cluster.logins()).to.equal(0);
   });
 
+  it('accepts an address copied from a browser, and never prints a password in it', async () => {
+    const cluster = await start();
+    for (const host of [`${cluster.host}:8006/#v1:0`, `${cluster.endpoints[0]}/?console=kvm`]) {
+      expectPlan(await unattended({ ...cluster, host }, ['--endpoint', `${cluster.host}/`]));
+      expect(config().proxmox_node).to.deep.equal([cluster.endpoints[0]]);
+    }
+    const { stdout, stderr } = await runCslb(['init', `https://root:hunter2@${cluster.host}`, '--dry-run']);
+    expect(stdout + stderr)
+      .to.include('--proxmox-user')
+      .and.not.include('hunter2');
+  });
+
+  it('repeats the connection options in the command that follows --dry-run', async () => {
+    const flags = ['--proxmox-port', '443', '--ca-file', 'ca.pem'];
+    expect((await runCslb(['init', '127.0.0.1', '--dry-run', ...flags])).stdout).to.include(flags.join(' '));
+  });
+
   for (const backend of ['local', 'ssh']) {
     it(`needs no password with the ${backend} backend @extended`, async function () {
       if (backend === 'ssh') needSsh(this);
