@@ -270,6 +270,8 @@ export interface Plan {
    * under Cslb, which does not repair them.
    */
   readonly unmet: { readonly before: number; readonly after: number };
+  /** The part of `unmet.before` that is guests on drained nodes. Only Optimize sets it, during a drain. */
+  readonly undrained?: number;
   /** The required rules that are broken now and the drained nodes that have guests. Only Cslb lists them. */
   readonly violations?: readonly Violation[];
   /** What Optimize would do if Cslb is stuck, in whole sentences (`optimize-advice.ts`). */

@@ -567,6 +567,10 @@ export interface ImbalanceStatus {
    */
   readonly unmet?: number;
   /**
+   * The part of `unmet` that is guests on drained nodes. Only with `drainNodes`.
+   */
+  readonly undrained?: number;
+  /**
    * The imbalance per resource (Optimize only).
    *
    * Items: A resource.

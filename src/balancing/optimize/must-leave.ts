@@ -56,3 +56,13 @@ export function countStuckGuests(
       (isDrained(node, placement) || ruleForbidding(vmid, node, index) !== undefined),
   ).length;
 }
+
+/** Counts the guests that have to leave a drained node, whether or not they can move. */
+export function countUndrainedGuests(
+  { guests, unreadable }: Pick<Cluster, 'guests' | 'unreadable'>,
+  { exclusions, placement }: BalanceSettings,
+): number {
+  return [...guests.filter(({ template }) => !template), ...unreadable].filter(
+    ({ node }) => isDrained(node, placement) && !isExcludedNode(node, exclusions),
+  ).length;
+}

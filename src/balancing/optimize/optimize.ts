@@ -16,7 +16,7 @@ import { describeExhaustion } from './exhaustion.ts';
 import { fullNodes } from './full-nodes.ts';
 import type { Migration } from './migration-order.ts';
 import { describeMigrations } from './migration-reasons.ts';
-import { countStuckGuests } from './must-leave.ts';
+import { countStuckGuests, countUndrainedGuests } from './must-leave.ts';
 import { type Worth, worthOf } from './objective.ts';
 import { overfillProblems } from './overfilled-nodes.ts';
 import { buildProblem, type Problem } from './problem.ts';
@@ -130,6 +130,7 @@ function planOnce(
     fullNodes: withContended(fullNodes(now.assignment), relieved),
     idleBelow: now.idle && cluster.unsettledLoad === undefined ? settings.ignoreBelow : undefined,
     unmet: { before: now.worth.unmet, after: after.worth.unmet },
+    ...(settings.placement.drainNodes.length > 0 && { undrained: countUndrainedGuests(cluster, settings) }),
   } as const;
   if (undecided !== undefined) return { ...plan, balanced: undefined, exhausted: undefined };
   if (migrations.length > 0) {

@@ -1001,6 +1001,11 @@ spec:
                       type: integer
                       minimum: 0
                       maximum: 1000000
+                    undrained:
+                      description: The part of `unmet` that is guests on drained nodes. Only with `drainNodes`.
+                      type: integer
+                      minimum: 0
+                      maximum: 1000000
                     resources:
                       description: The imbalance per resource (Optimize only).
                       type: array

@@ -51,7 +51,7 @@ export function planFigures(plan: Plan, planId: string, time: string): PlanFigur
   };
 }
 
-function imbalanceFigures({ imbalance, strategy, unmet }: Plan): ImbalanceStatus {
+function imbalanceFigures({ imbalance, strategy, unmet, undrained }: Plan): ImbalanceStatus {
   const { value, tolerance, mean, deviation, resources } = imbalance;
   return {
     ...(value !== undefined && { value: formatPercent(value) }),
@@ -59,6 +59,7 @@ function imbalanceFigures({ imbalance, strategy, unmet }: Plan): ImbalanceStatus
     ...(mean !== undefined && { mean: oneDecimal(mean) }),
     ...(deviation !== undefined && { deviation: oneDecimal(deviation) }),
     ...(strategy === 'Optimize' && { unmet: unmet.before }),
+    ...(undrained !== undefined && { undrained }),
     ...(resources.length > 0 && {
       resources: resources.map(({ name, spread }) => ({ name, spread: formatPercent(spread) })),
     }),
