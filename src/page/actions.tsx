@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type PageAction, type PageState, permissionKey } from '../presentation/page-data.ts';
 import type { Source } from './source.ts';
+import { shortTime } from './times.tsx';
 
 /** Runs the buttons' actions. Their state lives here, because a button may be gone when its action ends. */
 export interface Actions {
@@ -16,6 +17,8 @@ interface Notice {
   readonly action: PageAction;
   readonly state: 'pending' | 'done' | 'failed' | 'outcome unknown';
   readonly lines: readonly string[];
+  /** When the action ended, in milliseconds since the epoch. A notice stays open after its text is outdated. */
+  readonly endedAt?: number;
 }
 
 const LABELS: Readonly<Record<PageAction['kind'], string>> = {
@@ -52,7 +55,7 @@ export function useActions(source: Source, page: PageState | undefined) {
     if (isPending(action)) return;
     const pending: Notice = { action, state: 'pending', lines: [] };
     setNotices((all) => [...all.filter(({ state }) => state === 'pending'), pending]);
-    const result = await execute(action);
+    const result = { ...(await execute(action)), endedAt: Date.now() };
     setNotices((all) => all.map((each) => (each === pending ? result : each)));
   }
 
@@ -95,7 +98,7 @@ const SLOW_ACTION_MS = 2_000;
 /** Commands write NOT in capitals to warn about what an action left running. */
 const WARNING = /\bNOT\b/;
 
-function NoticeBox({ action, state, lines, close }: Notice & { readonly close: () => void }) {
+function NoticeBox({ action, state, lines, endedAt, close }: Notice & { readonly close: () => void }) {
   const [isSlow, setSlow] = useState(false);
   useEffect(() => {
     setSlow(false);
@@ -108,6 +111,7 @@ function NoticeBox({ action, state, lines, close }: Notice & { readonly close: (
   return (
     <div class="notice" data-state={state}>
       <b>{`${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${state}`}</b>
+      {endedAt !== undefined && ` at ${shortTime(endedAt)}`}
       {state === 'pending' ? (
         isSlow && <p>{delay}</p>
       ) : (

@@ -38,7 +38,7 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
     <section aria-labelledby="why">
       <h2 id="why">
         Why does a guest stay?{' '}
-        {guests.length > 0 && <small>{guests.length.toLocaleString('en')} guests</small>}
+        {guests.length > 1 && <small>{guests.length.toLocaleString('en')} guests</small>}
       </h2>
       {error && <p class="quiet failed">The guests could not be refreshed: {error}</p>}
       {found?.guests.length === 0 ? (

@@ -1,6 +1,9 @@
 import type { MaintainedNodeView, MaintenanceView } from '../presentation/cluster-view.ts';
+import { FirstItems } from './first-items.tsx';
 import { SignIcon } from './sign-icon.tsx';
 import { Ago } from './times.tsx';
+
+const MAX_NODES = 8;
 
 /** Shows each maintenance with the progress of its nodes. */
 export function Maintenances({ maintenances }: { readonly maintenances: readonly MaintenanceView[] }) {
@@ -14,19 +17,30 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
             {suspended && ', suspended'}
           </p>
           <p class="quiet">{message}</p>
-          <ul>
-            {nodes.map((node) => (
+          <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
+            {(node) => (
               <Node
                 key={node.name}
                 {...node}
                 message={message.includes(node.message ?? '') ? undefined : node.message}
               />
-            ))}
-          </ul>
+            )}
+          </FirstItems>
         </div>
       ))}
     </section>
   );
+}
+
+/** Sorts a list that will be cut off, so that finished nodes cannot hide a failed or active one. */
+function urgentFirst(nodes: readonly MaintainedNodeView[]): readonly MaintainedNodeView[] {
+  return nodes.length <= MAX_NODES ? nodes : nodes.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+function rankOf({ isFailed, isActive, done, steps }: MaintainedNodeView): number {
+  if (isFailed) return 0;
+  if (done === steps) return 3;
+  return isActive || done > 0 ? 1 : 2;
 }
 
 function Node({ name, state, done, steps, isActive, isFailed, since, message }: MaintainedNodeView) {
