@@ -1,11 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { ClusterView } from '../presentation/cluster-view.ts';
+import { type ClusterView, isOutdated } from '../presentation/cluster-view.ts';
 import type { PageState } from '../presentation/page-data.ts';
 import { useActions } from './actions.tsx';
 import { ClusterPage } from './cluster-page.tsx';
 import { StopEverything } from './controls.tsx';
 import { Overview, overviewHeadline } from './overview.tsx';
-import { asLastKnown, StaleBanner, withoutOutdatedVerdicts } from './problems.tsx';
+import { asLastKnown, StaleBanner } from './problems.tsx';
 import { SignIcon } from './sign-icon.tsx';
 import type { Source } from './source.ts';
 
@@ -32,7 +32,7 @@ export function App({ source }: { readonly source: Source }) {
       </main>
     );
   }
-  const isStale = Boolean(trouble || cluster?.problems.some(({ kind }) => kind === 'Stale'));
+  const isStale = Boolean(trouble) || isOutdated(cluster?.problems ?? []);
   return (
     <>
       <header>
@@ -54,7 +54,7 @@ export function App({ source }: { readonly source: Source }) {
         {cluster ? (
           <ClusterPage
             key={cluster.id}
-            cluster={withoutOutdatedVerdicts(cluster, isStale)}
+            cluster={cluster}
             source={source}
             isStale={isStale}
             actions={actions}

@@ -55,24 +55,16 @@ export function StaleBanner({ since, message }: Trouble) {
 export function asLastKnown(cluster: ClusterView): ClusterView {
   const { problems, sign, headline } = cluster;
   return {
-    ...cluster,
+    ...withoutPositiveVerdicts(cluster),
     sign: problems.length > 0 ? sign : 'Unknown',
     headline: `Last known: ${headline}`,
     next: undefined,
   };
 }
 
-/**
- * Withdraws positive failover verdicts if the cluster may have changed since they were computed. Outdated
- * data must never suggest that a node can be spared.
- */
-export function withoutOutdatedVerdicts(cluster: ClusterView, isStale: boolean): ClusterView {
-  const { problems, maintenances, nodes, failover } = cluster;
-  const showsOutage = nodes.some(({ state }) => state === 'Offline');
-  const hasChanged =
-    problems.some(({ kind }) => kind === 'ClusterNotReady' || (kind === 'NodeDown' && !showsOutage)) ||
-    maintenances.some(({ sign }) => sign === 'Working');
-  if (!isStale && !hasChanged) return cluster;
+/** Withdraws positive failover verdicts. Outdated data must never suggest that a node can be spared. */
+function withoutPositiveVerdicts(cluster: ClusterView): ClusterView {
+  const { nodes, failover } = cluster;
   const unknown = {
     answer: 'Unknown',
     message: 'The cluster may have changed since the last check.',

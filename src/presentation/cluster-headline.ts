@@ -35,17 +35,19 @@ export function withoutRepeats(text: string, problems: readonly Problem[]): stri
     .join(' ');
 }
 
-function describeActivity({ name, policy, maintenances }: ClusterFacts): Headline {
+function describeActivity({ name, policy, maintenances, lease }: ClusterFacts): Headline {
+  const caveat =
+    policy || lease ? '' : ' It is unknown whether the operator is running, so this may be stale.';
   const maintenance = maintenances.find(({ status }) => status?.node !== undefined);
   if (maintenance && !policy?.status?.migrations?.length) {
     const headline = `${maintenance.status?.node} of ${name} is in maintenance.`;
-    return { sign: 'Working', headline, why: readyOf(maintenance).message };
+    return { sign: 'Working', headline, why: readyOf(maintenance).message + caveat };
   }
   if (policy) return describePolicy(name, policy);
   return {
     sign: 'Unknown',
     headline: `Nothing balances ${name}.`,
-    why: 'There is no BalancePolicy for this PveCluster. Create one, starting with the mode DryRun.',
+    why: `There is no BalancePolicy for this PveCluster. Create one, starting with the mode DryRun.${caveat}`,
   };
 }
 

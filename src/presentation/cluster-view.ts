@@ -156,3 +156,8 @@ export interface MaintainedNodeView {
   readonly isActive: boolean;
   readonly isFailed: boolean;
 }
+
+/** Whether the problems mean that the stored loads and migration states may no longer be true. */
+export function isOutdated(problems: readonly Problem[]): boolean {
+  return problems.some(({ kind }) => kind === 'Stale' || kind === 'ClusterNotReady');
+}

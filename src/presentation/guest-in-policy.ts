@@ -5,7 +5,8 @@ import type { ClusterView, StepView } from './cluster-view.ts';
 
 /** Returns a label such as `web-1 (104)`. */
 export function guestLabel({ vmid, name }: { readonly vmid: number; readonly name?: string }): string {
-  return name ? `${name} (${vmid})` : `guest ${vmid}`;
+  // A guest whose node has been offline for a while has its VMID as its name.
+  return name && name !== String(vmid) ? `${name} (${vmid})` : `guest ${vmid}`;
 }
 
 /** Whether a migration moves the guest, either directly or as an HA companion. */

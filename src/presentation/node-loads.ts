@@ -4,6 +4,7 @@ import { matchesAnyGlob } from '../lib/glob.ts';
 import { isOfPlan } from '../migrations/record/migration-record.ts';
 import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './node-view.ts';
 import { type FailoverSources, viewNodeFailover } from './view-failover.ts';
+import { nodesInMaintenance } from './view-maintenance.ts';
 
 /** The title of each scale, and the status fields with a node's measured and planned load. */
 const LOADS = {
@@ -21,10 +22,11 @@ type NodeInPlan = NodeEntry & ReturnType<typeof planProgress> & { readonly state
 /** Returns a policy's nodes with their loads and failover verdicts, and the scales for drawing them. */
 export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
   const { spec, status = {} } = sources.policy;
+  const maintained = nodesInMaintenance(sources.maintenances ?? []);
   const nodes = (status.nodes ?? []).map((node) => ({
     ...node,
     ...planProgress(node.name, status),
-    state: stateOf(node, spec.placement.drainNodes),
+    state: stateOf(node, spec.placement.drainNodes, maintained),
   }));
   // Only Cslb computes weights, and only Cslb compares draining nodes with the others.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
@@ -56,8 +58,13 @@ export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
   };
 }
 
-function stateOf({ name, role }: NodeEntry, drainNodes: readonly string[]): NodeState {
+function stateOf(
+  { name, role }: NodeEntry,
+  drainNodes: readonly string[],
+  maintained: readonly string[],
+): NodeState {
   if (role === 'Excluded' || role === 'Maintenance' || role === 'Offline' || role === 'Unknown') return role;
+  if (maintained.includes(name)) return 'Maintenance';
   if (matchesAnyGlob(drainNodes, name)) return 'Draining';
   return role === 'Overloaded' ? role : 'Active';
 }

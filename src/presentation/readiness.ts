@@ -1,4 +1,5 @@
 import type { Condition } from '../api/generated/condition.ts';
+import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { APPROVE_ADVICE } from '../controllers/balance-policy/status/activity.ts';
 import { findCondition } from '../controllers/conditions.ts';
 import type { StoredMaintenance } from '../controllers/resources.ts';
@@ -24,4 +25,9 @@ export function notReconciledMessage(subject: string): string {
 /** Returns the Ready message without its trailing kubectl command. Callers offer an easier way to approve. */
 export function readyMessage(policy: PolicyFacts): string {
   return readyOf(policy).message.split(` ${APPROVE_ADVICE} `)[0] ?? '';
+}
+
+/** Whether a maintenance is working on the node, so that its state should change soon. */
+export function isInProgress({ state }: MaintainedNode): boolean {
+  return state === 'Draining' || state === 'Rebooting' || state === 'Settling' || state === 'Returning';
 }

@@ -52,7 +52,7 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
   return {
     ...view,
     next: dueEvaluation(policy),
-    failover: viewFailover(policy, now),
+    failover: viewFailover({ ...facts, policy }, now),
     policy: viewSettings(policy, name),
     evaluated: status.lastEvaluationTime,
     ...viewNodes({ ...facts, policy }, now),

@@ -3,6 +3,8 @@ import { findCondition } from '../controllers/conditions.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import type { FailoverView } from './cluster-view.ts';
 import type { NodeFailoverView } from './node-view.ts';
+import { stalenessProblems } from './problems/staleness.ts';
+import { nodesInMaintenance } from './view-maintenance.ts';
 
 const ANSWERS = { True: 'Yes', False: 'No', Unknown: 'Unknown' } as const;
 
@@ -10,7 +12,8 @@ const ANSWERS = { True: 'Yes', False: 'No', Unknown: 'Unknown' } as const;
 const MAX_DELAY_MS = 900_000;
 
 /** The operator's failover verdict, unless it is outdated. Undefined if the policy asks for none. */
-export function viewFailover({ metadata, spec, status }: PolicyFacts, now: number): FailoverView | undefined {
+export function viewFailover(sources: FailoverSources, now: number): FailoverView | undefined {
+  const { metadata, spec, status } = sources.policy;
   if (spec.placement.failures === undefined) return undefined;
   const condition = findCondition(status?.conditions, 'SurvivesNodeLoss');
   if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata?.generation ?? 0)) {
@@ -22,16 +25,18 @@ export function viewFailover({ metadata, spec, status }: PolicyFacts, now: numbe
       message: `An evaluation is overdue. The last one found: ${condition.message}`,
     };
   }
+  const doubt = condition.status === 'True' ? whyUnreliable(sources, now) : undefined;
+  if (doubt !== undefined) return { answer: 'Unknown', message: doubt };
   return { answer: ANSWERS[condition.status], message: condition.message };
 }
 
 /** Returns the verdict as one line, such as `No: if pve1 is lost, ...`. */
 export function failoverHeadline({ answer, message }: FailoverView): string {
-  return `${answer}: ${message.replace(/^(?:If|The|Only|An)\b/, (word) => word.toLowerCase())}`;
+  return `${answer}: ${message.replace(/^(?:If|The|Only|An?|You)\b/, (word) => word.toLowerCase())}`;
 }
 
 /** A policy, and the objects that may have newer information than its last evaluation. */
-export interface FailoverSources extends Partial<Pick<ClusterFacts, 'cluster' | 'maintenances'>> {
+export interface FailoverSources extends Partial<ClusterFacts> {
   readonly policy: PolicyFacts;
 }
 
@@ -42,16 +47,12 @@ export function viewNodeFailover(
   now: number,
 ): NodeFailoverView | undefined {
   const { policy } = sources;
-  const overall = viewFailover(policy, now);
+  const overall = viewFailover(sources, now);
   if (overall === undefined || role === 'Offline') return undefined;
   if (!hasCurrentVerdicts(policy, now))
     return { answer: 'Unknown', message: `The last verdict is outdated. ${overall.message}` };
-  if (hasLostNodeSince(sources)) {
-    return {
-      answer: 'Unknown',
-      message: 'A node has gone down or started to reboot since the last evaluation.',
-    };
-  }
+  const doubt = failover?.survives === 'True' ? whyUnreliable(sources, now) : undefined;
+  if (doubt !== undefined) return { answer: 'Unknown', message: doubt };
   if (failover === undefined) {
     const message =
       'No verdict is stored: the check ran out of time, or the operator or its CRDs are too old. Run `cslb check`.';
@@ -70,13 +71,34 @@ function hasCurrentVerdicts({ metadata, status }: PolicyFacts, now: number): boo
   return due !== undefined && now - Date.parse(due) <= MAX_DELAY_MS;
 }
 
+/** Returns why a positive verdict may no longer hold. Outdated data must never suggest that a node is spare. */
+function whyUnreliable(sources: FailoverSources, now: number): string | undefined {
+  const { name = '', cluster, maintenances = [], unreadableKinds = [] } = sources;
+  const stale = stalenessProblems({ ...sources, name, maintenances }, now).find(
+    ({ kind }) => kind === 'Stale',
+  );
+  if (stale) return `${stale.title}.`;
+  if (findCondition(cluster?.status?.conditions, 'Ready')?.status === 'False')
+    return 'The PveCluster is not ready.';
+  if (hasLostNodeSince(sources))
+    return 'A node has gone down or started to reboot since the last evaluation.';
+  // The verdict already allows for a node that the evaluation found offline.
+  const offline = offlineNodes(sources.policy);
+  const maintained = nodesInMaintenance(maintenances).find((node) => !offline.includes(node));
+  if (maintained !== undefined) return `${maintained} is in maintenance.`;
+  const [unreadable] = unreadableKinds;
+  return unreadable && `You may not list ${unreadable}s, which could show that a node is down.`;
+}
+
 function hasLostNodeSince({ policy, cluster, maintenances = [] }: FailoverSources): boolean {
-  const offline = (policy.status?.nodes ?? [])
-    .filter(({ role }) => role === 'Offline')
-    .map(({ name }) => name);
+  const offline = offlineNodes(policy);
   const { total = 0, online = 0 } = cluster?.status?.nodes ?? {};
   const rebooting = maintenances
     .flatMap(({ status }) => status?.nodes ?? [])
     .filter(({ state }) => state === 'Rebooting');
   return total - online > offline.length || rebooting.some(({ name }) => !offline.includes(name));
+}
+
+function offlineNodes({ status }: PolicyFacts): readonly string[] {
+  return (status?.nodes ?? []).filter(({ role }) => role === 'Offline').map(({ name }) => name);
 }

@@ -4,7 +4,7 @@ import { findCondition } from '../controllers/conditions.ts';
 import type { StoredMaintenance } from '../controllers/resources.ts';
 import { type MaintainedNodeView, type MaintenanceView, SEVERITY_SIGNS, type Sign } from './cluster-view.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
-import { readyOf } from './readiness.ts';
+import { isInProgress, readyOf } from './readiness.ts';
 
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {
   const { metadata, spec, status = {} } = maintenance;
@@ -17,6 +17,14 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     message: readyOf(maintenance, 'this maintenance').message,
     nodes: (status.nodes ?? []).map((node) => viewNode(node, spec)),
   };
+}
+
+/** Returns the nodes whose maintenance has started and has not finished, including failed ones. */
+export function nodesInMaintenance(maintenances: readonly StoredMaintenance[]): readonly string[] {
+  return maintenances
+    .flatMap(({ status }) => status?.nodes ?? [])
+    .filter(({ state }) => state !== 'Waiting' && state !== 'Done')
+    .map(({ name }) => name);
 }
 
 function signOf(maintenance: StoredMaintenance): Sign {
@@ -52,7 +60,7 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
     state: state === 'Draining' && guestsLeft !== undefined ? `${label}, guests left: ${guestsLeft}` : label,
     done: Math.min(steps, done),
     steps,
-    isActive: done < steps && !['Waiting', 'Drained', 'Failed'].includes(state),
+    isActive: done < steps && isInProgress(node),
     ...(state !== 'Waiting' && { since: state === 'Done' ? doneTime : since }),
   };
 }

@@ -12,6 +12,7 @@ import {
   drainingMaintenance,
   failedPlanPolicy,
   MIGRATING,
+  minutesAgo,
   NOW,
   OVERDUE,
   PROBLEM_STATES,
@@ -225,7 +226,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     const config = readFileSync(server.kubeconfig, 'utf8');
     writeFileSync(server.kubeconfig, config.replace('"current-context":"lab"', '"current-context":"other"'));
     await press('Suspend balancing');
-    await sees('Suspend policy lab: done');
+    await sees(/Suspend policy lab: done at \d\d:\d\d/);
     writeFileSync(server.kubeconfig, config.replace('127.0.0.1', 'localhost'));
     await press('Resume balancing');
     await sees('The kubeconfig now points to');
@@ -264,5 +265,29 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await page.route('**/updates', () => undefined, { times: 1 });
     await page.clock.fastForward(30_000);
     await sees('Last known: lab is balanced.');
+  });
+
+  it('shows the failed node of a large maintenance first', async () => {
+    const since = minutesAgo(9);
+    const done = Array.from(
+      { length: 99 },
+      (_, index) => ({ name: `n${index}`, state: 'Done', since, doneTime: since }) as const,
+    );
+    await open(policyWith(), {
+      ...drainingMaintenance(),
+      status: { nodes: [...done, { name: 'pve2', state: 'Failed', since }] },
+    });
+    expect(await page.locator('.maintenance li').first().innerText()).to.match(/pve2.*has failed/s);
+    await sees('Show all 100');
+  });
+
+  it('shows no migration progress while Proxmox VE is unreachable', async () => {
+    await open(
+      policyWith(MIGRATING),
+      clusterWith({ conditions: [condition('Ready', 'False', 'Unreachable')] }),
+    );
+    expect(await section('plan'))
+      .to.include('state unknown')
+      .and.not.include('40%');
   });
 });

@@ -1,5 +1,6 @@
 import { answerOf } from '../../balancing/capacity/verdict.ts';
 import type { StoredPolicy } from '../../controllers/resources.ts';
+import { factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import { failoverHeadline, viewFailover } from '../../presentation/view-failover.ts';
 import { FAILOVER_ANSWERS } from '../terminal/failover-answer.ts';
 import { printable } from '../terminal/table.ts';
@@ -15,10 +16,12 @@ export const check = policyCommand({
   about: `Reports whether the guests can restart if a node is lost, as of the operator's last evaluation.
 Exit code: 0 yes, 3 no, 1 unknown.`,
   examples: ['check', 'check lab --output json'],
-  async answer({ policies, style, io }) {
-    const all = await policies.all();
+  async answer({ clusters, style, io }) {
     const now = io.clock.now();
-    const verdictOn = (policy: StoredPolicy) => viewFailover(policy, now) ?? NOT_ASKED;
+    const objects = await clusters.forStatus(now);
+    const all = objects.policies;
+    const verdictOn = (policy: StoredPolicy) =>
+      viewFailover({ ...factsOfPolicy(policy, objects), policy }, now) ?? NOT_ASKED;
     const answers = answerEach(all, style, (policy) => {
       const verdict = verdictOn(policy);
       const { answer, message } = verdict;

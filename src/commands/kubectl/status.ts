@@ -1,15 +1,22 @@
 import type { StoredPolicy } from '../../controllers/resources.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { isOperatorError, usageError } from '../../lib/errors.ts';
-import { factsOfPolicy, type VisibleObjects } from '../../presentation/cluster-facts.ts';
+import {
+  type ClusterFacts,
+  factsOfPolicy,
+  groupByCluster,
+  type VisibleObjects,
+} from '../../presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../presentation/cluster-headline.ts';
-import type { Problem } from '../../presentation/cluster-view.ts';
+import { isOutdated, type Problem } from '../../presentation/cluster-view.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
 import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
+import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import { dashboard } from '../terminal/dashboard.ts';
 import { canRedraw, createLiveScreen, type ScreenSize } from '../terminal/live-screen.ts';
 import { type Observation, observe } from '../terminal/observation.ts';
+import { plainStyle } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf } from '../terminal/table.ts';
 import { type Answer, type PolicyRequest, policyCommand, reportOf, titleOf } from './policy-command.ts';
 
@@ -30,11 +37,20 @@ export const status = policyCommand({
 
 async function read(request: StatusRequest): Promise<Answer> {
   const objects = await request.clusters.forStatus(request.io.clock.now());
-  const lines = render(objects, undefined, request, request.io.screenSize());
+  const size = request.io.screenSize();
+  const lines = render(objects, undefined, request, size);
+  const hasScrolled = request.io.isTerminal && lines.length >= size.rows;
   return {
-    lines,
+    lines: hasScrolled ? [...lines, ...repeatedProblems(objects, request)] : lines,
     reports: objects.policies.map((policy) => statusReport(policy, objects, request.io.clock.now())),
   };
+}
+
+/** Repeats a single policy's problems below a node table that has pushed them off the screen. */
+function repeatedProblems(objects: VisibleObjects, request: StatusRequest): readonly string[] {
+  const [policy, ...others] = objects.policies;
+  if (!policy || others.length > 0) return [];
+  return problemLines(findProblems(factsOfPolicy(policy, objects), request.io.clock.now()), request);
 }
 
 async function watch(request: StatusRequest): Promise<Answer> {
@@ -54,7 +70,7 @@ async function watch(request: StatusRequest): Promise<Answer> {
   try {
     while (!signal.aborted) {
       const [policy] = objects.policies;
-      before = policy && observe(before, policy, io.clock.now());
+      before = policy && observe(before, withAllMigrations(policy, objects), io.clock.now());
       screen.show(draw);
       try {
         await io.clock.sleep(REFRESH_MS, signal);
@@ -82,22 +98,52 @@ function render(
   size: ScreenSize,
 ): readonly string[] {
   const [policy] = objects.policies;
-  return policy && objects.policies.length === 1
-    ? onePolicy(observation ?? observe(undefined, policy, request.io.clock.now()), objects, request, size)
-    : policyTable(objects, request);
+  const others = clustersWithoutPolicy(objects, request);
+  const lines =
+    policy && objects.policies.length === 1
+      ? onePolicy(
+          factsOfPolicy(policy, objects),
+          observation ?? observe(undefined, withAllMigrations(policy, objects), request.io.clock.now()),
+          request,
+          { ...size, rows: size.rows - others.length },
+        )
+      : policyTable(objects, request);
+  return [...lines, ...others];
+}
+
+/** Returns the policy with the migrations of its cluster's maintenances added, for the tables. */
+function withAllMigrations(policy: StoredPolicy, objects: VisibleObjects): StoredPolicy {
+  const facts = factsOfPolicy(policy, objects);
+  const migrations = statusesOf(facts).flatMap((each) => each.migrations ?? []);
+  return { ...policy, status: { ...policy.status, migrations, history: clusterHistory(facts) } };
+}
+
+/** Lists the problems of the clusters that have no policy, unless the user named a policy. */
+function clustersWithoutPolicy(objects: VisibleObjects, request: StatusRequest): readonly string[] {
+  if (request.policyName !== undefined) return [];
+  return groupByCluster(objects).flatMap((facts) => {
+    const problems = facts.policy ? [] : findProblems(facts, request.io.clock.now());
+    const title = facts.cluster ? titleOf(facts.cluster) : `PveCluster ${facts.name}`;
+    return problems.length === 0
+      ? []
+      : ['', request.style('bold', title), ...problemLines(problems, request)];
+  });
 }
 
 function onePolicy(
+  facts: ClusterFacts,
   observation: Observation,
-  objects: VisibleObjects,
   request: StatusRequest,
   { columns, rows }: ScreenSize,
 ): readonly string[] {
   const { io, style, wrap, commandFor } = request;
   const { policy } = observation;
   const now = io.clock.now();
-  const next = policy.status?.nextEvaluationTime;
-  const { headline, why, problems } = summarizeCluster(factsOfPolicy(policy, objects), now);
+  const { headline, why, problems } = summarizeCluster(facts, now);
+  const isStale = isOutdated(problems);
+  const due = policy.status?.nextEvaluationTime;
+  // An outdated status can show that an evaluation was missed, but cannot promise one.
+  const next = isStale && Date.parse(due ?? '') > now ? undefined : due;
   const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
   const above = [
     `${style('bold', titleOf(policy))}, ${policy.spec.mode}${policy.spec.suspend ? ', suspended' : ''}`,
@@ -108,10 +154,16 @@ function onePolicy(
       : []),
     '',
   ];
-  const view = { columns, rows: rows - above.length - 1, now, style };
+  const caption = isStale ? ['Last known state, which may have changed:'] : [];
+  const view = {
+    columns,
+    rows: rows - above.length - caption.length - 1,
+    now,
+    style: isStale ? plainStyle : style,
+  };
   return policy.status?.nodes === undefined
     ? above.slice(0, -1)
-    : [...above, ...dashboard(observation, view)];
+    : [...above, ...caption, ...dashboard(observation, view)];
 }
 
 function problemLines(problems: readonly Problem[], { io, style, wrap }: StatusRequest): readonly string[] {
@@ -138,7 +190,11 @@ function policyTable(objects: VisibleObjects, request: StatusRequest): readonly 
     { title: 'ACTIVITY', cell: activityOf },
     { title: 'IMBALANCE', align: 'right', cell: ({ status }) => status?.imbalance?.value ?? '-' },
     { title: 'TOLERATED', align: 'right', cell: ({ status }) => status?.imbalance?.tolerance ?? '-' },
-    { title: 'MIGRATING', align: 'right', cell: ({ status }) => String(status?.migrations?.length ?? 0) },
+    {
+      title: 'MIGRATING',
+      align: 'right',
+      cell: (policy) => String(withAllMigrations(policy, objects).status?.migrations?.length ?? 0),
+    },
   ];
   return [
     ...tableOf(policies, columns, style),

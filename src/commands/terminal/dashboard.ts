@@ -48,7 +48,11 @@ export function nodeTable(
       hasWeights && { title: 'WEIGHT', align: 'right', cell: ({ weight }) => String(weight ?? '-') },
       { title: 'CPU', align: 'right', cell: ({ cpu, presentCpu }) => withPresent(cpu, presentCpu) },
       { title: 'MEMORY', align: 'right', cell: (node) => withPresent(node.memory, node.presentMemory) },
-      { title: 'GUESTS', align: 'right', cell: ({ guests }) => String(guests) },
+      {
+        title: 'GUESTS',
+        align: 'right',
+        cell: ({ role, guests }) => (role === 'Offline' || role === 'Unknown' ? '-' : String(guests)),
+      },
     ];
     return tableOf(nodes, all, style);
   };

@@ -17,9 +17,6 @@ const TITLES: Readonly<Record<string, string>> = {
   MigrationsOverdue: 'A migration is overdue',
 } satisfies Partial<Record<Reason, string>>;
 
-/** Matches the broken rules that the Cslb strategy reports. No status field holds them. */
-const CSLB_VIOLATIONS = /Not as required: .*?(?:Only Optimize repairs that\.|$)/;
-
 /** Returns the problems that the conditions of a cluster's objects report. */
 export function conditionProblems({ cluster, policy, maintenances }: ClusterFacts): readonly Problem[] {
   const clusterProblems = notReady(
@@ -36,7 +33,18 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
     ...clusterProblems,
     ...maintenances.filter((each) => !isConsequence(each)).flatMap(maintenanceProblems),
     ...(policy && !isConsequence(policy) ? policyProblems(policy) : []),
-  ];
+  ].map((problem) => withRebootNote(problem, maintenances));
+}
+
+/** Mentions a planned reboot. The advice to bring a node back could otherwise make a user reset it. */
+function withRebootNote(problem: Problem, maintenances: readonly StoredMaintenance[]): Problem {
+  if (problem.kind !== 'NoFailover') return problem;
+  const notes = maintenances.flatMap(({ metadata, status }) =>
+    (status?.nodes ?? [])
+      .filter(({ state }) => state === 'Rebooting')
+      .map(({ name }) => `Maintenance ${metadata.name} is rebooting ${name}, which should return by itself.`),
+  );
+  return { ...problem, message: [...notes, problem.message].join(' ') };
 }
 
 export function maintenanceProblems({ metadata, status }: StoredMaintenance): readonly Problem[] {
@@ -89,20 +97,35 @@ function brokenRules({ status = {} }: PolicyFacts): readonly Problem[] {
   if (stalled?.reason === 'RuleConflict')
     return fromCondition(stalled, 'RuleBroken', 'The required placement cannot be met');
   const broken = { kind: 'RuleBroken', severity: 'Warning', title: 'Placement rules are broken' } as const;
-  const [violations] =
-    CSLB_VIOLATIONS.exec(findCondition(status.conditions, 'Balanced')?.message ?? '') ?? [];
+  const violations = cslbViolations(findCondition(status.conditions, 'Balanced')?.message ?? '');
   if (violations !== undefined) return [{ ...broken, message: violations }];
-  // `unmet` also counts the guests on drained nodes, which the Drained condition reports.
-  const isDraining = findCondition(status.conditions, 'Drained')?.status === 'False';
-  const unmet = status.imbalance?.unmet ?? 0;
-  if (unmet === 0 || isDraining || isRunning(status)) return [];
+  const count = countViolations(status);
+  if (count <= 0 || isRunning(status)) return [];
   const outlook = status.plan?.migrationCount ? 'The plan has not run yet.' : 'No migration is planned.';
   return [
     {
       ...broken,
-      message: `The last evaluation found ${countOf(unmet, 'violation')} of required rules. ${outlook}`,
+      message: `The last evaluation found ${countOf(count, 'violation')} of required rules. ${outlook}`,
     },
   ];
+}
+
+/** Extracts the broken rules that the Cslb strategy reports in a message. No status field holds them. */
+function cslbViolations(message: string): string | undefined {
+  const start = message.indexOf('Not as required: ');
+  if (start < 0) return undefined;
+  const ending = 'Only Optimize repairs that.';
+  const end = message.indexOf(ending, start);
+  return message.slice(start, end < 0 ? undefined : end + ending.length);
+}
+
+/** Counts Optimize's rule violations, without the guests on drained nodes, which `Drained` reports. */
+function countViolations({ imbalance, conditions }: NonNullable<PolicyFacts['status']>): number {
+  const { unmet = 0, undrained } = imbalance ?? {};
+  if (undrained !== undefined) return unmet - undrained;
+  // An older operator or CRD stores only the sum.
+  const drained = findCondition(conditions, 'Drained');
+  return drained === undefined || drained.status === 'True' ? unmet : 0;
 }
 
 function notReady(

@@ -3,7 +3,7 @@ import { parseDuration } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
-import { notReconciledMessage } from '../readiness.ts';
+import { isInProgress, notReconciledMessage } from '../readiness.ts';
 
 /** How late an evaluation may be. This leaves time for an operator restart and a slow plan. */
 const MAX_DELAY_MS = 180_000;
@@ -11,12 +11,14 @@ const MAX_DELAY_MS = 180_000;
 const FIRST_STATUS_TIMEOUT_MS = 30_000;
 /** How long an operator may still write after its last Lease renewal. */
 const LEASE_GRACE_MS = 30_000;
+/** How long a maintenance may show no progress if nothing else shows that the operator runs. */
+const MAX_SILENCE_MS = 900_000;
 
 const ADVICE = "Check the operator's pod and its log.";
 
 /** Returns the signs that no operator keeps the cluster's status up to date. */
 export function stalenessProblems(facts: ClusterFacts, now: number): readonly Problem[] {
-  const problem = expiredLease(facts) ?? overdueEvaluation(facts, now);
+  const problem = expiredLease(facts) ?? overdueEvaluation(facts, now) ?? silentMaintenance(facts, now);
   return problem ? [problem] : unreconciledObjects(facts, now);
 }
 
@@ -62,6 +64,27 @@ function overdueEvaluation(
     severity: 'Warning',
     title: 'The status may be stale',
     message: `Either a migration is slow, or the operator has stopped. ${ADVICE}`,
+  };
+}
+
+/** Without a policy and a Lease, a maintenance's progress is the operator's only sign of life. */
+function silentMaintenance({ policy, lease, maintenances }: ClusterFacts, now: number): Problem | undefined {
+  if (policy || lease?.kind === 'Live') return undefined;
+  const times = maintenances.flatMap(
+    ({ spec, status: { nodes = [], migrations = [], history = [] } = {} }) => {
+      const active = nodes.find(isInProgress);
+      if (!active || (spec.suspend && active.state === 'Draining')) return [];
+      return [active.since, history[0]?.endTime, ...migrations.map(({ intentTime }) => intentTime)];
+    },
+  );
+  const activeAt = latest(times);
+  if (activeAt === 0 || now - activeAt <= MAX_SILENCE_MS) return undefined;
+  return {
+    kind: 'Stale',
+    severity: 'Warning',
+    title: 'The status may be stale',
+    message: `Either a maintenance is slow, or the operator has stopped. ${ADVICE}`,
+    since: formatTime(activeAt),
   };
 }
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { ImbalanceStatus, NodeEntry } from '../../../src/api/generated/balance-policy.ts';
 import { viewNodes } from '../../../src/presentation/node-loads.ts';
 import { summarizeScale } from '../../../src/presentation/node-summaries.ts';
-import { clusterWith } from '../../support/policies/cluster-states.ts';
+import { clusterWith, drainingMaintenance, NOW, policyWith } from '../../support/policies/cluster-states.ts';
 import { demoMaintenance, demoPolicy } from '../../support/policies/demo-policy.ts';
 import { createPolicyWorld } from '../../support/policies/policy-world.ts';
 
@@ -117,5 +117,12 @@ describe('the failover verdict of each node', () => {
       nodes: status.nodes?.map(({ failover: _, ...node }) => node),
     }));
     expect(answers()).to.deep.equal(UNKNOWN);
+  });
+});
+
+describe('the state of each node', () => {
+  it('marks the node that a maintenance is working on', () => {
+    const { nodes } = viewNodes({ policy: policyWith(), maintenances: [drainingMaintenance()] }, NOW);
+    expect(nodes.map(({ state }) => state)).to.deep.equal(['Maintenance', 'Active', 'Active']);
   });
 });

@@ -5,7 +5,14 @@ import { systemClock } from '../../../../src/lib/clock.ts';
 import { viewCluster } from '../../../../src/presentation/view-cluster.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
-import { demoPolicy } from '../../../support/policies/demo-policy.ts';
+import {
+  clusterWith,
+  drainingMaintenance,
+  leaseRenewed,
+  stalledConditions,
+  threeNodes,
+} from '../../../support/policies/cluster-states.ts';
+import { demoMaintenance, demoPolicy } from '../../../support/policies/demo-policy.ts';
 
 const TIME = '2026-01-08T00:00:00Z';
 const clock = { ...systemClock, now: () => Date.parse(TIME) };
@@ -67,5 +74,42 @@ describe('kubectl cslb check', () => {
       answer: 'No',
       message: 'The verdict.',
     });
+  });
+
+  for (const [reason, object] of [
+    ['the operator is not running', leaseRenewed(600)],
+    ['a node has gone down', clusterWith({ nodes: { total: 3, online: 2 } })],
+    [
+      'the PveCluster is not ready',
+      clusterWith({ conditions: stalledConditions('NotQuorate', 'No quorum.') }),
+    ],
+    ['pve1 is in maintenance', drainingMaintenance()],
+    ['pve2 is in maintenance', demoMaintenance({ nodes: [{ name: 'pve2', state: 'Failed', since: TIME }] })],
+  ] as const) {
+    it(`withdraws a yes, but not a no, if ${reason}`, async () => {
+      server.put(policyWith({}), object);
+      const run = await runKubectlCslb(server, ['check'], { clock });
+      expect(run.stdout).to.include(`Unknown: ${reason}`);
+      expect(run.code).to.equal(1);
+      server.put(policyWith({ status: 'False' }));
+      expect((await runKubectlCslb(server, ['check'], { clock })).code).to.equal(3);
+    });
+  }
+
+  it('gives no yes if the maintenances are unreadable', async () => {
+    server.put(policyWith({}));
+    server.forbid(/nodemaintenances/);
+    expect((await runKubectlCslb(server, ['check'], { clock })).stdout).to.match(
+      /^Unknown: you may not list/,
+    );
+  });
+
+  it('keeps a yes that allows for a node that is switched off for maintenance', async () => {
+    const policy = policyWith({});
+    server.put(
+      { ...policy, status: { ...policy.status, nodes: threeNodes('pve3') } },
+      demoMaintenance({ nodes: [{ name: 'pve3', state: 'Drained', since: TIME }] }),
+    );
+    expect((await runKubectlCslb(server, ['check'], { clock })).code).to.equal(0);
   });
 });

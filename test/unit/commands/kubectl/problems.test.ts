@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { describeUnmet } from '../../../../src/controllers/balance-policy/status/placement-sentences.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import { summarizeCluster } from '../../../../src/presentation/cluster-headline.ts';
 import type { Problem } from '../../../../src/presentation/cluster-view.ts';
 import { findProblems } from '../../../../src/presentation/problems/find-problems.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
@@ -12,6 +13,7 @@ import {
 import {
   clusterWith,
   condition,
+  drainingMaintenance,
   leaseRenewed,
   MIGRATING,
   minutesAgo,
@@ -21,6 +23,7 @@ import {
   placement,
   planFor,
   policyWith,
+  reportWith,
   stalledConditions,
   threeNodes,
 } from '../../../support/policies/cluster-states.ts';
@@ -165,6 +168,13 @@ describe('the problem list of kubectl cslb status', () => {
   const run = (...args: readonly string[]) =>
     runKubectlCslb(server, args, { clock: { ...systemClock, now: () => NOW } });
   const output = async (...args: readonly string[]) => (await run(...args)).stdout.replaceAll('\n', ' ');
+  const onTerminal = async () =>
+    (
+      await runKubectlCslb(server, ['status'], {
+        clock: { ...systemClock, now: () => NOW },
+        isTerminal: true,
+      })
+    ).stdout;
   const titles = async () =>
     JSON.parse(await output('status', '-o', 'json')).policies[0].problems.map(({ title }: Problem) => title);
 
@@ -194,5 +204,63 @@ describe('the problem list of kubectl cslb status', () => {
   it('accepts observed progress as a sign of life', () => {
     const facts = { name: 'lab', policy: policyWith({ ...OVERDUE, ...MIGRATING }), maintenances: [] };
     expect(findProblems({ ...facts, statusChangedAt: NOW - 60_000 }, NOW)).to.deep.equal([]);
+  });
+
+  it('shows an outdated status without green, and promises no evaluation', async () => {
+    server.put(policyWith(), leaseRenewed(4));
+    expect(await onTerminal())
+      .to.include('Last known state')
+      .and.not.include('next evaluation')
+      .and.not.include('\u001b[32m');
+  });
+
+  it('keeps the problems on screen with 100 nodes, and counts no guests on an offline node', async () => {
+    const more = Array.from(
+      { length: 97 },
+      (_, index) => ({ name: `n${index}`, guests: 1, role: 'Neutral' }) as const,
+    );
+    server.put(policyWith({ nodes: [...OFFLINE.nodes, ...more] }));
+    expect((await onTerminal()).split('\n').slice(-5).join()).to.include('pve3 is offline');
+    expect((await run('status')).stdout).to.match(/^pve3 .* -$/m);
+  });
+
+  it("lists a maintenance's migrations", async () => {
+    server.put(policyWith(), drainingMaintenance());
+    expect(await output('status')).to.match(/pve1 of lab is in maintenance.*vm-202.*40%.*vm-201/);
+  });
+
+  it('includes a cluster without a policy, unless a policy is named', async () => {
+    const stalled = demoMaintenance({ conditions: stalledConditions('NodeFailed', 'pve2 did not return.') });
+    server.put(policyWith({}, { clusterRef: { name: 'home' } }), stalled);
+    expect(await output('status')).to.include('PveCluster lab Critical: Maintenance kernel is stalled');
+    expect(await output('status', 'lab')).not.to.include('stalled');
+  });
+
+  it('doubts a silent maintenance if there is neither a policy nor a Lease', () => {
+    const facts = { name: 'lab', maintenances: [drainingMaintenance()] };
+    const later = NOW + 20 * 60_000;
+    expect(findProblems(facts, NOW)).to.deep.equal([]);
+    expect(summarizeCluster(facts, NOW).why).to.include('unknown whether the operator is running');
+    expect(summarizeCluster(facts, later).headline).to.equal('lab: The status may be stale.');
+    expect(findProblems({ ...facts, lease: { kind: 'Live' } }, later)).to.deep.equal([]);
+  });
+
+  it('explains that a planned reboot has taken the failover capacity', async () => {
+    server.put(
+      policyWith({ ...OFFLINE, conditions: [condition('SurvivesNodeLoss', 'False', 'NoRoomForFailures')] }),
+      demoMaintenance({
+        conditions: READY,
+        nodes: [{ name: 'pve3', state: 'Rebooting', since: minutesAgo(1) }],
+      }),
+    );
+    expect(await output('status')).to.include('node loss. Maintenance kernel is rebooting pve3');
+  });
+
+  it('prints the VMID of a nameless guest once', async () => {
+    server.put(
+      policyWith(OFFLINE),
+      reportWith([{ vmid: 300, name: '300', node: 'pve3', reason: 'NodeUnavailable' }]),
+    );
+    expect(await output('status')).to.include('1 guest: guest 300.');
   });
 });
