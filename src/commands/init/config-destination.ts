@@ -16,6 +16,7 @@ export async function openConfigFile(
   file: string,
   { identity }: ClusterName,
 ): Promise<Omit<Destination, 'finish'>> {
+  await rejectPackageConfig(file);
   const existing = await readOwnFile(file, identity, '--config-file');
   const document = existing ?? parseDocument(fileHeader(identity) + INITIAL_SETTINGS);
   const stored = existing && (await accessIn(existing, file));
@@ -33,6 +34,14 @@ export async function openConfigFile(
     },
     undo: `${commandLine('rm', '-f', file)} ${quoted(file)}.ca-*.pem`,
   };
+}
+
+/** Rejects the Debian package's file with specific advice, because a second file would bypass the timer's lock. */
+async function rejectPackageConfig(file: string): Promise<void> {
+  const settings = parseDocument((await readOptionalFile(file)) ?? '', { schema: 'failsafe' });
+  if (settings.get('proxmox_backend') !== 'local' || !settings.has('shared_state')) return;
+  const command = commandLine('cslb', 'balance', '--config-file', file, '--dry-run');
+  throw invalidInput(`${file} uses pvesh, which needs no token: skip init, and run \`${command}\`.`);
 }
 
 /** Writes the CA next to the configuration. The name contains a digest, so no other content is overwritten. */

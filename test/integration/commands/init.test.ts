@@ -325,6 +325,14 @@ describe('cslb init', () => {
     expectRejection(cluster, await unattended(cluster), /already exists with other privileges/);
   });
 
+  it("explains that the Debian package's configuration needs no init", async () => {
+    const cluster = await start();
+    const packaged = readFileSync(new URL('../../../packaging/debian/cslb.yaml', import.meta.url), 'utf8');
+    const file = files.save('cslb.yaml', packaged);
+    expectRejection(cluster, await unattended(cluster, ['-c', file]), /needs no token: skip init/);
+    expect(readFileSync(file, 'utf8')).to.equal(packaged);
+  });
+
   it('does not reuse the file of another cluster with the same name', async () => {
     await unattended(await start());
     expect((await unattended(await start())).stderr).to.include('not created by init for this cluster');
