@@ -1,7 +1,7 @@
-import type { PolicyStore } from '../controllers/balance-policy/policy.ts';
 import { invalidInput, messageOf } from '../lib/errors.ts';
 import { someOf } from '../lib/listing.ts';
 import { silentLogger } from '../lib/logger.ts';
+import { notQuorate } from '../migrations/quorum.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import {
@@ -15,9 +15,10 @@ import { balanceReport, balanceResult, skippedReport } from './balance/balance-r
 import { createBalanceScreen } from './balance/balance-screen.ts';
 import { balanceSpec } from './balance/balance-spec.ts';
 import type { RunLock } from './balance/cluster-lock.ts';
-import { runBalance } from './balance/run-balance.ts';
+import { type BalanceRun, runBalance } from './balance/run-balance.ts';
 import { createRunRecord } from './balance/run-record.ts';
 import { openRunState, type StateLocation, stateLocation } from './balance/run-state.ts';
+import { watchPolicy } from './balance/shared-state.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
@@ -62,6 +63,7 @@ Examples:
     outputForm(options.run.output, ['text', 'json']);
     const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
     const location = stateLocation(options.run.state, mountPoint);
+    const checkPolicy = location.kind === 'Shared' && file !== undefined ? watchPolicy(file) : undefined;
     const policy = file === undefined ? undefined : await readPolicyFile(file, io);
     const spec = balanceSpec(options, policy?.spec);
     const isDryRun = spec.mode === 'DryRun';
@@ -70,12 +72,14 @@ Examples:
       throw invalidInput(`${file}: mode Approve needs the Kubernetes operator: use DryRun or Automatic.`);
     }
     const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
-      const { identity } = cluster.probe;
+      const { identity, quorate } = cluster.probe;
+      // A node without quorum has an outdated copy of the lock, which does not show that another run is active.
+      if (location.kind === 'Shared' && !quorate) throw notQuorate();
       const state = await openRunState(location, { identity, isDryRun }, io.env);
       if (state === undefined) return reportLocked(location, options, io);
       try {
         const record = await createRunRecord({ store: state.store, spec, identity });
-        return await balanceOnce(cluster, options, record, state.lock, io);
+        return await balanceOnce(cluster, options, { record, checkPolicy }, state.lock, io);
       } finally {
         await state.lock.release();
       }
@@ -97,7 +101,7 @@ function reportLocked({ kind }: StateLocation, options: BalanceOptions, io: Comm
 async function balanceOnce(
   cluster: LiveCluster,
   options: BalanceOptions,
-  record: PolicyStore,
+  { record, checkPolicy }: Pick<BalanceRun, 'record' | 'checkPolicy'>,
   lock: RunLock,
   io: CommandIo,
 ): Promise<ExitCode> {
@@ -126,6 +130,7 @@ async function balanceOnce(
       logger,
       signal,
       leadership: lock,
+      checkPolicy,
       wait: options.run['no-wait'] !== true,
       onTrouble: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
       onNearMisses(entries) {

@@ -8,14 +8,13 @@ import type { RecordStore } from './run-record.ts';
  * Returns a store that keeps the record in a file. Its errors are `InvalidInput`, because the user has to
  * free disk space or fix permissions.
  * @param isDryRun Whether to skip all writes.
- * @param advice The sentence that ends an error message.
  */
-export function recordFile(file: string, isDryRun: boolean, advice?: string): RecordStore {
+export function recordFile(file: string, isDryRun: boolean): RecordStore {
   return {
     name: file,
-    read: () => orInvalidInput(readIfPresent(file), refusal(file, 'read', advice)),
+    read: () => orInvalidInput(readIfPresent(file), refusal(file, 'read')),
     async write(text) {
-      if (!isDryRun) await orInvalidInput(replaceFile(file, text), refusal(file, 'written', advice));
+      if (!isDryRun) await orInvalidInput(replaceFile(file, text), refusal(file, 'written'));
     },
   };
 }
@@ -28,16 +27,12 @@ export function makeFolderOf(file: string): Promise<void> {
   return orInvalidInput(makeFolder(dirname(file)), refusal(file, 'written'));
 }
 
-function refusal(
-  file: string,
-  what: 'read' | 'written',
-  advice = '--state takes another file.',
-): (why: string) => string {
-  return (why) => `${file}: cannot be ${what}: ${why}. ${advice}`;
+function refusal(file: string, what: 'read' | 'written'): (why: string) => string {
+  return (why) => `${file}: cannot be ${what}: ${why}. --state takes another file.`;
 }
 
 /** Replaces a file atomically. The new content is on disk when the promise resolves. */
-async function replaceFile(file: string, text: string): Promise<void> {
+export async function replaceFile(file: string, text: string): Promise<void> {
   const next = `${file}.new`;
   await writeFile(next, text, { mode: 0o600, flush: true });
   await rename(next, file);

@@ -28,6 +28,8 @@ export interface BalanceRun
   readonly wait: boolean;
   /** The run's lock, if that can expire. It is checked before each migration request. */
   readonly leadership?: Leadership;
+  /** Returns why the policy is out of date, if it is. The run then starts no further migration. */
+  readonly checkPolicy?: (() => string | undefined) | undefined;
   /** Called once for each new failure that does not end the run. */
   readonly onTrouble: (message: string) => void;
   /** Called before each plan with the exclusions that match nothing but resemble something that exists. */
@@ -98,7 +100,10 @@ export function standaloneCycle(
     others: () => NO_OTHERS,
     whyStopped(begun) {
       const { policy } = record;
-      return whyStopped(policy, begun, { identity, specDigest: specDigest(policy.spec) }, clock.now());
+      return (
+        run.checkPolicy?.() ??
+        whyStopped(policy, begun, { identity, specDigest: specDigest(policy.spec) }, clock.now())
+      );
     },
     leadership: run.leadership ?? SOLE_LEADERSHIP,
     planner: {

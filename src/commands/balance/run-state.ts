@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../lib/clock.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
@@ -10,6 +9,7 @@ import { type RunLock, takeClusterLock } from './cluster-lock.ts';
 import { takeFileLock } from './file-lock.ts';
 import { makeFolderOf, recordFile } from './record-file.ts';
 import type { RecordStore } from './run-record.ts';
+import { isMounted, sharedRecordFile } from './shared-state.ts';
 
 /** Where runs keep their state: on this machine, or in the cluster file system that all nodes share. */
 export type StateLocation =
@@ -30,8 +30,8 @@ const NO_LOCK: RunLock = { ...SOLE_LEADERSHIP, lost: new AbortController().signa
 export function stateLocation(file: string | undefined, mountPoint: string | undefined): StateLocation {
   if (mountPoint === undefined) return { kind: 'Local', file };
   if (file !== undefined) throw usageError('--state cannot be combined with --shared-state: remove one.');
-  // Only pmxcfs has this file. In its bare mount point, every node would get a lock of its own.
-  if (existsSync(join(mountPoint, '.members'))) return { kind: 'Shared', mountPoint };
+  // In a bare mount point, every node would get a lock of its own.
+  if (isMounted(mountPoint)) return { kind: 'Shared', mountPoint };
   throw invalidInput(
     `The Proxmox cluster file system is not mounted at ${mountPoint}: set --shared-state to /etc/pve, and check \`systemctl status pve-cluster\`.`,
   );
@@ -59,20 +59,7 @@ export async function openRunState(
   }
   // pmxcfs expires locks in real time, whichever clock the command uses.
   const lock = await takeClusterLock(join(location.mountPoint, 'priv', 'lock', 'cslb'), systemClock);
-  return lock && { store: sharedRecordFile(file, lock), lock };
-}
-
-/** Returns a store that writes only while the lock is held, so that it cannot overwrite a later run's state. */
-export function sharedRecordFile(file: string, lock: RunLock): RecordStore {
-  const store = recordFile(file, false, 'Check the quorum with `pvecm status`.');
-  return {
-    ...store,
-    async write(text) {
-      await makeFolderOf(file);
-      if (!lock.isCertain()) throw lock.lost.reason;
-      await store.write(text);
-    },
-  };
+  return lock && { store: sharedRecordFile(location.mountPoint, file, lock), lock };
 }
 
 /** Returns the state file's name for a cluster identity, such as `balance-lab-0a1b2c3d.json`. */

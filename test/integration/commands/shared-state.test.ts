@@ -1,8 +1,9 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { type CslbRun, runCslb } from '../../support/commands/run-cslb.ts';
+import { withNodeShells } from '../../support/proxmox-node/simulated-nodes.ts';
 import { pvePost } from '../../support/simulator/pve-request.ts';
 
 const POLICY = readFileSync(new URL('../../../packaging/debian/policy.yaml', import.meta.url), 'utf8');
@@ -12,23 +13,34 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
   const labs = liveLabs();
 
   async function startNodes(mode = 'Automatic') {
-    const lab = await labs.start();
+    const scenario = withNodeShells();
+    const lab = await labs.start(scenario);
+    // Like pvesh, the runs act as root@pam.
+    const login = {
+      CSLB_PROXMOX_PASS: scenario.users?.find(({ name }) => name === 'root@pam')?.password ?? '',
+      CSLB_CA_FILE: lab.env.CSLB_CA_FILE ?? '',
+    };
+    const envOf = (node: string) => ({
+      ...login,
+      CSLB_PROXMOX_NODE: lab.simulator.urls[node] ?? '',
+      XDG_STATE_HOME: join(labs.folder, node),
+    });
     const mountPoint = join(labs.folder, 'pve');
     mkdirSync(join(mountPoint, 'priv'), { recursive: true });
     labs.save('pve/.members', '{}');
     const policy = labs.save('policy.yaml', POLICY.replace('mode: DryRun', `mode: ${mode}`));
     const runOn = (node: string, args: readonly string[] = [], sleep = lab.advance) =>
       runCslb(['balance', '--shared-state', mountPoint, '--policy', policy, ...args], {
-        env: { ...lab.env, XDG_STATE_HOME: join(labs.folder, node) },
+        env: envOf(node),
         clock: lab.clock(sleep),
       });
     const migrated = () =>
       lab.simulator
         .requests()
         .flatMap(({ method, path }) =>
-          method === 'POST' ? [Number(/(\d+)\/migrate$/.exec(path)?.[1])] : [],
+          method === 'POST' && path.endsWith('/migrate') ? [Number(/(\d+)\/migrate$/.exec(path)?.[1])] : [],
         );
-    return { ...lab, mountPoint, runOn, migrated };
+    return { ...lab, mountPoint, policy, envOf, runOn, migrated };
   }
 
   /** Starts a cluster whose imbalance one node has seen for longer than the stabilization window. */
@@ -81,6 +93,90 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
     }
     expect(counts.slice(0, 3)).to.deep.equal([2, 2, 2]);
     expect(migrated()).to.deep.equal([vmid, vmid, vmid]);
+  });
+
+  it('migrates on one node only if three start together', async () => {
+    const { runOn, advance, migrated } = await startStabilized();
+    const skipped = Promise.withResolvers<void>();
+    let ended = 0;
+    const codes = await Promise.all(
+      ['pve1', 'pve2', 'pve3'].map(async (node) => {
+        const { code } = await runOn(node, ['-m', '1'], (ms) => skipped.promise.then(() => advance(ms)));
+        ended += 1;
+        if (ended === 2) skipped.resolve();
+        return code;
+      }),
+    );
+    expect(codes).to.deep.equal([0, 0, 0]);
+    expect(migrated()).to.have.length(1);
+  });
+
+  it('starts a cooldown for a guest that an admin migrated as root@pam', async () => {
+    const { runOn, envOf, clock, advance, migrated, mountPoint } = await startStabilized();
+    await runCslb(['balance', '--strategy', 'Optimize', '-m', '1'], { env: envOf('pve2'), clock: clock() });
+    const [vmid] = migrated();
+    await advance(TIMER_INTERVAL_MS);
+    await runOn('pve3', ['--exclude-type', 'qemu']);
+    const directory = join(mountPoint, 'priv', 'cslb');
+    const { status } = JSON.parse(readFileSync(join(directory, ...readdirSync(directory)), 'utf8'));
+    expect(status).to.nested.include({ 'cooldowns[0].vmid': vmid, 'departures[0].vmid': vmid });
+  });
+
+  it('starts no further migration once the policy is suspended', async () => {
+    const { runOn, advance, migrated, policy } = await startStabilized();
+    const suspended = `${readFileSync(policy, 'utf8')}  suspend: true\n`;
+    const { code, stdout, stderr } = await runOn('pve1', ['--tolerance', '0.01'], (milliseconds) => {
+      writeFileSync(policy, suspended);
+      return advance(milliseconds);
+    });
+    expect(migrated()).to.have.length(1);
+    expect(stdout + stderr)
+      .to.include('policy.yaml was changed')
+      .and.include('1 of 1 migration succeeded');
+    expect([code, (await runOn('pve2')).code, migrated().length]).to.deep.equal([0, 0, 1]);
+  });
+
+  it('leaves the mount point empty while pve-cluster restarts, and then continues', async () => {
+    const { runOn, advance, mountPoint } = await startStabilized();
+    const unmounted = `${mountPoint}.unmounted`;
+    let left: readonly string[] | undefined;
+    const steps = [
+      async () => {
+        renameSync(mountPoint, unmounted);
+        mkdirSync(mountPoint);
+        await advance(TIMER_INTERVAL_MS);
+      },
+      async () => {
+        left = readdirSync(mountPoint);
+        rmSync(mountPoint, { recursive: true });
+        renameSync(unmounted, mountPoint);
+      },
+    ];
+    const result = await runOn('pve1', ['-m', '1'], (ms) => steps.shift()?.() ?? advance(ms));
+    expect(left ?? readdirSync(mountPoint)).to.deep.equal([]);
+    expect(result.stderr).to.match(/systemctl status pve-cluster.* Retrying/);
+    expect(result.stdout).to.include('1 of 1 migration succeeded');
+  });
+
+  it('fails without quorum, even if it still sees the lock of another node', async () => {
+    const { simulator, runOn, advance, mountPoint } = await startStabilized();
+    mkdirSync(join(mountPoint, 'priv', 'lock', 'cslb'));
+    for (const node of ['pve1', 'pve2']) simulator.control.setNodeOffline(node);
+    await advance(TIMER_INTERVAL_MS);
+    const { code, stderr } = await runOn('pve3');
+    expect(`${code} ${stderr}`).to.match(/^1 .*no quorum/);
+  });
+
+  it('reports a migration whose source node died, and does not request it again', async () => {
+    const { simulator, runOn, advance, migrated } = await startStabilized();
+    await runOn('pve1', ['-m', '1', '--no-wait']);
+    const [vmid] = migrated();
+    simulator.control.setNodeOffline('pve1');
+    await advance(TIMER_INTERVAL_MS);
+    const result = await runOn('pve2', [], () => advance(TIMER_INTERVAL_MS));
+    expect(result.code).to.equal(1);
+    expect(result.stderr).to.include('Unknown: pve1 went offline during the migration');
+    expect(migrated().filter((each) => each === vmid)).to.have.length(1);
   });
 
   it('neither migrates nor writes in mode DryRun', async () => {

@@ -245,12 +245,14 @@ async function storeEvaluation(
 
 /** Returns the status with cooldowns and departures for guests that other users have migrated. */
 function withMovesOfOthers(
-  { record, proxmox, limits }: EvaluationContext,
+  { record, proxmox, limits, host }: EvaluationContext,
   { endedMigrations, proxmoxTime }: Inventory,
   now: number,
 ): BalancePolicyStatus {
+  // `cslb balance` shares root@pam with the admins. Its own migrations are recorded already, and add nothing.
+  const sharesUser = host === undefined && proxmox.user === 'root@pam';
   const moves = endedMigrations
-    .filter(({ user }) => user !== proxmox.user)
+    .filter(({ user }) => sharesUser || user !== proxmox.user)
     .map(({ vmid, source, endTime }) => ({ vmid, source, millisecondsAgo: proxmoxTime - endTime }));
   return withDepartures(withForeignMoves(record.status, moves, limits().cooldownMs, now), moves, now);
 }

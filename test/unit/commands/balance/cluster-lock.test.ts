@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type LockOperations, takeClusterLock } from '../../../../src/commands/balance/cluster-lock.ts';
-import { sharedRecordFile } from '../../../../src/commands/balance/run-state.ts';
+import { sharedRecordFile } from '../../../../src/commands/balance/shared-state.ts';
 import { messageOf } from '../../../../src/lib/errors.ts';
 import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
@@ -86,7 +86,7 @@ describe('the cluster-wide lock of cslb balance', () => {
     const { clock, isolated, hold } = createCluster();
     const folder = mkdtempSync(join(tmpdir(), 'cslb-shared-'));
     try {
-      const store = sharedRecordFile(join(folder, 'state.json'), await hold('pve1'));
+      const store = sharedRecordFile(folder, join(folder, 'state.json'), await hold('pve1'));
       await store.write('in time');
       isolated.add('pve1');
       await clock.advance(100_000);
@@ -95,6 +95,14 @@ describe('the cluster-wide lock of cslb balance', () => {
     } finally {
       rmSync(folder, { recursive: true });
     }
+  });
+
+  it('does not mistake an unmounted file system for an empty state', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'cslb-shared-'));
+    const store = sharedRecordFile(folder, join(folder, 'state.json'), await createCluster().hold('pve1'));
+    const result = await store.read().catch(messageOf);
+    rmSync(folder, { recursive: true });
+    expect(result).to.include('cannot be read (not mounted)');
   });
 
   it('fails without quorum, and says what to check', async () => {

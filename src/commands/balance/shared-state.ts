@@ -1,0 +1,60 @@
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { messageOf, OperatorError } from '../../lib/errors.ts';
+import { readIfPresent } from '../files/state-directory.ts';
+import type { RunLock } from './cluster-lock.ts';
+import { replaceFile } from './record-file.ts';
+import type { RecordStore } from './run-record.ts';
+
+/** Whether pmxcfs, the Proxmox cluster file system, is mounted. Only pmxcfs has the file `.members`. */
+export function isMounted(mountPoint: string): boolean {
+  return existsSync(join(mountPoint, '.members'));
+}
+
+/**
+ * Returns a store in pmxcfs. It writes only while the lock is held, so that it cannot overwrite a later run's
+ * state. Its file errors are transient: the quorum may return, and a restart of pmxcfs unmounts it briefly.
+ */
+export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock): RecordStore {
+  const fail = (verb: 'read' | 'written', cause: unknown): never => {
+    const message = `${file} cannot be ${verb} (${messageOf(cause)}): check \`pvecm status\` and \`systemctl status pve-cluster\`.`;
+    throw new OperatorError('NotQuorate', message, { cause });
+  };
+  return {
+    name: file,
+    async read() {
+      const text = await readIfPresent(file).catch((error: unknown) => fail('read', error));
+      if (text === undefined && !isMounted(mountPoint)) fail('read', new Error('not mounted'));
+      return text;
+    },
+    async write(text) {
+      // Parent directories are never created, because pmxcfs does not start if its mount point is not empty.
+      if (!existsSync(dirname(file)))
+        await mkdir(dirname(file)).catch((error: unknown) => fail('written', error));
+      if (!lock.isCertain()) throw lock.lost.reason;
+      await replaceFile(file, text).catch((error: unknown) => fail('written', error));
+    },
+  };
+}
+
+/**
+ * Returns a check that reports whether the policy file has changed since this call. It lets an admin stop a
+ * run without knowing which node has the lock. A policy from a pipe is not watched.
+ */
+export function watchPolicy(file: string): () => string | undefined {
+  const initial = readRegularFile(file);
+  return () => {
+    const current = readRegularFile(file);
+    if (current === initial) return undefined;
+    return `${file} ${current === undefined ? 'cannot be read' : 'was changed'}`;
+  };
+}
+
+function readRegularFile(file: string): string | undefined {
+  try {
+    return statSync(file).isFile() ? readFileSync(file, 'utf8') : undefined;
+  } catch {
+    return undefined;
+  }
+}
