@@ -22,7 +22,7 @@ export type ConditionUpdate =
       readonly status: 'Absent';
     };
 
-// The CRDs allow twice as much.
+/** The maximum length of a condition's message in the CRDs. */
 export const LONGEST_MESSAGE = 1024;
 
 /**
