@@ -60,6 +60,6 @@ describe('docs/operations/operator.md', () => {
 
   it('has the limits of a plan and of what is read at the same time', () => {
     expect(1_000 * Number(said(/CPU time for one plan \| (\d+) seconds/))).to.equal(PLANNING_CPU_MS);
-    expect(2 ** 20 * Number(said(/of one cluster at once \| (\d+) MiB/))).to.equal(WHOLE_CLUSTER_BYTES);
+    expect(2 ** 20 * Number(said(/of one cluster in memory \| (\d+) MiB/))).to.equal(WHOLE_CLUSTER_BYTES);
   });
 });
