@@ -2,7 +2,7 @@
 //
 //   npm run bench:availability -- [--hours 6] [--spoiled 9]
 import { parseArgs } from 'node:util';
-import { readyShares } from '../test/support/outages/ready-share.ts';
+import { readyFractions } from '../test/support/outages/ready-share.ts';
 
 const { values } = parseArgs({ options: { hours: { type: 'string' }, spoiled: { type: 'string' } } });
 const hours = Number(values.hours ?? 6);
@@ -14,6 +14,6 @@ if (!(hours > 0) || !(spoiledPercent >= 0 && spoiledPercent <= 100)) {
 const percent = (share: number) => `${(100 * share).toFixed(2)} %`;
 console.log(`${spoiledPercent} % of all reads are spoiled, for ${hours} hours`);
 for (const seed of [1, 2, 3]) {
-  const { cluster, policy } = await readyShares({ seed, hours, spoiled: spoiledPercent / 100 });
+  const { cluster, policy } = await readyFractions({ seed, hours, spoiled: spoiledPercent / 100 });
   console.log(`seed ${seed}: PveCluster Ready ${percent(cluster)}, policy Ready ${percent(policy)}`);
 }

@@ -1,5 +1,5 @@
 import { assessFailover } from '../src/balancing/capacity/failover.ts';
-import { knowCluster } from '../src/balancing/capacity/known-cluster.ts';
+import { buildFailoverModel } from '../src/balancing/capacity/known-cluster.ts';
 import { singleNodes } from '../src/balancing/capacity/loss.ts';
 import { makePlan } from '../src/balancing/planner.ts';
 import { defaultPolicy } from '../src/commands/files/policy-file.ts';
@@ -28,10 +28,10 @@ function cpuMsOf(work: () => unknown): number {
 async function measure(nodes: number, guests: number): Promise<string[]> {
   const reader = createSnapshotReader({ responses: largeClusterResponses(nodes, guests) });
   const { cluster } = await readInventory(reader);
-  const look = () => assessFailover(knowCluster(cluster, settings), singleNodes(cluster)).verdicts;
+  const look = () => assessFailover(buildFailoverModel(cluster, settings), singleNodes(cluster)).verdicts;
   const lookMs = cpuMsOf(look);
   const planMs = cpuMsOf(() => makePlan(cluster, settings, { shouldStop: cpuTimeLimit(PLANNING_CPU_MS) }));
-  const survived = look().filter(({ homeless }) => homeless.length === 0).length;
+  const survived = look().filter(({ unplaced }) => unplaced.length === 0).length;
   return [nodes, guests, Math.round(planMs), Math.round(lookMs), survived].map(String);
 }
 

@@ -21,7 +21,7 @@ const SETTINGS: BalanceSettings = {
   localDisks: false,
   placement: NO_PLACEMENT,
   minimumGain: 0,
-  aim: 0.05,
+  targetSpread: 0.05,
   continues: false,
   relieveAbove: { cpu: 1, memory: 1 },
   ignoreBelow: 0,

@@ -1,7 +1,7 @@
 import { serviceOf } from './ha/service.ts';
 import type { Cluster } from './world/cluster.ts';
 import { demandedCores, type Guest, guestMemoryBytes, hostMemoryBytes } from './world/guest.ts';
-import { nodeLoad, settleLoadAverage } from './world/load.ts';
+import { nodeLoad, updateLoadAverage } from './world/load.ts';
 import { type Node, uptimeSeconds } from './world/node.ts';
 import type { Task } from './world/task.ts';
 
@@ -77,7 +77,7 @@ function viewOfGuest(cluster: Cluster, guest: Guest) {
 }
 
 function viewOfNode(cluster: Cluster, node: Node) {
-  settleLoadAverage(cluster, node);
+  updateLoadAverage(cluster, node);
   const { name, online, haState, boots, kernel, cpus, loadAverage } = node;
   const load = nodeLoad(cluster, node);
   return {

@@ -1,16 +1,16 @@
 import type { Accounts } from './access/accounts.ts';
 import type { Tickets } from './access/tickets.ts';
-import { enter } from './ha/service.ts';
+import { enterState } from './ha/service.ts';
 import type { Fault, Faults, RequestMatch } from './http/faults.ts';
 import { startPowerCycle, turnOff, turnOn } from './nodes/power.ts';
 import { constantDemand } from './scenario/demand.ts';
-import type { MigrationRemnants } from './scenario/event-document.ts';
+import type { StateAfterFailure } from './scenario/event-document.ts';
 import { resourceInState } from './scenario/guests.ts';
 import type { OptionsDocument } from './scenario/values.ts';
 import type { Cluster, Corosync } from './world/cluster.ts';
 import type { Guest } from './world/guest.ts';
 import { moveGuest, removeGuest, setStatus } from './world/guest-changes.ts';
-import { settleLoadAverage } from './world/load.ts';
+import { updateLoadAverage } from './world/load.ts';
 import type { Node, StartFault } from './world/node.ts';
 import { delay, type Process } from './world/process.ts';
 import { createService } from './world/service.ts';
@@ -19,7 +19,7 @@ import type { Task } from './world/task.ts';
 /** Changes the cluster from outside its API. Every change takes effect at the present simulated time. */
 export type Control = ReturnType<typeof createControl>;
 
-export interface ControlParts {
+export interface ControlDependencies {
   readonly cluster: Cluster;
   readonly accounts: Accounts;
   readonly tickets: Tickets;
@@ -29,9 +29,9 @@ export interface ControlParts {
   readonly setListening: (node: string, listening: boolean) => void;
 }
 
-export function createControl(parts: ControlParts) {
-  const { cluster, settle } = parts;
-  const present: PresentCluster = {
+export function createControl(dependencies: ControlDependencies) {
+  const { cluster, settle } = dependencies;
+  const access: ClusterAccess = {
     cluster,
     settle,
     guestOf(vmid) {
@@ -46,15 +46,15 @@ export function createControl(parts: ControlParts) {
     },
   };
   return {
-    ...createNodeControl(present, parts.setListening),
-    ...createGuestControl(present),
-    ...createClusterControl(present),
-    ...createApiControl(parts),
+    ...createNodeControl(access, dependencies.setListening),
+    ...createGuestControl(access),
+    ...createClusterControl(access),
+    ...createApiControl(dependencies),
   };
 }
 
 /** The cluster, with node and guest lookups that first advance the simulation. */
-interface PresentCluster {
+interface ClusterAccess {
   readonly cluster: Cluster;
   readonly settle: () => void;
   readonly nodeOf: (name: string) => Node;
@@ -62,8 +62,8 @@ interface PresentCluster {
 }
 
 function createNodeControl(
-  { cluster, settle, nodeOf }: PresentCluster,
-  setListening: ControlParts['setListening'],
+  { cluster, settle, nodeOf }: ClusterAccess,
+  setListening: ControlDependencies['setListening'],
 ) {
   return {
     setNodeOffline: (node: string) => turnOff(cluster, nodeOf(node)),
@@ -102,7 +102,7 @@ function createNodeControl(
   };
 }
 
-function createGuestControl({ cluster, nodeOf, guestOf }: PresentCluster) {
+function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
   return {
     /**
      * Makes the guest's next migration end with this exit status, and logs `reason` in its task. `migration
@@ -113,10 +113,10 @@ function createGuestControl({ cluster, nodeOf, guestOf }: PresentCluster) {
       vmid: number,
       exitStatus: string,
       reason = 'simulated failure',
-      leaves?: MigrationRemnants,
+      leaves?: StateAfterFailure,
     ): void {
       guestOf(vmid);
-      cluster.plannedFailures.set(vmid, { exitStatus, reason, leaves });
+      cluster.injectedFailures.set(vmid, { exitStatus, reason, leaves });
     },
     /**
      * Makes guests fail to start on the node: all of them, or only `vmid`. `reason` is the error message, and
@@ -152,7 +152,7 @@ function createGuestControl({ cluster, nodeOf, guestOf }: PresentCluster) {
       { cpu, memory }: { readonly cpu?: number | undefined; readonly memory?: number | undefined },
     ): void {
       const guest = guestOf(vmid);
-      settleLoadAverage(cluster, cluster.node(guest.node));
+      updateLoadAverage(cluster, cluster.node(guest.node));
       if (cpu !== undefined) guest.cpuDemand = constantDemand(cpu);
       if (memory !== undefined) guest.memoryDemand = constantDemand(memory);
     },
@@ -175,13 +175,13 @@ function createGuestControl({ cluster, nodeOf, guestOf }: PresentCluster) {
     /** Sets the guest's HA state, and adds the guest to HA if necessary. */
     setHaState(vmid: number, state: string): void {
       const guest = guestOf(vmid);
-      if (guest.service) enter(cluster, guest.service, state);
+      if (guest.service) enterState(cluster, guest.service, state);
       else guest.service = createService(resourceInState(state), state, guest.node);
     },
   };
 }
 
-function createClusterControl({ cluster, settle, nodeOf }: PresentCluster) {
+function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
   return {
     /** Makes one of Ceph's health checks warn, such as `OSD_NEARFULL`. Undefined ends the warning. */
     setCephWarning(check: string | undefined): void {
@@ -225,7 +225,7 @@ function createClusterControl({ cluster, settle, nodeOf }: PresentCluster) {
   };
 }
 
-function createApiControl({ cluster, accounts, tickets, faults }: ControlParts) {
+function createApiControl({ cluster, accounts, tickets, faults }: ControlDependencies) {
   return {
     /** Revokes the token with the ID `user@realm!token`. */
     revokeToken: (id: string) => accounts.revoke(id),
@@ -237,16 +237,16 @@ function createApiControl({ cluster, accounts, tickets, faults }: ControlParts) 
      * Drops the connection of the next matching request instead of responding. By default the request is
      * still executed.
      */
-    loseNextAnswer: (
+    loseNextResponse: (
       matches: RequestMatch,
       { afterActing = true }: { readonly afterActing?: boolean } = {},
     ) => faults.add({ matches, effect: { kind: afterActing ? 'loseAnswer' : 'loseRequest' } }),
     /** Executes the next matching request but never responds. */
-    hangNextAnswer: (matches: RequestMatch) => faults.add({ matches, effect: { kind: 'hang' } }),
+    hangNextResponse: (matches: RequestMatch) => faults.add({ matches, effect: { kind: 'hang' } }),
     /** Cancels all pending request faults and migration failures. */
-    forgetFaults(): void {
+    clearFaults(): void {
       faults.clear();
-      cluster.plannedFailures.clear();
+      cluster.injectedFailures.clear();
     },
   };
 }

@@ -14,7 +14,7 @@ import { systemClock } from './lib/clock.ts';
 
 const OUTPUTS = [process.stdout, process.stderr];
 /** How long a crashing process waits for its last output to be flushed. */
-const LONGEST_CRASH_MS = 1_000;
+const CRASH_FLUSH_TIMEOUT_MS = 1_000;
 
 let stop: AbortController | undefined;
 
@@ -26,7 +26,7 @@ const io: ProcessIo = {
   isTerminal: process.stdout.isTTY === true,
   screenSize: () => ({ columns: process.stdout.columns, rows: process.stdout.rows }),
   readStdin: () => text(process.stdin),
-  askSecret,
+  prompt,
   stopSignal() {
     if (stop) return stop.signal;
     const controller = new AbortController();
@@ -42,11 +42,11 @@ const io: ProcessIo = {
   beforeCrash(report) {
     // Unhandled rejections arrive here too.
     process.once('uncaughtException', async (error, origin) => {
-      setTimeout(() => process.exit(1), LONGEST_CRASH_MS);
+      setTimeout(() => process.exit(1), CRASH_FLUSH_TIMEOUT_MS);
       try {
         report(error, origin);
       } finally {
-        await whenWritten(OUTPUTS);
+        await flush(OUTPUTS);
         process.exit(1);
       }
     });
@@ -55,20 +55,20 @@ const io: ProcessIo = {
 
 // An output error, such as a full log disk, must not stop a command from following its migrations. A reader
 // that closes the pipe early (`| head`) is not an error.
-let lostOutput: Error | undefined;
+let outputError: Error | undefined;
 for (const stream of OUTPUTS) {
   stream.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') lostOutput ??= error;
+    if (error.code !== 'EPIPE') outputError ??= error;
   });
 }
 
 const [, program = '', ...args] = process.argv;
 let exitCode = await run(basename(program));
-await whenWritten(OUTPUTS);
+await flush(OUTPUTS);
 // Wait one tick, so that a failure of the last write has been reported.
 await setImmediate();
-if (lostOutput) {
-  process.stderr.write(`cslb: The output cannot be written: ${lostOutput.message}.\n`);
+if (outputError) {
+  process.stderr.write(`cslb: The output cannot be written: ${outputError.message}.\n`);
   exitCode ||= 1;
 }
 // Exit immediately, so that no leftover task keeps acting after the command has returned.
@@ -84,7 +84,7 @@ function run(name: string): Promise<ExitCode> {
 }
 
 /** Prompts for a line, hidden unless `echo` is set. Returns undefined if stdin ends or is not a terminal. */
-async function askSecret(question: string, { echo = false } = {}): Promise<string | undefined> {
+async function prompt(question: string, { echo = false } = {}): Promise<string | undefined> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) return undefined;
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
@@ -105,7 +105,7 @@ async function askSecret(question: string, { echo = false } = {}): Promise<strin
  * Resolves once the streams are flushed or have failed. A pipe buffers only 64 KiB, so exiting earlier would
  * lose the remaining output.
  */
-async function whenWritten(streams: readonly Writable[]): Promise<void> {
+async function flush(streams: readonly Writable[]): Promise<void> {
   await Promise.all(
     streams.map((stream) => new Promise<void>((resolve) => stream.write('', () => resolve()))),
   );

@@ -34,7 +34,7 @@ export function benchmarkSettings(placement: Placement, excludedVmids: readonly 
     localDisks: true,
     placement,
     minimumGain: 0,
-    aim: TOLERANCE,
+    targetSpread: TOLERANCE,
     continues: false,
     relieveAbove: { cpu: 1, memory: 1 },
     ignoreBelow: 0,

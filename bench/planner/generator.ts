@@ -12,7 +12,7 @@ import { draftCluster, type LoadTraits } from './guest-sizes.ts';
 
 const FULL_MEMORY_SHARE = 0.95;
 /** Of tight cases, so that the disturbance finds room. */
-const MOST_MEMORY_SHARE = 0.925;
+const MAX_MEMORY_FRACTION = 0.925;
 /** Of the guests of the first node in the family of ignored guests. */
 const IGNORED_SHARE = 0.6;
 const BEFORE_GIVING_UP = 20;
@@ -77,7 +77,7 @@ function loadsFor(
 ): LoadTraits {
   const open = drained ? nodes - 1 : nodes;
   const tight = (1 - reserveShare) / (1 + ((roomInGuests ?? 0) * open) / guests);
-  const memoryShare = roomInGuests === undefined ? loads.memoryShare : Math.min(tight, MOST_MEMORY_SHARE);
+  const memoryShare = roomInGuests === undefined ? loads.memoryShare : Math.min(tight, MAX_MEMORY_FRACTION);
   const left = open / nodes;
   return { ...loads, memoryShare: memoryShare * left, cpuShare: loads.cpuShare * left };
 }
@@ -110,7 +110,7 @@ function caseOf(
   const placement = {
     rules: rules.filter(({ ha }) => !ha).map((rule) => policyRule(rule, vmidOf, nodeName)),
     drainNodes: family.drained ? [nodeName(draft.nodes.length - 1)] : [],
-    memoryReserveShare: family.reserveShare,
+    memoryReserveFraction: family.reserveShare,
   };
   const names = draft.nodes.map(({ name }) => name);
   const cluster: Cluster = {
@@ -234,7 +234,7 @@ function modelNodes(draft: Draft, start: Assignment): OnlineNode[] {
       name,
       availability: 'Online',
       uptimeSeconds: 1_000_000,
-      figures: {
+      stats: {
         cpuMhz: 2_500,
         cpuCores: cpus,
         cpuSockets: 1,

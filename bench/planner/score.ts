@@ -1,6 +1,6 @@
 import { makePlan } from '../../src/balancing/planner.ts';
 import type { PlannerCase } from './case.ts';
-import { type JudgedMigration, judge, type LocalBytes, type Verdict } from './judge/verdict.ts';
+import { evaluatePlan, type LocalBytes, type OracleMigration, type Verdict } from './judge/verdict.ts';
 import { runCslb } from './reference/cslb-runs.ts';
 import { planGreedily } from './reference/greedy.ts';
 
@@ -11,7 +11,7 @@ export interface Score {
   readonly name: string;
   readonly family: string;
   readonly planner: PlannerName;
-  readonly migrations: readonly JudgedMigration[];
+  readonly migrations: readonly OracleMigration[];
   readonly verdict: Verdict;
   readonly withinTolerance: boolean;
   readonly milliseconds: number;
@@ -20,7 +20,7 @@ export interface Score {
 /** For rounding. */
 const EPSILON = 1e-9;
 
-const PLANNERS: Readonly<Record<PlannerName, (plannerCase: PlannerCase) => readonly JudgedMigration[]>> = {
+const PLANNERS: Readonly<Record<PlannerName, (plannerCase: PlannerCase) => readonly OracleMigration[]>> = {
   Optimize: ({ cluster, settings }) => makePlan(cluster, settings).migrations,
   greedy: planGreedily,
   Cslb: runCslb,
@@ -36,12 +36,12 @@ export function score(plannerCase: PlannerCase, planner: PlannerName): Score {
 export function scoreMigrations(
   plannerCase: PlannerCase,
   planner: PlannerName,
-  migrations: readonly JudgedMigration[],
+  migrations: readonly OracleMigration[],
   milliseconds: number,
   localBytes?: LocalBytes,
 ): Score {
   const { name, family, cluster, settings } = plannerCase;
-  const verdict = judge(cluster, settings, migrations, localBytes);
+  const verdict = evaluatePlan(cluster, settings, migrations, localBytes);
   const withinTolerance = isWithinTolerance(plannerCase, verdict);
   return { name, family, planner, migrations, verdict, withinTolerance, milliseconds };
 }

@@ -82,7 +82,7 @@ async function readCase(name: string, { policy, snapshot }: CaseFile): Promise<R
     family: name.replace(/-\d+$/, ''),
     cluster,
     // What was recorded with it stops there.
-    settings: { ...settings, aim: settings.tolerance },
+    settings: { ...settings, targetSpread: settings.tolerance },
     reachable: false,
     examine: (guest) => examineGuest(reader, guest, signal),
     localBytes: (guest) => localBytesOf(snapshot.responses, guestPath(guest, 'config')),

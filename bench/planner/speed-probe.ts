@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { makePlan } from '../../src/balancing/planner.ts';
 import { findFamily } from './families.ts';
 import { generateCase } from './generator.ts';
-import { judge } from './judge/verdict.ts';
+import { evaluatePlan } from './judge/verdict.ts';
 import { isWithinTolerance } from './score.ts';
 
 const [name = '', ...numbers] = process.argv.slice(2);
@@ -22,7 +22,7 @@ for (let run = 0; run < runs; run += 1) {
 }
 // Before the judge takes its own.
 const peakMib = peakKib() / 1_024;
-const verdict = judge(plannerCase.cluster, plannerCase.settings, plan?.migrations ?? []);
+const verdict = evaluatePlan(plannerCase.cluster, plannerCase.settings, plan?.migrations ?? []);
 console.log(
   JSON.stringify({
     durations,

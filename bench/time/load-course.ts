@@ -13,7 +13,7 @@ export interface LoadFactors {
 }
 
 /** A cluster whose load changes. The same seed always gives the same course. */
-export interface LoadCourse {
+export interface LoadProfile {
   readonly start: Cluster;
   /** The number of steps before the balancer starts, and from then on. */
   readonly historySteps: number;
@@ -25,7 +25,7 @@ export interface LoadCourse {
 const MINUTES_A_DAY = 1_440;
 
 /** Eight nodes with 200 guests: office hours for half of them, work at night for some, and each day a little different. */
-export function dailyRhythm(weeks: number, seed: number): LoadCourse {
+export function dailyRhythm(weeks: number, seed: number): LoadProfile {
   const level = (guest: number, minute: number, spread: number) => {
     const day = Math.floor(minute / MINUTES_A_DAY);
     const passed = (minute % MINUTES_A_DAY) / MINUTES_A_DAY;
@@ -62,7 +62,7 @@ function hill(hour: number, peak: number, width: number): number {
 }
 
 /** Loads that stay the same, but for noise of a tenth that changes every five minutes. */
-export function noise(seed: number): LoadCourse {
+export function noise(seed: number): LoadProfile {
   return {
     start: generateCase(findFamily('equal'), { nodes: 6, guests: 60 }, seed).cluster,
     historySteps: HOUR_STEPS,
@@ -75,7 +75,7 @@ export function noise(seed: number): LoadCourse {
 }
 
 /** 36 equal VMs on six nodes. Each is busy a tenth of the time, for a few minutes. */
-export function bursts(seed: number): LoadCourse {
+export function bursts(seed: number): LoadProfile {
   const { cluster } = generateCase(findFamily('equal'), { nodes: 6, guests: 36 }, seed);
   const [first] = cluster.guests;
   if (first === undefined) throw new Error('The cluster has no guests.');
@@ -95,8 +95,8 @@ export function bursts(seed: number): LoadCourse {
   const perNode = guests.length / cluster.nodes.length;
   const nodes = cluster.nodes.map((node) => {
     if (node.availability !== 'Online') return node;
-    const figures = {
-      ...node.figures,
+    const stats = {
+      ...node.stats,
       cpuThreads: 32,
       cpuCores: 32,
       memoryTotalBytes: 128 * 2 ** 30,
@@ -104,7 +104,7 @@ export function bursts(seed: number): LoadCourse {
       memoryFreeBytes: (128 - perNode * 8) * 2 ** 30,
       cpuUsedShare: (perNode * cpus) / 32,
     };
-    return { ...node, figures };
+    return { ...node, stats };
   });
   return {
     start: { ...cluster, guests, nodes },

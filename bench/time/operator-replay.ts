@@ -10,7 +10,7 @@ import { openScenarioWorld } from '../../test/support/scenarios/scenario-world.t
 import { HOUR_STEPS, STEP_MINUTES } from './load-course.ts';
 import { policyBalancer } from './policy-balancer.ts';
 import { replay } from './replay.ts';
-import { courseOf, FIRST_VMID, NODE_MEMORY_MIB, nodeName, type Trace } from './trace.ts';
+import { FIRST_VMID, loadProfileOf, NODE_MEMORY_MIB, nodeName, type Trace } from './trace.ts';
 
 /** The hours of a trace to compare. `firstHour` counts from the end of the trace's history. */
 interface Period {
@@ -28,7 +28,7 @@ export async function compareWithOperator(
   onHour: (hour: number) => void = () => undefined,
 ): Promise<{ readonly replayed: number; readonly operator: number }> {
   const trace = partOf(whole, period);
-  const { moves } = await replay(courseOf(trace), policyBalancer({}));
+  const { moves } = await replay(loadProfileOf(trace), policyBalancer({}));
   const policies = { lab: { strategy: 'Optimize', interval: `${STEP_MINUTES}m` } } as const;
   const controlPlane = await sharedControlPlane();
   await installCrds(controlPlane);

@@ -1,7 +1,7 @@
 import type { BalancePolicySpec } from '../../src/api/generated/balance-policy.ts';
 import { validatePolicy } from '../../src/api/validation/validate-manifest.ts';
 import { makePlan } from '../../src/balancing/planner.ts';
-import { standaloneCycle } from '../../src/commands/balance/run-balance.ts';
+import { standaloneContext } from '../../src/commands/balance/run-balance.ts';
 import { createRunRecord } from '../../src/commands/balance/run-record.ts';
 import { evaluatePolicy } from '../../src/controllers/balance-policy/evaluation/evaluate-policy.ts';
 import type { EvaluationContext } from '../../src/controllers/balance-policy/evaluation-context.ts';
@@ -12,7 +12,7 @@ import { silentLogger } from '../../src/lib/logger.ts';
 import { recordEnd } from '../../src/migrations/outcome/record-outcome.ts';
 import { requestMigration } from '../../src/migrations/run/request-migration.ts';
 import type { ProxmoxReader } from '../../src/proxmox/answers/reader.ts';
-import { createLoadMemory } from '../../src/proxmox/loads/load-memory.ts';
+import { createLoadStore } from '../../src/proxmox/loads/load-memory.ts';
 import { examined } from '../../test/support/balancing/cluster-model.ts';
 import { createFakeProxmoxCluster } from '../../test/support/proxmox-cluster/fake-proxmox-cluster.ts';
 import { createVirtualClock } from '../../test/support/virtual-time/virtual-clock.ts';
@@ -81,10 +81,10 @@ async function startOperator(
       return { data, proxmoxTime: clock.now() };
     },
   };
-  const loads = createLoadMemory(reader);
+  const loads = createLoadStore(reader);
   const empty = createFakeProxmoxCluster(createVirtualClock(), []);
   const inventory = await empty.readInventory(signal);
-  const cycle = standaloneCycle({
+  const context = standaloneContext({
     record,
     clock,
     signal,
@@ -106,25 +106,25 @@ async function startOperator(
     },
   });
   return {
-    cycle: { ...cycle, planner: { makePlan: async (given, settings) => makePlan(given, settings) } },
+    cycle: { ...context, planner: { makePlan: async (given, settings) => makePlan(given, settings) } },
     probe: () => loads.observe(cluster.loadsAt(minute()), clock.now(), signal),
   };
 }
 
 /** Records each migration of the run as requested and as successful, and returns them. */
-async function completeRun(cycle: EvaluationContext) {
-  const { memory, record, clock } = cycle;
+async function completeRun(context: EvaluationContext) {
+  const { memory, record, clock } = context;
   const { planId = '', remaining = [] } = memory.run ?? {};
   for (const migration of remaining) {
     const before = { tasks: [], proxmoxTime: clock.now() };
-    await requestMigration(cycle, planId, migration, {
+    await requestMigration(context, planId, migration, {
       kind: 'Clear',
       before,
       withLocalDisks: false,
       warnings: [],
     });
     for (const entry of record.status.migrations ?? []) {
-      await recordEnd(cycle, entry, { outcome: 'Succeeded', message: '', endTime: clock.now() });
+      await recordEnd(context, entry, { outcome: 'Succeeded', message: '', endTime: clock.now() });
     }
   }
   memory.run = undefined;

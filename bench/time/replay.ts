@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus } from '../../src/api/generated/balance-policy.ts';
 import { onlineNodes } from '../../src/balancing/cluster.ts';
 import type { PlannedMigration } from '../../src/balancing/plan.ts';
-import { HOUR_STEPS, type LoadCourse, STEP_MINUTES } from './load-course.ts';
+import { HOUR_STEPS, type LoadProfile, STEP_MINUTES } from './load-course.ts';
 import { createReplayedCluster, type ReplayedCluster } from './replayed-cluster.ts';
 
 type Move = Pick<PlannedMigration, 'vmid' | 'source' | 'target'>;
@@ -36,7 +36,7 @@ const HOT_LOAD = 0.9;
 
 /** Lets the loads of a cluster change, and a balancer migrate after every step. Migrations take no time. */
 export async function replay(
-  course: LoadCourse,
+  course: LoadProfile,
   start: BalancerFactory,
   onDay: (day: number) => void = () => undefined,
 ): Promise<Replay> {
@@ -64,12 +64,12 @@ export async function replay(
 }
 
 /** Returns the CPU loads and the memory loads of all nodes, averaged over the minutes up to `last`. */
-function averageLoads({ start }: LoadCourse, cluster: ReplayedCluster, last: number, minutes: number) {
+function averageLoads({ start }: LoadProfile, cluster: ReplayedCluster, last: number, minutes: number) {
   const samples = Array.from({ length: minutes }, (_, before) => cluster.loadsAt(last - before).nodes);
   const loadsOf = (use: 'busyCpus' | 'memoryBytes', capacity: 'cpuThreads' | 'memoryTotalBytes') =>
-    onlineNodes(start).map(({ name, figures }) => {
+    onlineNodes(start).map(({ name, stats }) => {
       const total = samples.reduce((sum, nodes) => sum + (nodes.get(name)?.load[use] ?? 0), 0);
-      return total / minutes / figures[capacity];
+      return total / minutes / stats[capacity];
     });
   return [loadsOf('busyCpus', 'cpuThreads'), loadsOf('memoryBytes', 'memoryTotalBytes')];
 }

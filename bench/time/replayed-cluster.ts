@@ -1,8 +1,8 @@
 import { type Cluster, type Load, onlineNodes } from '../../src/balancing/cluster.ts';
-import { presentLoad, presentNodeLoad } from '../../src/balancing/load.ts';
-import { partLoads } from '../../src/balancing/load-history.ts';
+import { currentLoad, currentNodeLoad } from '../../src/balancing/load.ts';
+import { splitLoads } from '../../src/balancing/load-history.ts';
 import type { ObservedLoads } from '../../src/proxmox/loads/load-memory.ts';
-import type { LoadCourse } from './load-course.ts';
+import type { LoadProfile } from './load-course.ts';
 
 const MINUTE_MS = 60_000;
 const START_TIME = Date.UTC(2026, 0, 5);
@@ -15,10 +15,10 @@ export function timeOf(minute: number): number {
 export type ReplayedCluster = ReturnType<typeof createReplayedCluster>;
 
 /** Computes what Proxmox would report while the loads follow a course and guests migrate in no time. */
-export function createReplayedCluster({ start, factorsOf }: LoadCourse) {
+export function createReplayedCluster({ start, factorsOf }: LoadProfile) {
   const online = onlineNodes(start);
-  const running = start.guests.map((guest) => ({ ...guest, load: presentLoad(guest) }));
-  const ownLoads = partLoads(new Map(online.map((node) => [node.name, presentNodeLoad(node)])), running);
+  const running = start.guests.map((guest) => ({ ...guest, load: currentLoad(guest) }));
+  const ownLoads = splitLoads(new Map(online.map((node) => [node.name, currentNodeLoad(node)])), running);
   const places = new Map(running.map(({ vmid, node }) => [vmid, node]));
   const cache = new Map<number, ObservedLoads>();
   const migrationMinutes = new Map<number, number>();
@@ -36,7 +36,7 @@ export function createReplayedCluster({ start, factorsOf }: LoadCourse) {
       sum.memoryBytes += load.memoryBytes;
       return { vmid, node, load, settling: false };
     });
-    const nodes = online.map(({ name, uptimeSeconds, figures: { cpuThreads: cpus, memoryTotalBytes } }) => {
+    const nodes = online.map(({ name, uptimeSeconds, stats: { cpuThreads: cpus, memoryTotalBytes } }) => {
       const { busyCpus, memoryBytes } = sums.get(name) ?? NO_LOAD;
       if (busyCpus > cpus) {
         for (const { node, load } of guests) if (node === name) load.busyCpus *= cpus / busyCpus;
@@ -72,14 +72,14 @@ export function createReplayedCluster({ start, factorsOf }: LoadCourse) {
     });
     const nodes = online.map((node) => {
       const { busyCpus, memoryBytes } = loads.nodes.get(node.name)?.load ?? NO_LOAD;
-      const figures = {
-        ...node.figures,
+      const stats = {
+        ...node.stats,
         memoryUsedBytes: memoryBytes,
-        memoryFreeBytes: node.figures.memoryTotalBytes - memoryBytes,
-        cpuUsedShare: busyCpus / node.figures.cpuThreads,
+        memoryFreeBytes: node.stats.memoryTotalBytes - memoryBytes,
+        cpuUsedShare: busyCpus / node.stats.cpuThreads,
         loadAverage: [busyCpus, busyCpus, busyCpus] as const,
       };
-      return { ...node, figures };
+      return { ...node, stats };
     });
     return { ...start, guests, nodes };
   }

@@ -1,6 +1,6 @@
 import { balanceSettings } from '../../src/controllers/balance-policy/settings.ts';
 import { planGreedily } from '../planner/reference/greedy.ts';
-import { bursts, dailyRhythm, type LoadCourse, noise } from './load-course.ts';
+import { bursts, dailyRhythm, type LoadProfile, noise } from './load-course.ts';
 import { policyBalancer, specOf } from './policy-balancer.ts';
 import { type BalancerFactory, type Replay, replay } from './replay.ts';
 
@@ -20,7 +20,7 @@ const BALANCERS = {
 
 interface Scenario {
   readonly about: string;
-  readonly courseOf: (seed: number) => LoadCourse;
+  readonly courseOf: (seed: number) => LoadProfile;
   /** From 1. */
   readonly seeds: number;
   readonly planners: readonly PlannerName[];

@@ -7,7 +7,7 @@ import type { Table } from '../planner/tables.ts';
 import { HOUR_STEPS } from './load-course.ts';
 import { policyBalancer } from './policy-balancer.ts';
 import { hotHours, noBalancer, type Replay, replay } from './replay.ts';
-import { courseOf, FIRST_VMID, readTrace, type Trace } from './trace.ts';
+import { FIRST_VMID, loadProfileOf, readTrace, type Trace } from './trace.ts';
 
 /** The command-line options, which main.ts describes. */
 interface TraceOptions {
@@ -23,7 +23,7 @@ export async function measureTrace(
   report = console.error,
 ): Promise<Table> {
   const trace = readTrace(path);
-  const course = courseOf(trace);
+  const course = loadProfileOf(trace);
   const days = Math.ceil(course.steps / HOUR_STEPS / 24);
   if (options['operator-day'] !== undefined)
     return await measureOperator(trace, Number(options['operator-day']), days);

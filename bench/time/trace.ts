@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { Ajv } from 'ajv';
 import { invalidInput, messageOf } from '../../src/lib/errors.ts';
 import { cluster, guest, node } from '../../test/support/balancing/cluster-model.ts';
-import { type LoadCourse, STEP_MINUTES } from './load-course.ts';
+import { type LoadProfile, STEP_MINUTES } from './load-course.ts';
 
 /** The recorded load of VMs on equal nodes. docs/benchmarks.md describes the format. */
 export interface Trace {
@@ -74,7 +74,7 @@ export function nodeName(position: number): string {
 }
 
 /** Returns the trace as a course. Its guests start fully loaded, so that the recorded fractions are factors. */
-export function courseOf(trace: Trace): LoadCourse {
+export function loadProfileOf(trace: Trace): LoadProfile {
   const { count, cpus, memoryGiB } = trace.nodes;
   const guests = trace.guests.map((each, position) =>
     guest(FIRST_VMID + position, nodeName(each.node), {

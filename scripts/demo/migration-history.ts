@@ -2,7 +2,7 @@ import type { HistoryEntry } from '../../src/api/generated/balance-policy.ts';
 import { formatTable, printable } from '../../src/commands/terminal/table.ts';
 import { durationOf } from '../../src/presentation/relative-time.ts';
 
-const LONGEST_NAME = 20;
+const MAX_NAME_LENGTH = 20;
 
 /** The migrations as a table, oldest first. */
 export function historyTable(history: readonly HistoryEntry[]): string[] {
@@ -22,7 +22,7 @@ export function historyTable(history: readonly HistoryEntry[]): string[] {
       .map((entry, index) => [
         String(index + 1),
         `${entry.type}/${entry.vmid}`,
-        printable(entry.name, LONGEST_NAME),
+        printable(entry.name, MAX_NAME_LENGTH),
         entry.source,
         entry.target,
         entry.memory ?? '-',

@@ -9,7 +9,7 @@ import { findCondition } from '../../src/controllers/conditions.ts';
 import { durationOf } from '../../src/presentation/relative-time.ts';
 
 /** Describes what changed between two observations, one line for each change. */
-export function news(before: Observation | undefined, after: Observation): string[] {
+export function progressMessages(before: Observation | undefined, after: Observation): string[] {
   const old = before?.policy.status ?? {};
   const status = after.policy.status ?? {};
   return [

@@ -30,7 +30,7 @@ export async function showPage(
     isTerminal: false,
     screenSize: () => ({ columns: 80, rows: 24 }),
     readStdin: async () => '',
-    askSecret: async () => undefined,
+    prompt: async () => undefined,
     stopSignal: () => over.signal,
     beforeCrash: () => undefined,
   };

@@ -4,7 +4,7 @@ import { createLiveScreen, type ScreenSize, screenSizeOf } from '../../src/comma
 import type { Observation } from '../../src/commands/terminal/observation.ts';
 import type { Style } from '../../src/commands/terminal/style.ts';
 import type { Clock } from '../../src/lib/clock.ts';
-import { news } from './news.ts';
+import { progressMessages } from './news.ts';
 
 /** Shows the policy's status while it changes. */
 export interface Screen {
@@ -13,8 +13,8 @@ export interface Screen {
   end(): void;
 }
 
-const LEAST_COLUMNS = 76;
-const LEAST_ROWS = 18;
+const MIN_COLUMNS = 76;
+const MIN_ROWS = 18;
 
 /**
  * Redraws in place on a terminal that is large enough. Elsewhere it writes a line for each change.
@@ -23,7 +23,7 @@ const LEAST_ROWS = 18;
 export function createScreen(output: NodeJS.WriteStream, style: Style, clock: Clock): Screen {
   const canRedraw = output.isTTY && process.env.TERM !== 'dumb';
   const { columns, rows } = screenSizeOf(output);
-  return canRedraw && columns >= LEAST_COLUMNS && rows >= LEAST_ROWS
+  return canRedraw && columns >= MIN_COLUMNS && rows >= MIN_ROWS
     ? createDashboardScreen(output, style, clock)
     : createPlainScreen(output);
 }
@@ -77,7 +77,7 @@ function createPlainScreen(output: TextSink): Screen {
     show(observation) {
       if (ended) return;
       const elapsed = `${((performance.now() - start) / 1000).toFixed(1)} s`.padStart(8);
-      for (const line of news(before, observation)) output.write(`${elapsed}  ${line}\n`);
+      for (const line of progressMessages(before, observation)) output.write(`${elapsed}  ${line}\n`);
       before = observation;
     },
     end() {

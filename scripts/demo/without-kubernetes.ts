@@ -36,7 +36,7 @@ export async function balanceWithoutKubernetes(stage: Stage): Promise<void> {
         CSLB_CA_FILE: caFile,
       },
       readStdin: async () => '',
-      askSecret: async () => undefined,
+      prompt: async () => undefined,
       stopSignal: () => signal,
       beforeCrash: () => undefined,
     };

@@ -80,7 +80,7 @@ export function failureLines({ failures }: Counts): string[] {
  * @param reported what the counts reporter wrote; undefined when it wrote nothing
  * @param exitCode null when a signal ended mocha
  */
-export function judgeMochaRun(reported: Counts | undefined, exitCode: number | null): Counts {
+export function evaluateMochaRun(reported: Counts | undefined, exitCode: number | null): Counts {
   if (reported === undefined) return { ...NOTHING, failures: ['mocha broke off'] };
   if (reported.failures.length > 0) return reported;
   if (exitCode === 0) return reported;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { globSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { type Counts, judgeMochaRun } from './counts.ts';
+import { type Counts, evaluateMochaRun } from './counts.ts';
 import type { Output } from './test-parts.ts';
 import type { Tier } from './tiers.ts';
 
@@ -52,7 +52,7 @@ export async function runMochaSuite(
     const watch = killWhenItLingers(child, countsFile, suite.name);
     const [exitCode]: (number | null)[] = await once(child, 'exit');
     clearInterval(watch);
-    return judgeMochaRun(readCounts(countsFile), exitCode ?? null);
+    return evaluateMochaRun(readCounts(countsFile), exitCode ?? null);
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }

@@ -45,7 +45,7 @@ export const ALL_PRIVILEGES = [
   'VM.PowerMgmt',
 ];
 
-const KEPT = 200_000;
+const MAX_CACHE_ENTRIES = 200_000;
 
 /**
  * Creates the permission checker. `poolOf` returns a guest's pool, whose privileges also apply to the guest.
@@ -60,16 +60,16 @@ export function createPermissions(
   }
 
   // Listing guests checks each guest, so results are cached until an ACL changes.
-  const known = new Map<string, Privileges>();
-  config.onChange(() => known.clear());
+  const cache = new Map<string, Privileges>();
+  config.onChange(() => cache.clear());
 
   function on(caller: Caller, path: string): Privileges {
     const key = `${caller.id} ${path}`;
-    const before = known.get(key);
+    const before = cache.get(key);
     if (before) return before;
     const privileges = compute(caller, path);
-    if (known.size >= KEPT) known.clear();
-    known.set(key, privileges);
+    if (cache.size >= MAX_CACHE_ENTRIES) cache.clear();
+    cache.set(key, privileges);
     return privileges;
   }
 

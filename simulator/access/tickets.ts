@@ -13,7 +13,7 @@ export interface Tickets {
   challenge(user: string, now: number): TicketPair;
   /** Returns the ticket's user, or undefined if the ticket is invalid. */
   userOf(ticket: string, now: number): string | undefined;
-  answersChallenge(ticket: string, user: string, now: number): boolean;
+  isChallengeFor(ticket: string, user: string, now: number): boolean;
   isCsrfTokenOf(user: string, token: string, now: number): boolean;
   /** Invalidates all tickets and CSRF tokens issued so far. */
   expireAll(): void;
@@ -21,7 +21,7 @@ export interface Tickets {
 
 const LIFETIME_S = 7_200;
 const CLOCK_SKEW_S = 300;
-const HALF = '!tfa!';
+const CHALLENGE_PREFIX = '!tfa!';
 
 export function createTickets(): Tickets {
   let key = randomBytes(32);
@@ -59,10 +59,10 @@ export function createTickets(): Tickets {
     challenge: (user, now) => make(challengeSubject(), user, now),
     userOf(ticket, now) {
       const user = /^PVE:([^:]+):/.exec(ticket)?.[1];
-      if (user === undefined || user.startsWith(HALF)) return undefined;
+      if (user === undefined || user.startsWith(CHALLENGE_PREFIX)) return undefined;
       return verify(ticket, user, user, now) ? user : undefined;
     },
-    answersChallenge: (ticket, user, now) => verify(ticket, challengeSubject(), user, now),
+    isChallengeFor: (ticket, user, now) => verify(ticket, challengeSubject(), user, now),
     isCsrfTokenOf(user, token, now) {
       const [time = '', signature] = token.split(':');
       return signature === signCsrf(user, time) && isFresh(time, now);
@@ -74,12 +74,12 @@ export function createTickets(): Tickets {
 }
 
 /** Whether the ticket comes from a login that still lacks its second factor. */
-export function isHalfTicket(ticket: string): boolean {
-  return ticket.startsWith(`PVE:${HALF}`);
+export function isChallengeTicket(ticket: string): boolean {
+  return ticket.startsWith(`PVE:${CHALLENGE_PREFIX}`);
 }
 
 function challengeSubject(): string {
-  return `${HALF}${encodeURIComponent(JSON.stringify({ totp: true, recovery: [] }))}`;
+  return `${CHALLENGE_PREFIX}${encodeURIComponent(JSON.stringify({ totp: true, recovery: [] }))}`;
 }
 
 function isFresh(time: string, now: number): boolean {

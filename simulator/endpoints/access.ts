@@ -17,7 +17,7 @@ function createTicket(call: Call) {
   const factor = accounts.secondFactor(user);
   if (challenge !== undefined) {
     const solved = factor !== undefined && password === `totp:${factor}`;
-    if (!solved || !tickets.answersChallenge(challenge, user, now)) throw failed();
+    if (!solved || !tickets.isChallengeFor(challenge, user, now)) throw failed();
   } else if (tickets.userOf(password, now) !== user) {
     if (!accounts.hasPassword(user, password)) throw failed();
     const otp = parameters.text('otp');
@@ -76,7 +76,7 @@ const COMMON_PATHS = ['/', '/access', '/access/groups', '/nodes', '/pool', '/sdn
 
 function permissions(call: Call) {
   const userid = call.parameters.text('userid');
-  if (userid !== undefined && userid !== call.caller.id && !call.may('/access', 'Sys.Audit')) {
+  if (userid !== undefined && userid !== call.caller.id && !call.hasPrivilege('/access', 'Sys.Audit')) {
     throw permissionError('/access', ['Sys.Audit']);
   }
   const subject = userid === undefined ? call.caller : callerOf(userid);

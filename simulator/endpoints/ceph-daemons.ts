@@ -3,7 +3,7 @@ import { serverError } from './api-error.ts';
 import { AUDIT, type Call, get, type Route } from './route.ts';
 
 export const OSDS_PER_NODE = 2;
-export const MAY_READ = { permission: { path: '/', anyOf: ['Sys.Audit', 'Datastore.Audit'] } };
+export const AUDIT_CEPH = { permission: { path: '/', anyOf: ['Sys.Audit', 'Datastore.Audit'] } };
 
 /** Throws PVE's error on nodes without Ceph (docs/development/proxmox-api.md §14.5). */
 export function cephOf({ cluster: { ceph }, node }: Call): Ceph {
@@ -64,9 +64,9 @@ function commandSafety(call: Call) {
 }
 
 export const cephDaemonRoutes: readonly Route[] = [
-  get('/cluster/ceph/metadata', metadata, MAY_READ),
-  get('/nodes/{node}/ceph/mon', monitors, MAY_READ),
-  get('/nodes/{node}/ceph/mds', metadataServers, MAY_READ),
+  get('/cluster/ceph/metadata', metadata, AUDIT_CEPH),
+  get('/nodes/{node}/ceph/mon', monitors, AUDIT_CEPH),
+  get('/nodes/{node}/ceph/mds', metadataServers, AUDIT_CEPH),
   get('/nodes/{node}/ceph/cmd-safety', commandSafety, {
     permission: AUDIT,
     parameters: {

@@ -1,5 +1,5 @@
 import { blockedPools, type Ceph } from '../world/ceph.ts';
-import { cephDaemonRoutes, cephOf, MAY_READ, OSDS_PER_NODE } from './ceph-daemons.ts';
+import { AUDIT_CEPH, cephDaemonRoutes, cephOf, OSDS_PER_NODE } from './ceph-daemons.ts';
 import { type Call, get, type Route } from './route.ts';
 
 const PGS_PER_POOL = 32;
@@ -130,10 +130,10 @@ function crushMap(call: Call): string {
 }
 
 export const cephRoutes: readonly Route[] = [
-  get('/cluster/ceph/status', status, MAY_READ),
-  get('/nodes/{node}/ceph/status', status, MAY_READ),
-  get('/nodes/{node}/ceph/pool', poolList, MAY_READ),
-  get('/nodes/{node}/ceph/osd', osdTree, MAY_READ),
-  get('/nodes/{node}/ceph/crush', crushMap, MAY_READ),
+  get('/cluster/ceph/status', status, AUDIT_CEPH),
+  get('/nodes/{node}/ceph/status', status, AUDIT_CEPH),
+  get('/nodes/{node}/ceph/pool', poolList, AUDIT_CEPH),
+  get('/nodes/{node}/ceph/osd', osdTree, AUDIT_CEPH),
+  get('/nodes/{node}/ceph/crush', crushMap, AUDIT_CEPH),
   ...cephDaemonRoutes,
 ];

@@ -35,7 +35,7 @@ function status(call: Call) {
 function replication(call: Call) {
   const jobs = call.cluster.replication
     .jobs()
-    .filter((job) => call.may(`/vms/${job.guest}`, 'VM.Audit'))
+    .filter((job) => call.hasPrivilege(`/vms/${job.guest}`, 'VM.Audit'))
     .map((job) => ({
       id: `${job.guest}-${job.number}`,
       guest: job.guest,

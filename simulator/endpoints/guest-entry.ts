@@ -3,7 +3,9 @@ import { hasStatistics } from './node-entry.ts';
 import type { Call } from './route.ts';
 
 export function visibleGuests(call: Call): Guest[] {
-  return [...call.cluster.guests.values()].filter((guest) => call.may(`/vms/${guest.vmid}`, 'VM.Audit'));
+  return [...call.cluster.guests.values()].filter((guest) =>
+    call.hasPrivilege(`/vms/${guest.vmid}`, 'VM.Audit'),
+  );
 }
 
 /**

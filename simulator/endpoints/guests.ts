@@ -26,7 +26,7 @@ export function guestOf(call: Call, type: GuestType): Guest {
 function list(call: Call, type: GuestType) {
   const full = type === 'qemu' && call.parameters.flag('full');
   const guests = [...call.cluster.guestsOn(call.node.name)].filter(
-    (guest) => guest.type === type && call.may(`/vms/${guest.vmid}`, 'VM.Audit'),
+    (guest) => guest.type === type && call.hasPrivilege(`/vms/${guest.vmid}`, 'VM.Audit'),
   );
   return call.shuffle(guests.map((guest) => describe(call, guest, full)));
 }
@@ -106,7 +106,7 @@ const SWAP_BYTES = 512 * 1024 ** 2;
 
 /** Converts fractions of stalled time to PVE's pressure fields, in percent. */
 export function pressuresOf(cpu: number, memory: number) {
-  const percent = (share: number) => Math.round(share * 10_000) / 100;
+  const percent = (fraction: number) => Math.round(fraction * 10_000) / 100;
   return {
     pressurecpusome: percent(cpu),
     pressurecpufull: percent(0.9 * cpu),

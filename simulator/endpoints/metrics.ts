@@ -27,8 +27,8 @@ function exportMetrics(call: Call) {
       (!parameters.flag('local-only') || node === call.localNode),
   );
   const metrics = nodes.flatMap((node) => [
-    ...ofNode(node),
-    ...[...cluster.guestsOn(node.name)].flatMap((guest) => ofGuest(guest, node)),
+    ...nodeMetrics(node),
+    ...[...cluster.guestsOn(node.name)].flatMap((guest) => guestMetrics(guest, node)),
     ...cluster.storagesOn(node.name).flatMap(({ name, usedBytes, sizeBytes }) =>
       gauges(`storage/${node.name}/${name}`, timeOf(node), {
         disk_used: usedBytes,
@@ -43,7 +43,7 @@ function timeOf(node: Node): number {
   return Math.floor((node.statistics?.time ?? 0) / 1000);
 }
 
-function ofNode(node: Node): Metric[] {
+function nodeMetrics(node: Node): Metric[] {
   const { statistics } = node;
   if (!statistics) return [];
   const [one, five, fifteen] = node.loadAverage;
@@ -64,7 +64,7 @@ function ofNode(node: Node): Metric[] {
   });
 }
 
-function ofGuest(guest: Guest, node: Node): Metric[] {
+function guestMetrics(guest: Guest, node: Node): Metric[] {
   const { statistics } = guest;
   if (!statistics || statistics.node !== node.name) return [];
   const id = `${guest.type}/${guest.vmid}`;

@@ -86,10 +86,10 @@ function checkTargetStorage(call: Call, name: string): string | undefined {
   const storage = call.parameters.text(name);
   if (storage === undefined || storage === '1') return undefined;
   const path = `/vms/${call.parameters.number('vmid')}`;
-  if (!call.may(path, 'VM.Config.Disk')) throw permissionError(path, ['VM.Config.Disk']);
+  if (!call.hasPrivilege(path, 'VM.Config.Disk')) throw permissionError(path, ['VM.Config.Disk']);
   for (const pair of storage.split(',')) {
     const target = `/storage/${pair.split(':').at(-1)}`;
-    if (!call.may(target, 'Datastore.AllocateSpace')) {
+    if (!call.hasPrivilege(target, 'Datastore.AllocateSpace')) {
       throw permissionError(target, ['Datastore.AllocateSpace']);
     }
   }
@@ -130,13 +130,14 @@ function checkContainer(call: Call, guest: Guest): void {
  */
 function bandwidthLimit(call: Call, guest: Guest): number {
   const configured = call.cluster.options.migrationLimit();
-  const asked = call.parameters.number('bwlimit');
-  if (asked === undefined || configured === 0) return asked === undefined ? configured : asked * KIB;
+  const requested = call.parameters.number('bwlimit');
+  if (requested === undefined || configured === 0)
+    return requested === undefined ? configured : requested * KIB;
   const mayExceed =
-    call.may('/', 'Sys.Modify') ||
-    guest.disks.every((disk) => call.may(`/storage/${disk.storage}`, 'Datastore.Allocate'));
-  if (mayExceed) return asked * KIB;
-  return asked === 0 ? configured : Math.min(configured, asked * KIB);
+    call.hasPrivilege('/', 'Sys.Modify') ||
+    guest.disks.every((disk) => call.hasPrivilege(`/storage/${disk.storage}`, 'Datastore.Allocate'));
+  if (mayExceed) return requested * KIB;
+  return requested === 0 ? configured : Math.min(configured, requested * KIB);
 }
 
 export const migrateRoutes: readonly Route[] = GUEST_TYPES.map((type) =>

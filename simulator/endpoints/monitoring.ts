@@ -11,7 +11,7 @@ function subscription(call: Call) {
     message: 'There is no subscription key',
     serverid: '0'.repeat(32),
     url: 'https://www.proxmox.com/en/proxmox-virtual-environment/pricing',
-    checktime: call.may(`/nodes/${call.node.name}`, 'Sys.Modify') ? 0 : undefined,
+    checktime: call.hasPrivilege(`/nodes/${call.node.name}`, 'Sys.Modify') ? 0 : undefined,
   };
 }
 
@@ -22,7 +22,8 @@ function subscription(call: Call) {
 function replication(call: Call) {
   const guest = call.parameters.number('guest');
   return jobs(call).filter(
-    (job) => call.may(`/vms/${job.guest}`, 'VM.Audit') && (guest === undefined || job.guest === guest),
+    (job) =>
+      call.hasPrivilege(`/vms/${job.guest}`, 'VM.Audit') && (guest === undefined || job.guest === guest),
   );
 }
 
@@ -56,7 +57,7 @@ function jobStatus(call: Call) {
   const job = jobs(call).find((each) => each.id === id);
   if (!job) throw serverError(`no such replication job '${id}'`);
   const path = `/vms/${job.guest}`;
-  if (!call.may(path, 'VM.Audit')) throw permissionError(path, ['VM.Audit']);
+  if (!call.hasPrivilege(path, 'VM.Audit')) throw permissionError(path, ['VM.Audit']);
   return job;
 }
 

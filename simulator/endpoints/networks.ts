@@ -28,7 +28,7 @@ function isLocal(type: string, network: NetworkSpecification): boolean {
 }
 
 function isVisible(call: Call, network: NetworkSpecification): boolean {
-  return call.may(`/sdn/zones/${zoneOf(network)}/${network.name}`, 'SDN.Audit', 'SDN.Use');
+  return call.hasPrivilege(`/sdn/zones/${zoneOf(network)}/${network.name}`, 'SDN.Audit', 'SDN.Use');
 }
 
 function zoneOf({ type, isolated }: NetworkSpecification): string {
@@ -45,21 +45,21 @@ function allVnets({ cluster }: Call) {
 /** GET /cluster/sdn/vnets: the VNets that the caller may audit. */
 function vnets(call: Call) {
   return allVnets(call).filter(({ zone, vnet }) =>
-    call.may(`/sdn/zones/${zone}/${vnet}`, 'SDN.Audit', 'SDN.Allocate'),
+    call.hasPrivilege(`/sdn/zones/${zone}/${vnet}`, 'SDN.Audit', 'SDN.Allocate'),
   );
 }
 
 /** GET /cluster/sdn/zones: the zones that the caller may audit. */
 function zones(call: Call) {
   return [...new Set(allVnets(call).map(({ zone }) => zone))]
-    .filter((zone) => call.may(`/sdn/zones/${zone}`, 'SDN.Audit', 'SDN.Allocate'))
+    .filter((zone) => call.hasPrivilege(`/sdn/zones/${zone}`, 'SDN.Audit', 'SDN.Allocate'))
     .map((zone) => ({ zone, type: zone === 'isolated' ? 'simple' : 'vxlan' }));
 }
 
 /**
  * GET /nodes/{node}/network/{iface}: one local interface, never an SDN VNet. Requires Sys.Audit on the node.
  */
-function one(call: Call) {
+function readInterface(call: Call) {
   const name = call.parameters.text('iface');
   const network = call.cluster.networksOn(call.node.name).find((each) => each.name === name);
   if (network?.type !== 'bridge') throw parameterError({ iface: 'interface does not exist' });
@@ -89,5 +89,5 @@ export const networkRoutes: readonly Route[] = [
   get('/nodes/{node}/network', list, {
     parameters: { type: { type: 'string', values: TYPES, optional: true } },
   }),
-  get('/nodes/{node}/network/{iface}', one, { permission: AUDIT_NODE }),
+  get('/nodes/{node}/network/{iface}', readInterface, { permission: AUDIT_NODE }),
 ];

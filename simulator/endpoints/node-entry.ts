@@ -14,7 +14,7 @@ export function nodeEntry(call: Call, node: Node): Readonly<Record<string, unkno
   const identity = { id: `node/${node.name}`, node: node.name, type: 'node' };
   const statistics = hasStatistics(cluster, node) ? node.statistics : undefined;
   if (!statistics) return { ...identity, status: node.online ? 'unknown' : 'offline' };
-  const audited = call.may(`/nodes/${node.name}`, 'Sys.Audit');
+  const audited = call.hasPrivilege(`/nodes/${node.name}`, 'Sys.Audit');
   const sizes = { maxcpu: node.cpus, maxmem: node.memoryBytes, maxdisk: ROOT_DISK_BYTES };
   const usage = {
     uptime: statistics.uptimeSeconds,

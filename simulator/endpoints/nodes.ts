@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { fingerprintOf } from '../access/certificates.ts';
 import { machineVersions } from '../scenario/profile.ts';
-import { nodeLoad, settleLoadAverage } from '../world/load.ts';
+import { nodeLoad, updateLoadAverage } from '../world/load.ts';
 import { ROOT_DISK_BYTES, ROOT_USED_BYTES, SWAP_BYTES, uptimeSeconds } from '../world/node.ts';
 import { nodeEntry } from './node-entry.ts';
 import { AUDIT_NODE, type Call, get, type Route } from './route.ts';
@@ -18,7 +18,7 @@ function list(call: Call) {
 function status(call: Call) {
   const { cluster, node } = call;
   const { profile } = node;
-  settleLoadAverage(cluster, node);
+  updateLoadAverage(cluster, node);
   const load = nodeLoad(cluster, node);
   const available = node.memoryBytes - load.memoryUsedBytes;
   const swapBytes = Math.max(SWAP_BYTES, node.swappingBytes);

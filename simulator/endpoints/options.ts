@@ -13,7 +13,7 @@ function options(call: Call) {
   const tags = new Set([...cluster.guests.values()].flatMap((guest) => guest.tags));
   const configured = Object.entries(cluster.options.all()).map(([name, value]) => [
     name,
-    onWire(name, value),
+    toWireFormat(name, value),
   ]);
   const all = {
     keyboard: 'en-us',
@@ -22,13 +22,15 @@ function options(call: Call) {
     ...Object.fromEntries(configured),
     'allowed-tags': [...tags].sort(),
   };
-  if (call.may('/', 'Sys.Audit')) return all;
+  if (call.hasPrivilege('/', 'Sys.Audit')) return all;
   return Object.fromEntries(Object.entries(all).filter(([name]) => PUBLIC.includes(name)));
 }
 
-function onWire(name: string, value: unknown): unknown {
+function toWireFormat(name: string, value: unknown): unknown {
   if (typeof value === 'object' && value !== null && !isList(value)) {
-    return Object.fromEntries(Object.entries(value).map(([part, inner]) => [part, onWire(part, inner)]));
+    return Object.fromEntries(
+      Object.entries(value).map(([part, inner]) => [part, toWireFormat(part, inner)]),
+    );
   }
   if (typeof value === 'object' || LISTS.includes(name)) return value;
   if (FLAGS.includes(name)) return Number(value);

@@ -13,7 +13,7 @@ function list(call: Call) {
     return [{ ...describe(pool), members: members(call, pool) }];
   }
   const visible = [...call.cluster.pools.values()].filter((pool) =>
-    call.may(`/pool/${pool.name}`, 'Pool.Audit'),
+    call.hasPrivilege(`/pool/${pool.name}`, 'Pool.Audit'),
   );
   return call.shuffle(visible.map(describe));
 }
@@ -28,7 +28,8 @@ function poolOf(call: Call, poolid: string): PoolSpecification {
   if (!/^[A-Za-z0-9._-]+(\/[A-Za-z0-9._-]+){0,2}$/.test(poolid)) {
     throw parameterError({ poolid: 'invalid format - illegal pool name\n' });
   }
-  if (!call.may(`/pool/${poolid}`, 'Pool.Audit')) throw permissionError(`/pool/${poolid}`, ['Pool.Audit']);
+  if (!call.hasPrivilege(`/pool/${poolid}`, 'Pool.Audit'))
+    throw permissionError(`/pool/${poolid}`, ['Pool.Audit']);
   const pool = call.cluster.pools.get(poolid);
   if (!pool) throw serverError(`pool '${poolid}' does not exist`);
   return pool;
@@ -87,10 +88,10 @@ function removePool({ parameters, permissions, cluster: { pools, guests } }: Cal
 const TYPE = { type: 'string', values: ['qemu', 'lxc', 'storage'], optional: true } as const;
 
 /** Checks `Pool.Allocate` first. The pool's name may be in the path, the query or the form. */
-function allocating(handle: Route['handle']): Route['handle'] {
+function requirePoolAllocate(handle: Route['handle']): Route['handle'] {
   return (call) => {
     const path = `/pool/${call.parameters.text('poolid')}`;
-    if (!call.may(path, 'Pool.Allocate')) throw permissionError(path, ['Pool.Allocate']);
+    if (!call.hasPrivilege(path, 'Pool.Allocate')) throw permissionError(path, ['Pool.Allocate']);
     return handle(call);
   };
 }
@@ -101,9 +102,9 @@ export const poolRoutes: readonly Route[] = [
     parameters: { type: TYPE },
     permission: { path: '/pool/{poolid}', anyOf: ['Pool.Audit'] },
   }),
-  post('/pools', allocating(create), { parameters: { poolid: { type: 'string' }, comment: TEXT } }),
-  put('/pools', allocating(update), { parameters: { poolid: { type: 'string' }, comment: TEXT } }),
-  put('/pools/{poolid}', allocating(update), { parameters: { comment: TEXT } }),
-  remove('/pools', allocating(removePool), { parameters: { poolid: { type: 'string' } } }),
-  remove('/pools/{poolid}', allocating(removePool)),
+  post('/pools', requirePoolAllocate(create), { parameters: { poolid: { type: 'string' }, comment: TEXT } }),
+  put('/pools', requirePoolAllocate(update), { parameters: { poolid: { type: 'string' }, comment: TEXT } }),
+  put('/pools/{poolid}', requirePoolAllocate(update), { parameters: { comment: TEXT } }),
+  remove('/pools', requirePoolAllocate(removePool), { parameters: { poolid: { type: 'string' } } }),
+  remove('/pools/{poolid}', requirePoolAllocate(removePool)),
 ];

@@ -1,7 +1,7 @@
 import { requestStart } from '../guests/start.ts';
 import { requestStop } from '../guests/stop.ts';
 import { serviceOf } from '../ha/service.ts';
-import { judgePowerCommand, judgeStop } from '../judge/power.ts';
+import { checkGuestShutdown, checkNodeShutdown } from '../judge/power.ts';
 import { startPowerCycle } from '../nodes/power.ts';
 import { requestStartAll, startupOf } from '../nodes/startup.ts';
 import { type Guest, kindOf } from '../world/guest.ts';
@@ -20,7 +20,7 @@ const DEFAULT_TIMEOUT_SECONDS = 60;
  * (docs/development/proxmox-api.md §14.1).
  */
 function commandNode({ cluster, node, parameters }: Call): null {
-  judgePowerCommand(cluster, node);
+  checkNodeShutdown(cluster, node);
   startPowerCycle(cluster, node, parameters.text('command') === 'reboot' ? 'reboot' : 'shutdown');
   return null;
 }
@@ -33,9 +33,9 @@ function startAll(call: Call): string {
   if (vmids?.some((vmid) => !/^[1-9]\d{2,8}$/.test(vmid))) {
     throw parameterError({ vms: 'invalid format - value does not look like a valid VM ID\n' });
   }
-  if (!call.may('/', 'VM.PowerMgmt')) {
+  if (!call.hasPrivilege('/', 'VM.PowerMgmt')) {
     if (!vmids?.length) throw permissionError('/', ['VM.PowerMgmt']);
-    const refused = vmids.find((vmid) => !call.may(`/vms/${vmid}`, 'VM.PowerMgmt'));
+    const refused = vmids.find((vmid) => !call.hasPrivilege(`/vms/${vmid}`, 'VM.PowerMgmt'));
     if (refused !== undefined) throw permissionError(`/vms/${refused}`, ['VM.PowerMgmt']);
   }
   const options = { user: caller.id, force: parameters.flag('force'), vmids: vmids?.map(Number) };
@@ -51,7 +51,7 @@ function start(call: Call, type: GuestType): string {
     if (guest.status !== 'stopped') throw serverError(`CT ${guest.vmid} already running`);
     checkQuorum(call);
   }
-  if (serviceOf(cluster, guest)) return askHa(call, guest, 'start');
+  if (serviceOf(cluster, guest)) return requestHaState(call, guest, 'start');
   return requestStart(cluster, guest, caller.id).upid;
 }
 
@@ -62,22 +62,22 @@ function shutDown(call: Call, type: GuestType): string {
   const force = parameters.flag('forceStop');
   if (guest.status === 'paused' && !force) throw serverError('VM is paused - cannot shutdown');
   if (type === 'lxc' && guest.status === 'stopped') throw serverError(`CT ${guest.vmid} not running`);
-  judgeStop(cluster, guest);
-  if (serviceOf(cluster, guest)) return askHa(call, guest, 'stop');
+  checkGuestShutdown(cluster, guest);
+  if (serviceOf(cluster, guest)) return requestHaState(call, guest, 'stop');
   const configured = type === 'qemu' ? startupOf(guest).down : undefined;
   const seconds = parameters.number('timeout') ?? configured ?? DEFAULT_TIMEOUT_SECONDS;
   return requestStop(cluster, guest, { timeoutMs: seconds * 1000, force }, caller.id).upid;
 }
 
 /** Starts a task that only sets the guest's requested HA state. The HA manager and agent act on it later. */
-function askHa({ cluster, node, caller }: Call, guest: Guest, what: 'start' | 'stop'): string {
+function requestHaState({ cluster, node, caller }: Call, guest: Guest, action: 'start' | 'stop'): string {
   const { vmid, service } = guest;
   return cluster.tasks.start(
-    { node, type: `ha${what}`, id: String(vmid), user: caller.id },
+    { node, type: `ha${action}`, id: String(vmid), user: caller.id },
     function* (task) {
-      task.log.push(`Requesting HA ${what} for ${kindOf(guest)} ${vmid}`);
+      task.log.push(`Requesting HA ${action} for ${kindOf(guest)} ${vmid}`);
       yield delay(cluster.timeline, QUEUE_MS);
-      const state = what === 'start' ? 'started' : 'stopped';
+      const state = action === 'start' ? 'started' : 'stopped';
       if (service) service.resource = { ...service.resource, state };
     },
   ).upid;

@@ -44,7 +44,7 @@ function vmPreconditions(call: Call) {
       ]),
     ),
     'has-dbus-vmstate': call.profile.features.has('conntrackState') ? 1 : undefined,
-    ...movedAlong(call, guest),
+    ...dependentResources(call, guest),
   };
 }
 
@@ -60,7 +60,7 @@ function containerPreconditions(call: Call) {
     running: guest.status === 'stopped' ? 0 : 1,
     'allowed-nodes': reasons.map(([node]) => node).filter((node) => !refusedNodes.includes(node)),
     'not-allowed-nodes': Object.fromEntries(refused),
-    ...movedAlong(call, guest),
+    ...dependentResources(call, guest),
   };
 }
 
@@ -75,7 +75,7 @@ function blockedByHa(call: Call, guest: Guest, node: string) {
   return blocking.length === 0 ? {} : { 'blocking-ha-resources': blocking };
 }
 
-function movedAlong(call: Call, guest: Guest) {
+function dependentResources(call: Call, guest: Guest) {
   if (!call.profile.features.has('haRules') || !isHaManaged(call.cluster, guest)) return {};
   return { 'dependent-ha-resources': dependents(call.cluster, guest).map(serviceId) };
 }

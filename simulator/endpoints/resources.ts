@@ -21,7 +21,7 @@ function resources(call: Call) {
 
 function guests(call: Call) {
   return visibleGuests(call).map((guest) => {
-    const poolVisible = guest.pool !== undefined && call.may(`/pool/${guest.pool}`, 'Pool.Audit');
+    const poolVisible = guest.pool !== undefined && call.hasPrivilege(`/pool/${guest.pool}`, 'Pool.Audit');
     return {
       ...guestEntry(call, guest),
       pool: poolVisible ? guest.pool : undefined,
@@ -35,7 +35,7 @@ function guests(call: Call) {
 function pools(call: Call) {
   const byPool = Map.groupBy(call.cluster.guests.values(), (guest) => guest.pool);
   return [...call.cluster.pools.values()]
-    .filter((pool) => call.may(`/pool/${pool.name}`, 'Pool.Audit'))
+    .filter((pool) => call.hasPrivilege(`/pool/${pool.name}`, 'Pool.Audit'))
     .map((pool) => {
       const members = byPool.get(pool.name) ?? [];
       const cpus = members.reduce((sum, guest) => sum + guest.cpus, 0);
@@ -68,7 +68,9 @@ function storages(call: Call) {
   return [...cluster.nodes.values()].flatMap((node) =>
     cluster
       .storagesOn(node.name)
-      .filter((storage) => !storage.disabled && call.may(`/storage/${storage.name}`, 'Datastore.Audit'))
+      .filter(
+        (storage) => !storage.disabled && call.hasPrivilege(`/storage/${storage.name}`, 'Datastore.Audit'),
+      )
       .map((storage) => storageEntry(cluster, node, storage)),
   );
 }
@@ -94,7 +96,7 @@ export function storageEntry(cluster: Cluster, node: Node, storage: StorageSpeci
 
 /** Returns each node's `localnetwork` zone. Before PVE 9.1 it is an `sdn` entry. */
 function networks(call: Call) {
-  if (!call.may('/sdn/zones/localnetwork', 'SDN.Audit')) return [];
+  if (!call.hasPrivilege('/sdn/zones/localnetwork', 'SDN.Audit')) return [];
   return [...call.cluster.nodes.values()]
     .filter((node) => node.online)
     .map(({ name, profile }) =>

@@ -39,7 +39,7 @@ type RouteOptions = Partial<Pick<Route, 'parameters' | 'feature' | 'permission' 
  * Returns a route builder for an HTTP method. Path parameters are declared automatically, and paths below
  * `/nodes/{node}` are forwarded by default.
  */
-function routesOf(method: Route['method']) {
+function routeBuilder(method: Route['method']) {
   return (path: string, handle: Route['handle'], { parameters, ...options }: RouteOptions = {}): Route => {
     const inPath = Array.from(path.matchAll(/\{(\w+)\}/g), ([, name = '']) => [name, kindOf(name)] as const);
     const forwarded = path.startsWith('/nodes/{node}');
@@ -52,10 +52,10 @@ function kindOf(name: string): Parameter {
   return name === 'node' ? NODE : name === 'vmid' ? VMID : { type: 'string' };
 }
 
-export const get = routesOf('GET');
-export const post = routesOf('POST');
-export const put = routesOf('PUT');
-export const remove = routesOf('DELETE');
+export const get = routeBuilder('GET');
+export const post = routeBuilder('POST');
+export const put = routeBuilder('PUT');
+export const remove = routeBuilder('DELETE');
 
 /** The permission to read the cluster's state. */
 export const AUDIT = { path: '/', anyOf: ['Sys.Audit'] };
@@ -83,7 +83,7 @@ export interface Call {
   readonly certificates: CertificateInformation;
   /** Puts a list into random order, because PVE's lists have no order either. */
   shuffle<T>(list: readonly T[]): T[];
-  may(path: string, ...anyOf: readonly string[]): boolean;
+  hasPrivilege(path: string, ...anyOf: readonly string[]): boolean;
 }
 
 /** One page of a longer list. `total` is the length of the whole list. */

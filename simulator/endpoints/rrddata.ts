@@ -42,7 +42,7 @@ function times(call: Call): number[] {
  * Returns a node's RRD rows. Each uses the previous minute's sample, or has only a time if there is none.
  * Rows between the node's boot and the start of the simulation repeat the first sample.
  */
-function ofNode(call: Call) {
+function nodeRows(call: Call) {
   const node = call.cluster.nodes.get(call.parameters.text('node') ?? '');
   const first = node?.history[0];
   const samples = new Map(node?.history.map((sample) => [Math.floor(sample.time / 60_000), sample]));
@@ -78,7 +78,7 @@ function ofNode(call: Call) {
 }
 
 /** The guest's demand since it first started. Rows from before that have only their time. */
-function ofGuest(call: Call, type: GuestType) {
+function guestRows(call: Call, type: GuestType) {
   const { cluster } = call;
   const guest = cluster.guests.get(call.parameters.number('vmid') ?? 0);
   const known = guest?.type === type && hasStatistics(cluster, cluster.node(guest.node));
@@ -115,13 +115,13 @@ const CF = { type: 'string', values: ['AVERAGE', 'MAX'], optional: true } as con
 const FRAMES = ['hour', 'day', 'week', 'month', 'year'];
 
 export const rrdRoutes: readonly Route[] = [
-  get('/nodes/{node}/rrddata', ofNode, {
+  get('/nodes/{node}/rrddata', nodeRows, {
     parameters: { timeframe: { type: 'string', values: [...FRAMES, 'decade'] }, cf: CF },
     permission: AUDIT_NODE,
     forwarded: false,
   }),
   ...GUEST_TYPES.map((type) =>
-    get(`/nodes/{node}/${type}/{vmid}/rrddata`, (call) => ofGuest(call, type), {
+    get(`/nodes/{node}/${type}/{vmid}/rrddata`, (call) => guestRows(call, type), {
       parameters: { timeframe: { type: 'string', values: FRAMES }, cf: CF },
       permission: AUDIT_GUEST,
       forwarded: false,

@@ -6,7 +6,7 @@ import { FLAG, NODE, TEXT } from './parameters.ts';
 import { type Call, get, type Route } from './route.ts';
 
 function isVisible(call: Call, storage: StorageSpecification): boolean {
-  return call.may(`/storage/${storage.name}`, 'Datastore.Audit', 'Datastore.AllocateSpace');
+  return call.hasPrivilege(`/storage/${storage.name}`, 'Datastore.Audit', 'Datastore.AllocateSpace');
 }
 
 /** GET /storage: the cluster's storage configuration (docs/development/proxmox-api.md §4.13). */
@@ -29,7 +29,7 @@ function configuration(call: Call) {
 }
 
 /** GET /nodes/{node}/storage: the storages of a node, and how full they are. */
-function ofNode(call: Call) {
+function nodeStorages(call: Call) {
   const { parameters } = call;
   const content = parameters.text('content')?.split(',');
   const target = parameters.text('target');
@@ -70,7 +70,7 @@ function snippets(call: Call) {
   const name = call.parameters.text('storage');
   const storage = call.cluster.storagesOn(call.node.name).find((each) => each.name === name);
   if (!storage) throw serverError(`storage '${name}' is not available on node '${call.node.name}'`);
-  if (!call.may(`/storage/${name}`, 'Datastore.Allocate')) return [];
+  if (!call.hasPrivilege(`/storage/${name}`, 'Datastore.Allocate')) return [];
   return (storage.snippets ?? [])
     .filter(({ nodes }) => nodes?.includes(call.node.name) ?? true)
     .map((file) => ({
@@ -92,7 +92,7 @@ export const storageRoutes: readonly Route[] = [
   get('/storage', configuration, {
     parameters: { type: { type: 'string', values: STORAGE_TYPES, optional: true } },
   }),
-  get('/nodes/{node}/storage', ofNode, {
+  get('/nodes/{node}/storage', nodeStorages, {
     parameters: {
       content: TEXT,
       enabled: FLAG,

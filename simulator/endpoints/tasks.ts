@@ -15,9 +15,9 @@ function clusterTasks(call: Call) {
   const entries = [...call.cluster.nodes.keys()].flatMap((node) => {
     const tasks = visible.filter((task) => task.node === node);
     const running = tasks.filter(isRunning);
-    const room = Math.max(0, CLUSTER_TASKS_PER_NODE - running.length);
+    const freeSlots = Math.max(0, CLUSTER_TASKS_PER_NODE - running.length);
     const finished = tasks.filter((task) => !isRunning(task));
-    return [...running, ...finished.slice(Math.max(0, finished.length - room))];
+    return [...running, ...finished.slice(Math.max(0, finished.length - freeSlots))];
   });
   return call.shuffle(
     entries.map((task) => ({
@@ -37,7 +37,8 @@ function clusterTasks(call: Call) {
 // PVE compares the bare user with the token's id here, so without Sys.Audit a token sees nothing.
 function seesInCluster(call: Call, task: Task): boolean {
   return (
-    call.may('/', 'Sys.Audit') || (call.caller.token === undefined && userOf(task.user) === call.caller.user)
+    call.hasPrivilege('/', 'Sys.Audit') ||
+    (call.caller.token === undefined && userOf(task.user) === call.caller.user)
   );
 }
 
@@ -53,7 +54,7 @@ function owns(call: Call, task: Task): boolean {
 function nodeTasks(call: Call): Paged {
   const { parameters, cluster, node } = call;
   const source = parameters.text('source') ?? 'archive';
-  const audits = call.may(`/nodes/${node.name}`, 'Sys.Audit');
+  const audits = call.hasPrivilege(`/nodes/${node.name}`, 'Sys.Audit');
   const tasks = cluster.tasks
     .all()
     .filter((task) => task.node === node.name && (audits || owns(call, task)) && passesFilters(call, task))
@@ -100,7 +101,7 @@ function taskOf(call: Call, privilege: string): Task {
   const task = parsed.node === call.node.name ? call.cluster.tasks.find(text) : undefined;
   if (!task) throw parameterError({ upid: 'no such task' });
   const path = `/nodes/${call.node.name}`;
-  if (!owns(call, task) && !call.may(path, privilege)) throw permissionError(path, [privilege]);
+  if (!owns(call, task) && !call.hasPrivilege(path, privilege)) throw permissionError(path, [privilege]);
   return task;
 }
 

@@ -30,8 +30,8 @@ function createRole(call: Call) {
 }
 
 /** GET /access/users. With `full`, a user without tokens has `tokens: null`. */
-function listUsers({ userConfig, caller, parameters, may }: Call) {
-  const seesAll = may('/access/groups', 'User.Modify', 'Sys.Audit');
+function listUsers({ userConfig, caller, parameters, hasPrivilege }: Call) {
+  const seesAll = hasPrivilege('/access/groups', 'User.Modify', 'Sys.Audit');
   return userConfig
     .users()
     .filter(({ name }) => seesAll || name === caller.id)
@@ -95,19 +95,22 @@ function removeToken(call: Call) {
 }
 
 /** Returns the user in the path. A missing user fails the permission check, which only root@pam skips. */
-function tokenOwner({ userConfig, parameters, caller, may }: Call): User {
+function tokenOwner({ userConfig, parameters, caller, hasPrivilege }: Call): User {
   const name = parameters.text('userid') ?? '';
   const user = userConfig.user(name);
-  if (user && (name === caller.id || may('/access/groups', 'User.Modify'))) return user;
+  if (user && (name === caller.id || hasPrivilege('/access/groups', 'User.Modify'))) return user;
   if (caller.id === 'root@pam') throw serverError(`no such user ('${name}')`);
   throw new ApiError(403, 'Permission check failed\n');
 }
 
 function listAcl(call: Call) {
-  const isAuditor = call.may('/access', 'Sys.Audit');
+  const isAuditor = call.hasPrivilege('/access', 'Sys.Audit');
   const entriesOf = (type: string, ugid: string, acl: readonly AclEntry[]) =>
     acl
-      .filter(({ path, role }) => role !== undefined && (isAuditor || call.may(path, 'Permissions.Modify')))
+      .filter(
+        ({ path, role }) =>
+          role !== undefined && (isAuditor || call.hasPrivilege(path, 'Permissions.Modify')),
+      )
       .map(({ path, role, propagate }) => ({ path, type, ugid, roleid: role, propagate: Number(propagate) }));
   return call.shuffle(
     call.userConfig
@@ -152,7 +155,7 @@ function lockUserConfig({ cluster }: Call, prefix: string): (reason: string) => 
 }
 
 function requirePrivilege(call: Call, path: string, privilege: string): void {
-  if (!call.may(path, privilege)) throw permissionError(path, [privilege]);
+  if (!call.hasPrivilege(path, privilege)) throw permissionError(path, [privilege]);
 }
 
 function listParameter({ parameters }: Call, name: string): readonly string[] {

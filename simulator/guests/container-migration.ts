@@ -3,11 +3,11 @@ import { delay, type Process } from '../world/process.ts';
 import { isRunning } from '../world/task.ts';
 import {
   connect,
-  failAsPlanned,
   failWhenFull,
   type MigrationWork,
   removesLock,
   takeMigrationLock,
+  throwInjectedFailure,
   transferBytes,
 } from './migration.ts';
 import { runStartTask, startGuest } from './start.ts';
@@ -18,7 +18,7 @@ import {
   localDisks,
   missingVolume,
   unavailableStorages,
-  volumeFault,
+  volumeError,
 } from './volumes.ts';
 
 const MOVE_MS = 1_000;
@@ -33,7 +33,7 @@ export function* migrateContainer(work: MigrationWork): Process {
   yield* takeMigrationLock(work);
   if (guest.lock !== undefined) throw log.aborted(`CT is locked (${guest.lock})`);
   yield* connect(work);
-  failAsPlanned(work, 'preparation');
+  throwInjectedFailure(work, 'preparation');
   const source = cluster.node(guest.node);
   const running = guest.status !== 'stopped';
   const lost = missingVolume(cluster, guest);
@@ -52,8 +52,8 @@ export function* migrateContainer(work: MigrationWork): Process {
     checkVolumes(work, cleanup);
     yield* transferBytes(work, bytesToCopy(cluster, guest, target.name));
     yield delay(cluster.timeline, MOVE_MS);
-    failAsPlanned(work, 'transfer');
-    if (!target.online) throw log.brokenOff('lost connection to target', cleanup);
+    throwInjectedFailure(work, 'transfer');
+    if (!target.online) throw log.phaseOneFailure('lost connection to target', cleanup);
     moveGuest(cluster, guest, target.name);
     keepLock = false;
   } catch (error) {
@@ -62,11 +62,11 @@ export function* migrateContainer(work: MigrationWork): Process {
     if (!keepLock && running && source.online) startGuest(cluster, guest);
     throw error;
   } finally {
-    if (!keepLock || task.endsInOrder) guest.lock = undefined;
+    if (!keepLock || task.stopsGracefully) guest.lock = undefined;
   }
   log.line('start final cleanup');
   if (running) yield* startOnTarget(work);
-  failAsPlanned(work, 'end');
+  throwInjectedFailure(work, 'end');
   log.finished();
 }
 
@@ -95,11 +95,11 @@ function checkVolumes(work: MigrationWork, cleanup: readonly string[]): void {
     else log.line(`found local volume '${volumeId}' (in current VM config)`);
   }
   const problems = localDisks(cluster, guest).flatMap((disk) => {
-    const fault = volumeFault(guest, disk);
+    const fault = volumeError(guest, disk);
     return fault === undefined ? [] : [`can't migrate local volume '${disk.volumeId}': ${fault}`];
   });
   for (const problem of problems) log.line(problem);
-  if (problems.length > 0) throw log.brokenOff("can't migrate CT - check log", cleanup);
+  if (problems.length > 0) throw log.phaseOneFailure("can't migrate CT - check log", cleanup);
   failWhenFull(work, cleanup);
 }
 

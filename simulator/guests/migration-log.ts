@@ -10,7 +10,7 @@ export interface MigrationLog {
   /** Logs that a check rejected the migration before it started. */
   aborted(reason: string): TaskFailure;
   /** Logs a failure before the guest has moved. `cleanup` lists the log lines of PVE's cleanup. */
-  brokenOff(reason: string, cleanup?: readonly string[]): TaskFailure;
+  phaseOneFailure(reason: string, cleanup?: readonly string[]): TaskFailure;
   /** Logs a failure in the live phase. The VM keeps running on the source. */
   liveFailure(reason: string): TaskFailure;
   /** Logs a failure after the guest has moved. */
@@ -28,7 +28,7 @@ export function createMigrationLog(cluster: Cluster, task: Task): MigrationLog {
       line(`ERROR: migration aborted (duration ${duration()}): ${reason}`);
       return new TaskFailure('migration aborted');
     },
-    brokenOff(reason, cleanup = []) {
+    phaseOneFailure(reason, cleanup = []) {
       line(`ERROR: ${reason}`);
       line('aborting phase 1 - cleanup resources');
       for (const step of cleanup) line(step);

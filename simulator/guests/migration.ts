@@ -1,4 +1,4 @@
-import type { Cluster, PlannedFailure } from '../world/cluster.ts';
+import type { Cluster, InjectedFailure } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
 import { setStatus } from '../world/guest-changes.ts';
 import type { Node } from '../world/node.ts';
@@ -70,15 +70,15 @@ export function* connect({ cluster, log, target }: MigrationWork): Process {
 }
 
 /** Throws the guest's injected failure if it belongs to this phase of the migration. */
-export function failAsPlanned(
+export function throwInjectedFailure(
   { cluster, log, guest }: MigrationWork,
-  part: 'preparation' | 'transfer' | 'end',
+  phase: 'preparation' | 'transfer' | 'end',
 ): void {
-  const planned = cluster.plannedFailures.get(guest.vmid);
-  if (!planned || partOf(guest, planned) !== part) return;
-  cluster.plannedFailures.delete(guest.vmid);
+  const planned = cluster.injectedFailures.get(guest.vmid);
+  if (!planned || phaseOf(guest, planned) !== phase) return;
+  cluster.injectedFailures.delete(guest.vmid);
   const { exitStatus, reason, leaves } = planned;
-  if (part === 'end') {
+  if (phase === 'end') {
     if (leaves === 'paused' || leaves === 'stopped') setStatus(cluster, guest, leaves);
     // PVE does not check whether the guest is still running.
     if (exitStatus === 'OK') return;
@@ -89,7 +89,7 @@ export function failAsPlanned(
   throw new TaskFailure(exitStatus, exitStatus === 'unexpected status');
 }
 
-function partOf(guest: Guest, { exitStatus, leaves }: PlannedFailure) {
+function phaseOf(guest: Guest, { exitStatus, leaves }: InjectedFailure) {
   if (leaves !== undefined || exitStatus.startsWith('WARNINGS:')) return 'end';
   // A container has no live phase, so problems occur after it has moved.
   if (exitStatus === 'migration problems' && guest.type === 'lxc') return 'end';
@@ -101,7 +101,7 @@ function partOf(guest: Guest, { exitStatus, leaves }: PlannedFailure) {
 function failureAtEnd(
   log: MigrationLog,
   guest: Guest,
-  { exitStatus, reason, leaves }: PlannedFailure,
+  { exitStatus, reason, leaves }: InjectedFailure,
 ): TaskFailure {
   if (exitStatus === 'migration problems' && leaves === 'paused') {
     return log.problems(`tunnel replied 'ERR: resume failed - ${reason}' to command 'resume ${guest.vmid}'`);
@@ -121,8 +121,11 @@ export function failWhenFull(
 ): void {
   const storage = overfullStorage(cluster, guest, target.name);
   if (storage === undefined) return;
-  cluster.violate(`guest ${guest.vmid} filled up storage ${storage} of ${target.name}`);
-  throw log.brokenOff(`storage migration to storage '${storage}' failed - No space left on device`, cleanup);
+  cluster.recordViolation(`guest ${guest.vmid} filled up storage ${storage} of ${target.name}`);
+  throw log.phaseOneFailure(
+    `storage migration to storage '${storage}' failed - No space left on device`,
+    cleanup,
+  );
 }
 
 /** Transfers bytes over the migration network, as fast as the links and the bandwidth limit allow. */

@@ -55,16 +55,16 @@ function networksOf({ config }: Guest): readonly string[] {
 }
 
 /** Returns the error of `pve-bridge` if the node lacks one of the guest's networks, or else undefined. */
-export function networkFault(cluster: Cluster, guest: Guest, node: string): string | undefined {
-  const there = cluster.networksOn(node);
-  const missing = networksOf(guest).find((name) => there.every((network) => network.name !== name));
+export function networkError(cluster: Cluster, guest: Guest, node: string): string | undefined {
+  const available = cluster.networksOn(node);
+  const missing = networksOf(guest).find((name) => available.every((network) => network.name !== name));
   if (missing === undefined) return undefined;
   const isVnet = cluster.scenario.networks.some(({ name, type }) => name === missing && type === 'vnet');
   return isVnet ? `vnet ${missing} is not allowed on this node` : `bridge '${missing}' does not exist`;
 }
 
 /** The error of a start on a node that lacks a file of the guest's `hookscript` or `cicustom`. */
-export function snippetFault(
+export function snippetError(
   cluster: Cluster,
   guest: Guest,
   node: string,

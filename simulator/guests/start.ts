@@ -6,7 +6,7 @@ import { type Node, nextPid } from '../world/node.ts';
 import { delay, type Process } from '../world/process.ts';
 import { type Task, TaskFailure } from '../world/task.ts';
 import { localDevices, missingDevices } from './devices.ts';
-import { missingHardware, networkFault, snippetFault } from './missing-on-node.ts';
+import { missingHardware, networkError, snippetError } from './missing-on-node.ts';
 import { missingVolume } from './volumes.ts';
 
 /** The lines that a failed start prints. The last one is the error of its task. */
@@ -47,10 +47,10 @@ export function startGuest(cluster: Cluster, guest: Guest): StartFailure | undef
     missingVolume(cluster, guest) ??
     missingDevice(cluster, guest) ??
     // A live migration keeps the cloud-init image, so only a real start needs its sources.
-    snippetFault(cluster, guest, node.name, 'cicustom');
+    snippetError(cluster, guest, node.name, 'cicustom');
   const failure = missing === undefined ? startFailure(cluster, guest, node) : [missing];
   if (failure) return failure;
-  guest.takenFrom = undefined;
+  guest.recoveredFrom = undefined;
   setStatus(cluster, guest, 'running');
   guest.pid = nextPid(node);
   return undefined;
@@ -58,7 +58,7 @@ export function startGuest(cluster: Cluster, guest: Guest): StartFailure | undef
 
 /** Moves only the configuration of a dead node's guest, as HA or an admin does. */
 export function takeOver(cluster: Cluster, guest: Guest, node: string): void {
-  guest.takenFrom ??= { node: guest.node, replicas: cluster.replication.targetsOf(guest.vmid) };
+  guest.recoveredFrom ??= { node: guest.node, replicas: cluster.replication.targetsOf(guest.vmid) };
   guest.lock = undefined;
   moveGuest(cluster, guest, node);
 }
@@ -68,7 +68,7 @@ export function takeOver(cluster: Cluster, guest: Guest, node: string): void {
  * has one device per node.
  */
 function missingDevice(cluster: Cluster, guest: Guest): string | undefined {
-  if (guest.takenFrom === undefined || guest.takenFrom.node === guest.node) return undefined;
+  if (guest.recoveredFrom === undefined || guest.recoveredFrom.node === guest.node) return undefined;
   const devices = localDevices(cluster, guest, false);
   const [key] = [
     ...missingDevices(devices, guest.node),
@@ -88,9 +88,9 @@ function missingDevice(cluster: Cluster, guest: Guest): string | undefined {
 export function startFailure(cluster: Cluster, guest: Guest, node: Node): StartFailure | undefined {
   const fault = node.startFaults.find(({ vmid }) => vmid === undefined || vmid === guest.vmid);
   if (fault?.reason !== undefined) return [fault.reason];
-  const hookscript = snippetFault(cluster, guest, node.name, 'hookscript');
+  const hookscript = snippetError(cluster, guest, node.name, 'hookscript');
   if (hookscript !== undefined) return [hookscript];
-  const network = fault ? "bridge 'vmbr9' does not exist" : networkFault(cluster, guest, node.name);
+  const network = fault ? "bridge 'vmbr9' does not exist" : networkError(cluster, guest, node.name);
   if (network !== undefined) {
     return guest.type === 'qemu' ? vmWithoutNetwork(guest, network) : containerWithoutNetwork(guest);
   }

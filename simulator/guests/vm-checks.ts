@@ -1,6 +1,6 @@
 import { localDevices, missingDevices } from './devices.ts';
 import type { MigrationWork } from './migration.ts';
-import { localDisks, missingVolume, unavailableStorages, volumeFault } from './volumes.ts';
+import { localDisks, missingVolume, unavailableStorages, volumeError } from './volumes.ts';
 
 // Storages that can send a volume together with its snapshots.
 const SENDS_SNAPSHOTS = ['zfspool', 'dir', 'nfs', 'btrfs'];
@@ -48,7 +48,7 @@ function checkDisks({ cluster, guest, target, options, log }: MigrationWork): vo
       return [[disk.volumeId, "can't live migrate attached local disks without with-local-disks option"]];
     }
     if (disk.kind === 'cdrom') return [[disk.volumeId, 'local cdrom image']];
-    const fault = volumeFault(guest, disk);
+    const fault = volumeError(guest, disk);
     if (fault !== undefined) return [[disk.volumeId, fault]];
     if (disk.snapshots.length === 0 || (replicated && disk.replicate)) return [];
     if (running) {
@@ -59,5 +59,5 @@ function checkDisks({ cluster, guest, target, options, log }: MigrationWork): vo
   });
   if (problems.length === 0) return;
   for (const [volume, problem] of problems) log.line(`can't migrate local disk '${volume}': ${problem}`);
-  throw log.brokenOff("Problem found while scanning volumes - can't migrate VM - check log");
+  throw log.phaseOneFailure("Problem found while scanning volumes - can't migrate VM - check log");
 }

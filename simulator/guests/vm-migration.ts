@@ -6,11 +6,11 @@ import { type Node, nextPid } from '../world/node.ts';
 import { delay, firstOf, type Process } from '../world/process.ts';
 import {
   connect,
-  failAsPlanned,
   failWhenFull,
   type MigrationWork,
   removesLock,
   takeMigrationLock,
+  throwInjectedFailure,
   transferBytes,
 } from './migration.ts';
 import { formatSize } from './migration-log.ts';
@@ -40,7 +40,7 @@ export function* migrateVm(work: MigrationWork): Process {
   yield* takeMigrationLock(work);
   yield* connect(work);
   checkVm(work);
-  failAsPlanned(work, 'preparation');
+  throwInjectedFailure(work, 'preparation');
   guest.lock = 'migrate';
   let keepLock = true;
   const diskBytes = bytesToCopy(cluster, guest, target.name);
@@ -49,17 +49,17 @@ export function* migrateVm(work: MigrationWork): Process {
     failWhenFull(work);
     if (guest.status === 'stopped') {
       yield* transferBytes(work, diskBytes);
-      failAsPlanned(work, 'transfer');
+      throwInjectedFailure(work, 'transfer');
       moveGuest(cluster, guest, target.name);
     } else yield* moveLive(work, diskBytes);
     yield delay(cluster.timeline, CLEANUP_MS);
-    failAsPlanned(work, 'end');
+    throwInjectedFailure(work, 'end');
     keepLock = false;
   } catch (error) {
     keepLock = !removesLock(error);
     throw error;
   } finally {
-    if (!keepLock || task.endsInOrder) guest.lock = undefined;
+    if (!keepLock || task.stopsGracefully) guest.lock = undefined;
   }
   log.finished();
 }
@@ -90,18 +90,18 @@ function* moveLive(work: MigrationWork, diskBytes: number): Process {
     log.line(`migration downtime limit: ${initialLimitMs(guest)} ms`);
     log.line(`starting online/live migration on unix:/run/qemu-server/${guest.vmid}.migrate`);
     // From here on, an interrupted task is killed before it can clean up.
-    task.slowToEnd = true;
-    if (transfer.completed) failAsPlanned(work, 'transfer');
+    task.slowToStop = true;
+    if (transfer.completed) throwInjectedFailure(work, 'transfer');
     while (!transfer.completed) {
       yield firstOf(transfer.completion, delay(cluster.timeline, PROGRESS_MS));
-      failAsPlanned(work, 'transfer');
+      throwInjectedFailure(work, 'transfer');
       failWithoutTarget(work);
       log.line(progressLine(transfer.doneBytes(), memoryBytes + diskBytes, transfer.rate));
     }
     yield* converge(work, memoryBytes + diskBytes, transfer.rate);
     log.line('migration status: completed');
     if (options.withConntrackState) log.line('migrated 12 conntrack state entries');
-    task.slowToEnd = false;
+    task.slowToStop = false;
     moveGuest(cluster, guest, target.name);
     // The VM now runs in the process that was started on the target.
     guest.startTime = cluster.now();

@@ -18,7 +18,7 @@ function ownerOf({ volumeId }: DiskSpecification): number {
 }
 
 /** Returns why PVE cannot copy this disk even for a stopped guest, or undefined if it can. */
-export function volumeFault(guest: Guest, disk: DiskSpecification): string | undefined {
+export function volumeError(guest: Guest, disk: DiskSpecification): string | undefined {
   if (disk.kind === 'cdrom' || disk.kind === 'cloudinit') return undefined;
   const owner = ownerOf(disk);
   if (owner !== guest.vmid) {
@@ -43,14 +43,14 @@ export function bytesToCopy(cluster: Cluster, guest: Guest, target: string): num
  * node.
  */
 export function unavailableStorages(cluster: Cluster, guest: Guest, node: string): string[] {
-  const there = new Set(
+  const available = new Set(
     cluster
       .storagesOn(node)
       .filter((storage) => !storage.disabled)
       .map((storage) => storage.name),
   );
   const needed = guest.disks.filter((disk) => disk.kind !== 'unused').map((disk) => disk.storage);
-  return [...new Set(needed)].filter((storage) => !there.has(storage));
+  return [...new Set(needed)].filter((storage) => !available.has(storage));
 }
 
 /**
@@ -58,12 +58,12 @@ export function unavailableStorages(cluster: Cluster, guest: Guest, node: string
  * neither start nor migrate.
  */
 export function missingVolume(cluster: Cluster, guest: Guest): string | undefined {
-  const { takenFrom, node } = guest;
-  if (takenFrom === undefined || takenFrom.node === node) return undefined;
+  const { recoveredFrom, node } = guest;
+  if (recoveredFrom === undefined || recoveredFrom.node === node) return undefined;
   const [storage] = unavailableStorages(cluster, guest, node);
   if (storage !== undefined) return `storage '${storage}' is not available on node '${node}'`;
   const missing = localDisks(cluster, guest)
     .filter(({ kind }) => kind !== 'unused' && kind !== 'cloudinit')
-    .find(({ kind, replicate }) => kind === 'cdrom' || !replicate || !takenFrom.replicas.includes(node));
+    .find(({ kind, replicate }) => kind === 'cdrom' || !replicate || !recoveredFrom.replicas.includes(node));
   return missing && `volume '${missing.volumeId}' does not exist`;
 }

@@ -8,7 +8,7 @@ import type { Node } from '../world/node.ts';
 import type { Process } from '../world/process.ts';
 import type { Service } from '../world/service.ts';
 import { isRunning, type Task, TaskFailure } from '../world/task.ts';
-import { activeGuests, haGuests, hasGivenUp } from './service.ts';
+import { activeGuests, haGuests, hasExhaustedRestarts } from './service.ts';
 
 const MAX_WORKERS = 4;
 // The agent reads the manager's decision some seconds after it was written.
@@ -31,7 +31,7 @@ function act(cluster: Cluster, node: Node, guest: Guest, service: Service): void
     case 'started':
     case 'request_start':
       if (guest.status === 'stopped' && guest.lock === undefined && guest.node === node.name) {
-        if (!isBusy(service) && !hasGivenUp(service)) start(cluster, guest, service);
+        if (!isBusy(service) && !hasExhaustedRestarts(service)) start(cluster, guest, service);
       }
       return;
     case 'request_stop':

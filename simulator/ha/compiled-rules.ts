@@ -1,9 +1,9 @@
 import type { HaRule, NodeAffinity } from '../scenario/ha-document.ts';
 import type { CompiledRules } from '../world/ha.ts';
-import { findRuleErrors, keptTogether } from './rule-errors.ts';
+import { affinityGroups, findRuleErrors } from './rule-errors.ts';
 
 /** The priority of a node that a non-strict rule does not name. */
-const LEAST = -1;
+const FALLBACK_PRIORITY = -1;
 
 /**
  * Drops invalid rules and derives the implied ones (docs/development/proxmox-api.md §10.2). Guests with a
@@ -11,10 +11,10 @@ const LEAST = -1;
  */
 export function compileRules(rules: readonly HaRule[], nodes: readonly string[]): CompiledRules {
   const errors = findRuleErrors(rules, nodes.length);
-  const inForce = rules.filter(({ name, disabled }) => !disabled && !errors.has(name));
-  const ofResources = inForce.filter((rule) => rule.type === 'resource-affinity');
-  const groups = keptTogether(ofResources).map(({ resources }) => resources);
-  const negative = ofResources.filter(({ affinity }) => affinity === 'negative');
+  const active = rules.filter(({ name, disabled }) => !disabled && !errors.has(name));
+  const resourceRules = active.filter((rule) => rule.type === 'resource-affinity');
+  const groups = affinityGroups(resourceRules).map(({ resources }) => resources);
+  const negative = resourceRules.filter(({ affinity }) => affinity === 'negative');
   const priorities = new Map<string, ReadonlyMap<string, number>>();
   const together = new Map<string, Set<string>>();
   const apart = new Map<string, Set<string>>();
@@ -29,7 +29,7 @@ export function compileRules(rules: readonly HaRule[], nodes: readonly string[])
       relate(apart, others, group);
     }
   }
-  for (const rule of inForce) {
+  for (const rule of active) {
     if (rule.type !== 'node-affinity') continue;
     const effective = prioritiesOf(rule, nodes);
     const sharing = groups.filter((group) => rule.resources.some((sid) => group.has(sid)));
@@ -54,5 +54,8 @@ function prioritiesOf(rule: NodeAffinity, nodes: readonly string[]): ReadonlyMap
     rule.affinity === 'positive'
       ? [rule.nodes, unlisted]
       : [new Map(unlisted.map((node) => [node, 0])), [...rule.nodes.keys()]];
-  return new Map([...wanted, ...(rule.strict ? [] : others.map((node) => [node, LEAST] as const))]);
+  return new Map([
+    ...wanted,
+    ...(rule.strict ? [] : others.map((node) => [node, FALLBACK_PRIORITY] as const)),
+  ]);
 }

@@ -15,16 +15,16 @@ const AGENT_ROUND_MS = 5_000;
 export function createHa(scenario: Scenario): Ha {
   const nodes = scenario.nodes.map(({ name }) => name);
   const groupsMigrated = scenario.nodes.every((node) => node.profile.features.has('haRules'));
-  const ofGroups = groupsMigrated
+  const groupRules = groupsMigrated
     ? []
     : scenario.ha.groups.map((group) => ruleOfGroup(group, membersOf(group, scenario)));
-  const rules = [...scenario.ha.rules, ...ofGroups];
+  const rules = [...scenario.ha.rules, ...groupRules];
   return {
     groupsMigrated,
     groups: scenario.ha.groups,
     rules,
     ruleErrors: findRuleErrors(rules, nodes.length),
-    compiled: { all: compileRules(rules, nodes), groups: compileRules(ofGroups, nodes) },
+    compiled: { all: compileRules(rules, nodes), groups: compileRules(groupRules, nodes) },
     master: scenario.nodes[0]?.name,
     requests: [],
     disarmed: undefined,

@@ -2,7 +2,7 @@ import { requestStop } from '../guests/stop.ts';
 import type { Cluster } from '../world/cluster.ts';
 import type { Node } from '../world/node.ts';
 import { delay, type Process } from '../world/process.ts';
-import { ended } from '../world/tasks.ts';
+import { waitForTasks } from '../world/tasks.ts';
 import { FIRST_LINE } from './agent.ts';
 import { activeGuests } from './service.ts';
 
@@ -15,9 +15,9 @@ const IDLE = ['stopped', 'freeze', 'error', 'request_start'];
  * `shutdown_policy` decides what happens to its guests. With `migrate`, the shutdown waits until all of them
  * have left.
  */
-export function* leaveHa(cluster: Cluster, node: Node, command: 'reboot' | 'shutdown'): Process {
+export function* stopHaAgent(cluster: Cluster, node: Node, command: 'reboot' | 'shutdown'): Process {
   if (!node.maintenanceMode) node.agentMode = agentMode(cluster, command);
-  if (!isLeaving(node)) {
+  if (!isEvacuating(node)) {
     const guests = activeGuests(cluster).filter(
       (guest) => guest.service.node === node.name && guest.node === node.name,
     );
@@ -26,7 +26,7 @@ export function* leaveHa(cluster: Cluster, node: Node, command: 'reboot' | 'shut
       .map((guest) =>
         requestStop(cluster, guest, { timeoutMs: TIMEOUT_MS, force: true }, 'root@pam', FIRST_LINE),
       );
-    yield* ended(cluster.timeline, tasks);
+    yield* waitForTasks(cluster.timeline, tasks);
     // The manager recovers the guests on other nodes once this node is offline.
     if (node.agentMode === 'shutdown') return;
   }
@@ -47,7 +47,7 @@ function agentMode(cluster: Cluster, command: 'reboot' | 'shutdown'): Node['agen
 }
 
 /** Whether the node's agent wants its guests to go to other nodes: for maintenance, or because the node shuts down. */
-export function isLeaving({ maintenanceMode, agentMode }: Node): boolean {
+export function isEvacuating({ maintenanceMode, agentMode }: Node): boolean {
   return maintenanceMode || agentMode === 'maintenance';
 }
 

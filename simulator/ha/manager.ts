@@ -3,12 +3,12 @@ import type { Cluster } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
 import type { Service } from '../world/service.ts';
-import { isLeaving } from './leave.ts';
+import { isEvacuating } from './leave.ts';
 import { updateNodeStates } from './node-states.ts';
 import { availableNodes, selectNode } from './placement.ts';
 import { rebalance } from './rebalance.ts';
 import { commandFor, queueMove } from './requests.ts';
-import { enter, haGuests, hasGivenUp, serviceOf } from './service.ts';
+import { enterState, haGuests, hasExhaustedRestarts, serviceOf } from './service.ts';
 
 /** PVE's default for `max_relocate`. */
 const MAX_RELOCATE = 1;
@@ -42,31 +42,32 @@ function hasChanged(cluster: Cluster, guest: Guest): boolean {
 }
 
 function needsAttention(node: Node): boolean {
-  return !node.online || isLeaving(node);
+  return !node.online || isEvacuating(node);
 }
 
 function decide(cluster: Cluster, guest: Guest, service: Service): void {
   if (cluster.ha.disarmed === 'freeze') {
-    if (service.state === 'started' || service.state === 'stopped') enter(cluster, service, 'freeze');
+    if (service.state === 'started' || service.state === 'stopped') enterState(cluster, service, 'freeze');
     return;
   }
   const { agentMode } = cluster.node(service.node);
   if (agentMode === 'restart' && ['started', 'stopped', 'request_stop'].includes(service.state)) {
-    enter(cluster, service, 'freeze');
+    enterState(cluster, service, 'freeze');
     return;
   }
   switch (service.state) {
     case 'freeze':
-      if (agentMode === 'active') enter(cluster, service, wantsToRun(service) ? 'started' : 'request_stop');
+      if (agentMode === 'active')
+        enterState(cluster, service, wantsToRun(service) ? 'started' : 'request_stop');
       break;
     case 'request_start':
-      if (guest.status !== 'stopped') enter(cluster, service, 'started');
+      if (guest.status !== 'stopped') enterState(cluster, service, 'started');
       break;
     case 'request_stop':
-      if (guest.status === 'stopped') enter(cluster, service, 'stopped');
+      if (guest.status === 'stopped') enterState(cluster, service, 'stopped');
       break;
     case 'stopped':
-      if (!beginMove(cluster, service) && wantsToRun(service)) enter(cluster, service, 'request_start');
+      if (!startMove(cluster, service) && wantsToRun(service)) enterState(cluster, service, 'request_start');
       break;
     case 'started':
       decideStarted(cluster, guest, service);
@@ -90,20 +91,20 @@ function decideStarted(cluster: Cluster, guest: Guest, service: Service): void {
   // The guest may have been moved without HA.
   if (guest.node !== service.node) service.node = guest.node;
   if (!wantsToRun(service)) {
-    enter(cluster, service, 'request_stop');
+    enterState(cluster, service, 'request_stop');
     return;
   }
   if (!cluster.node(service.node).online) return;
   if (service.request) {
-    beginMove(cluster, service);
+    startMove(cluster, service);
     return;
   }
-  const isGivenUp = hasGivenUp(service);
+  const isGivenUp = hasExhaustedRestarts(service);
   if (isGivenUp) {
     service.failedStarts = 0;
     service.failedNodes = [...service.failedNodes, service.node];
     if (service.failedNodes.length > (service.resource.maxRelocate ?? MAX_RELOCATE)) {
-      enter(cluster, service, 'error');
+      enterState(cluster, service, 'error');
       return;
     }
   }
@@ -111,18 +112,18 @@ function decideStarted(cluster: Cluster, guest: Guest, service: Service): void {
   if (node === service.maintenanceNode) service.maintenanceNode = undefined;
   if (node === undefined || node === service.node) return;
   if (cluster.node(service.node).haState === 'maintenance') service.maintenanceNode = service.node;
-  enter(cluster, service, commandFor(guest), { target: node });
+  enterState(cluster, service, commandFor(guest), { target: node });
 }
 
 /**
  * Starts a requested move, unless the target is unavailable or the guest is already there. Returns whether it
  * started.
  */
-function beginMove(cluster: Cluster, service: Service): boolean {
+function startMove(cluster: Cluster, service: Service): boolean {
   const { request, node } = service;
   service.request = undefined;
   if (!request || request.target === node || !availableNodes(cluster).includes(request.target)) return false;
-  enter(cluster, service, request.command, { target: request.target });
+  enterState(cluster, service, request.command, { target: request.target });
   return true;
 }
 
@@ -131,12 +132,12 @@ function settleMove(cluster: Cluster, guest: Guest, service: Service): void {
   const next = wantsToRun(service) ? 'started' : 'request_stop';
   if (!worker) {
     // The agent has not started the move yet. Cancel it if the target has gone offline.
-    if (target !== undefined && !cluster.node(target).online) enter(cluster, service, next);
+    if (target !== undefined && !cluster.node(target).online) enterState(cluster, service, next);
     return;
   }
   if (worker.exitStatus === undefined) return;
   const expected = guest.node === node || guest.node === target;
-  enter(cluster, service, expected ? next : 'error', { node: guest.node });
+  enterState(cluster, service, expected ? next : 'error', { node: guest.node });
 }
 
 /** Recovers a service from a fenced node by assigning it to another node. */
@@ -144,5 +145,5 @@ function recover(cluster: Cluster, guest: Guest, service: Service): void {
   const node = selectNode(cluster, guest);
   if (node === undefined) return;
   takeOver(cluster, guest, node);
-  enter(cluster, service, wantsToRun(service) ? 'started' : 'request_stop', { node });
+  enterState(cluster, service, wantsToRun(service) ? 'started' : 'request_stop', { node });
 }

@@ -1,9 +1,9 @@
 import type { Cluster } from '../world/cluster.ts';
 import type { Node } from '../world/node.ts';
-import { isLeaving } from './leave.ts';
-import { activeGuests, enter } from './service.ts';
+import { isEvacuating } from './leave.ts';
+import { activeGuests, enterState } from './service.ts';
 
-const UNTIL_FENCED_MS = 60_000;
+const FENCE_DELAY_MS = 60_000;
 const FENCING_MS = 60_000;
 
 /**
@@ -26,21 +26,21 @@ function nextState(cluster: Cluster, node: Node): Node['haState'] {
   // An agent that shut down cleanly has released its lock, so its services can be recovered immediately.
   const fencingMs = node.agentMode === 'shutdown' ? 0 : FENCING_MS;
   if (node.haState === 'fence') return elapsed >= fencingMs ? 'unknown' : 'fence';
-  if (node.online) return isLeaving(node) ? 'maintenance' : 'online';
-  if (node.haState === 'maintenance' && isLeaving(node) && servicesOn(cluster, node).length === 0) {
+  if (node.online) return isEvacuating(node) ? 'maintenance' : 'online';
+  if (node.haState === 'maintenance' && isEvacuating(node) && servicesOn(cluster, node).length === 0) {
     return 'maintenance';
   }
   if (node.haState !== 'unknown') return 'unknown';
-  return elapsed >= UNTIL_FENCED_MS && servicesOn(cluster, node).length > 0 ? 'fence' : 'unknown';
+  return elapsed >= FENCE_DELAY_MS && servicesOn(cluster, node).length > 0 ? 'fence' : 'unknown';
 }
 
 function fenceServices(cluster: Cluster, node: Node): void {
-  for (const service of servicesOn(cluster, node)) enter(cluster, service, 'fence');
+  for (const service of servicesOn(cluster, node)) enterState(cluster, service, 'fence');
 }
 
 function releaseServices(cluster: Cluster, node: Node): void {
   for (const service of servicesOn(cluster, node)) {
-    if (service.state === 'fence') enter(cluster, service, 'recovery');
+    if (service.state === 'fence') enterState(cluster, service, 'recovery');
   }
 }
 

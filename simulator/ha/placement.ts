@@ -31,14 +31,14 @@ export function checkMove(cluster: Cluster, guest: Guest, target: string): MoveC
     .filter(({ service }) => service?.node === target && (service.target ?? target) === target)
     .map((each): Blocking => ({ sid: serviceId(each), cause: 'resource-affinity' }));
   const misplaced = [guest, ...comigrated]
-    .filter((each) => refusesByNode(cluster, each, target))
+    .filter((each) => violatesNodeAffinity(cluster, each, target))
     .map((each): Blocking => ({ sid: serviceId(each), cause: 'node-affinity' }));
   return { comigrated, blocking: [...apart, ...misplaced] };
 }
 
 // Whether node affinity forbids the move. Older releases execute it and move the guest back in the next
 // round.
-function refusesByNode(cluster: Cluster, guest: Guest, target: string): boolean {
+function violatesNodeAffinity(cluster: Cluster, guest: Guest, target: string): boolean {
   if (!cluster.node(guest.node).profile.features.has('haAutoRebalance')) return false;
   const { allowed, best } = nodeChoice(cluster, guest, availableNodes(cluster));
   return !(hasFailback(cluster, guest) ? best : allowed).includes(target);
@@ -72,15 +72,15 @@ export function selectNode(
   const mayStay = allowed.includes(service.node) && (together.has(service.node) || !taken.has(service.node));
   if (mayStay && !hasFailback(cluster, guest) && failedNodes.length === 0) return service.node;
   const free = best.filter((node) => !taken.has(node) && !failedNodes.includes(node));
-  const gathering = fullest(together, free);
-  const candidates = gathering === undefined ? free : [gathering];
+  const partnerNode = nodeWithMostPartners(together, free);
+  const candidates = partnerNode === undefined ? free : [partnerNode];
   const { maintenanceNode } = service;
   if (maintenanceNode !== undefined && candidates.includes(maintenanceNode)) return maintenanceNode;
   if (candidates.includes(service.node)) return service.node;
   if (service.state !== 'recovery' && failedNodes.length === 0)
     return leastLoaded(cluster, candidates, available);
   const scores = recoveryScores(cluster, guest, available, (each) => usedNodes(each, available));
-  return leastOf(candidates, (node) => scores[available.indexOf(node)] ?? 0);
+  return lowestScoring(candidates, (node) => scores[available.indexOf(node)] ?? 0);
 }
 
 /**
@@ -103,8 +103,11 @@ function countByNode(nodes: readonly string[]): ReadonlyMap<string, number> {
 }
 
 /** Returns the node with the most affinity partners, or undefined if no node has any. */
-function fullest(counts: ReadonlyMap<string, number>, nodes: readonly string[]): string | undefined {
-  return leastOf(
+function nodeWithMostPartners(
+  counts: ReadonlyMap<string, number>,
+  nodes: readonly string[],
+): string | undefined {
+  return lowestScoring(
     nodes.filter((node) => counts.has(node)),
     (node) => -(counts.get(node) ?? 0),
   );
@@ -117,10 +120,10 @@ function leastLoaded(
   available: readonly string[],
 ): string | undefined {
   const counts = countByNode([...cluster.guests.values()].flatMap((guest) => usedNodes(guest, available)));
-  return leastOf(nodes, (node) => counts.get(node) ?? 0);
+  return lowestScoring(nodes, (node) => counts.get(node) ?? 0);
 }
 
 /** Returns the node with the lowest score. Ties are broken by name. */
-function leastOf(nodes: readonly string[], figure: (node: string) => number): string | undefined {
-  return [...nodes].sort((left, right) => figure(left) - figure(right) || (left < right ? -1 : 1))[0];
+function lowestScoring(nodes: readonly string[], score: (node: string) => number): string | undefined {
+  return [...nodes].sort((left, right) => score(left) - score(right) || (left < right ? -1 : 1))[0];
 }

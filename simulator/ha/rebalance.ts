@@ -17,7 +17,7 @@ const DEFAULT_HOLD_ROUNDS = 3;
  */
 export function rebalance(cluster: Cluster): void {
   const { ha } = cluster;
-  if (!isRebalancing(cluster) || somethingMoves(cluster)) {
+  if (!isRebalancing(cluster) || hasPendingMoves(cluster)) {
     ha.unbalancedRounds = 0;
     return;
   }
@@ -41,11 +41,11 @@ function isRebalancing(cluster: Cluster): boolean {
   return isOn && (mode === 'static' || mode === 'dynamic');
 }
 
-function option(cluster: Cluster, name: string, otherwise: number): number {
-  return Number(cluster.options.part('crs', `ha-auto-rebalance-${name}`) ?? otherwise);
+function option(cluster: Cluster, name: string, defaultValue: number): number {
+  return Number(cluster.options.part('crs', `ha-auto-rebalance-${name}`) ?? defaultValue);
 }
 
-function somethingMoves(cluster: Cluster): boolean {
+function hasPendingMoves(cluster: Cluster): boolean {
   return activeGuests(cluster).some(({ service }) => service.request ?? service.target);
 }
 
@@ -97,8 +97,9 @@ function afterMove(
   const elapsed = cluster.elapsedMs();
   for (const [node, sign] of [[guest.node, -1] as const, [target, 1] as const]) {
     const { cpus, memoryBytes } = cluster.node(node);
-    const share = (demandedCores(guest, elapsed) / cpus + guestMemoryBytes(guest, elapsed) / memoryBytes) / 2;
-    if (after.has(node)) after.set(node, (after.get(node) ?? 0) + sign * share);
+    const guestLoad =
+      (demandedCores(guest, elapsed) / cpus + guestMemoryBytes(guest, elapsed) / memoryBytes) / 2;
+    if (after.has(node)) after.set(node, (after.get(node) ?? 0) + sign * guestLoad);
   }
   return after;
 }

@@ -1,7 +1,7 @@
 import type { HaRule, NodeAffinity, ResourceAffinity } from '../scenario/ha-document.ts';
 
 /** A group of guests with a positive affinity, and the rules that form it. */
-export interface GuestsTogether {
+export interface AffinityGroup {
   readonly rules: readonly string[];
   readonly resources: ReadonlySet<string>;
 }
@@ -18,19 +18,19 @@ export function findRuleErrors(
   nodeCount: number,
 ): ReadonlyMap<string, readonly string[]> {
   const enabled = rules.filter(({ disabled }) => !disabled);
-  const ofNodes = enabled.filter((rule) => rule.type === 'node-affinity');
-  const ofResources = enabled.filter((rule) => rule.type === 'resource-affinity');
-  const negative = ofResources.filter(({ affinity }) => affinity === 'negative');
-  const together = keptTogether(ofResources);
+  const nodeAffinityRules = enabled.filter((rule) => rule.type === 'node-affinity');
+  const resourceRules = enabled.filter((rule) => rule.type === 'resource-affinity');
+  const negative = resourceRules.filter(({ affinity }) => affinity === 'negative');
+  const together = affinityGroups(resourceRules);
   const errors = new Map<string, string[]>();
   const report = (names: readonly string[], error: string) => {
     for (const name of names) errors.set(name, [...(errors.get(name) ?? []), error]);
   };
 
-  for (const [sid, names] of rulesByResource(ofNodes)) {
+  for (const [sid, names] of rulesByResource(nodeAffinityRules)) {
     if (names.length > 1) report(names, `resource '${sid}' is in several node affinity rules`);
   }
-  for (const { name, resources } of ofResources) {
+  for (const { name, resources } of resourceRules) {
     if (new Set(resources).size < 2) report([name], 'rule has less than two resources');
   }
   for (const { name, resources } of negative) {
@@ -41,17 +41,17 @@ export function findRuleErrors(
       if (common(resources, group.resources).length > 1)
         report([name, ...group.rules], 'resources are to be together and apart');
     }
-    const nodeRules = rulesWith(ofNodes, group.resources);
+    const nodeRules = rulesWith(nodeAffinityRules, group.resources);
     if (nodeRules.length > 1)
       report([...group.rules, ...namesOf(nodeRules)], 'resources are in several node affinity rules');
   }
-  for (const { name, resources } of ofResources) {
-    const nodeRules = rulesWith(ofNodes, new Set(resources));
+  for (const { name, resources } of resourceRules) {
+    const nodeRules = rulesWith(nodeAffinityRules, new Set(resources));
     if (nodeRules.some(hasPriorities))
       report([name, ...namesOf(nodeRules)], 'resources are in node affinity rules with multiple priorities');
   }
   for (const { name, resources } of negative) {
-    const nodeRules = rulesWith(ofNodes, new Set(resources));
+    const nodeRules = rulesWith(nodeAffinityRules, new Set(resources));
     const located = new Set(nodeRules.flatMap((rule) => common(resources, new Set(rule.resources))));
     const nodes = new Set(nodeRules.flatMap((rule) => [...rule.nodes.keys()]));
     if (nodes.size < located.size)
@@ -64,7 +64,7 @@ export function findRuleErrors(
  * Merges positive rules that share guests, as HA does. Rules are sorted by their lowest resource, and each
  * joins the first group that it overlaps. A rule that overlaps two groups does not merge them.
  */
-export function keptTogether(rules: readonly ResourceAffinity[]): readonly GuestsTogether[] {
+export function affinityGroups(rules: readonly ResourceAffinity[]): readonly AffinityGroup[] {
   const lowest = ({ resources }: ResourceAffinity) => [...resources].sort()[0] ?? '';
   const groups: { readonly rules: string[]; readonly resources: Set<string> }[] = [];
   const positive = rules

@@ -41,7 +41,7 @@ export function serviceOf(cluster: Cluster, guest: Guest): Service | undefined {
   return cluster.ha.disarmed === 'ignore' ? undefined : service;
 }
 
-export function enter(
+export function enterState(
   cluster: Cluster,
   service: Service,
   state: string,
@@ -57,6 +57,6 @@ export function enter(
 const MAX_RESTART = 1;
 
 /** Whether the service has used up its restarts on this node. The manager then decides what happens next. */
-export function hasGivenUp({ failedStarts, resource }: Service): boolean {
+export function hasExhaustedRestarts({ failedStarts, resource }: Service): boolean {
   return failedStarts > (resource.maxRestart ?? MAX_RESTART);
 }

@@ -15,7 +15,7 @@ const QUEUE_MS = 1_000;
 export function startMigration(migration: Migration, user: string): Task {
   const { cluster, guest, target } = migration;
   if (runningMigrations(cluster, guest.vmid).length > 0)
-    cluster.violate(`two migrations of ${guest.type}/${guest.vmid} overlap`);
+    cluster.recordViolation(`two migrations of ${guest.type}/${guest.vmid} overlap`);
   if (!isHaManaged(cluster, guest)) return startWorker(migration, user);
   return cluster.tasks.start(
     {
@@ -33,9 +33,9 @@ export function startMigration(migration: Migration, user: string): Task {
 function* requestFromHa(cluster: Cluster, task: Task, guest: Guest, target: Node): Process {
   task.log.push(`Requesting HA migration for ${kindOf(guest)} ${guest.vmid} to node ${target.name}`);
   yield delay(cluster.timeline, QUEUE_MS);
-  const refusal = refusalOf(cluster, guest, target);
-  if (refusal.length > 0) {
-    task.log.push(...refusal);
+  const rejection = rejectionOutput(cluster, guest, target);
+  if (rejection.length > 0) {
+    task.log.push(...rejection);
     const command = `ha-manager migrate ${serviceId(guest)} ${target.name}`;
     throw new TaskFailure(`command '${command}' failed: exit code 255`);
   }
@@ -46,7 +46,7 @@ function* requestFromHa(cluster: Cluster, task: Task, guest: Guest, target: Node
  * Returns the output of `ha-manager migrate` if it rejects the request. Before 9.0 it checks no rules. It
  * accepts a target that is offline or in maintenance: the manager drops that request later, and only logs it.
  */
-function refusalOf(cluster: Cluster, guest: Guest, target: Node): readonly string[] {
+function rejectionOutput(cluster: Cluster, guest: Guest, target: Node): readonly string[] {
   const sid = serviceId(guest);
   if (guest.service?.state === 'error') {
     return [`service '${sid}' in error state, must be disabled and fixed first`];

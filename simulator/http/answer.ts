@@ -4,7 +4,7 @@ import { deflateSync, gzipSync } from 'node:zlib';
 import type { ApiError } from '../endpoints/api-error.ts';
 import { isPaged } from '../endpoints/route.ts';
 
-export interface Answer {
+export interface ApiResponse {
   readonly status: number;
   readonly reason: string;
   readonly contentType: string | undefined;
@@ -17,7 +17,7 @@ const COMPRESSION_THRESHOLD_BYTES = 1024;
 /** The response envelope. `extjs` always uses status 200 and puts errors into the body. */
 export type Format = 'json' | 'extjs';
 
-export function success(result: unknown, format: Format): Answer {
+export function success(result: unknown, format: Format): ApiResponse {
   const envelope = {
     ...(isPaged(result)
       ? { data: result.page, ...(result.total > 0 ? { total: result.total } : {}) }
@@ -27,7 +27,7 @@ export function success(result: unknown, format: Format): Answer {
   return { status: 200, reason: 'OK', contentType: JSON_TYPE, body: JSON.stringify(envelope) };
 }
 
-export function failure(error: ApiError, format: Format): Answer {
+export function failure(error: ApiError, format: Format): ApiResponse {
   const reason = error.message.split('\n')[0] ?? '';
   const { status } = error;
   if (error.body === 'None') return { status, reason, contentType: undefined, body: undefined };
@@ -49,12 +49,12 @@ export function failure(error: ApiError, format: Format): Answer {
 export function send(
   request: IncomingMessage,
   response: ServerResponse,
-  answer: Answer,
+  apiResponse: ApiResponse,
   options: { readonly now: number; readonly close: boolean },
 ): void {
   const date = new Date(options.now).toUTCString();
-  const plain = answer.body === undefined ? undefined : Buffer.from(answer.body);
-  const encoding = plain && answer.status === 200 ? encodingOf(request, plain) : undefined;
+  const plain = apiResponse.body === undefined ? undefined : Buffer.from(apiResponse.body);
+  const encoding = plain && apiResponse.status === 200 ? encodingOf(request, plain) : undefined;
   const body = plain && encoding ? compress(encoding, plain) : plain;
   // Node.js would add the real Date, and a length even when there is no body.
   response.sendDate = false;
@@ -70,10 +70,10 @@ export function send(
     ['Server', 'pve-api-daemon/3.0'],
     ...(body ? [['Content-Length', String(body.length)]] : []),
     ...(encoding ? [['Content-Encoding', encoding]] : []),
-    ...(answer.contentType ? [['Content-Type', answer.contentType]] : []),
+    ...(apiResponse.contentType ? [['Content-Type', apiResponse.contentType]] : []),
     ['Expires', date],
   ];
-  response.writeHead(answer.status, answer.reason, headers.flat());
+  response.writeHead(apiResponse.status, apiResponse.reason, headers.flat());
   response.end(body);
 }
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Caller } from '../access/permissions.ts';
-import { isHalfTicket } from '../access/tickets.ts';
+import { isChallengeTicket } from '../access/tickets.ts';
 import { ApiError } from '../endpoints/api-error.ts';
 import type { Call } from '../endpoints/route.ts';
 import type { Profile } from '../scenario/profile.ts';
@@ -8,7 +8,7 @@ import type { Profile } from '../scenario/profile.ts';
 type Credentials = Pick<Call, 'accounts' | 'tickets'>;
 
 /** The caller of an endpoint that needs no login. */
-export const NOBODY: Caller = { user: '', token: undefined, id: '' };
+export const ANONYMOUS: Caller = { user: '', token: undefined, id: '' };
 
 const TOKEN = /^PVEAPIToken[= ]([^!\s]+@[^!@\s]+)!([^=\s]+)=(\S+)$/;
 
@@ -31,7 +31,7 @@ export function authenticate(credentials: Credentials, attempt: Attempt): Caller
   const isToken = request.headers.authorization?.startsWith('PVEAPIToken') ?? false;
   if (request.method === 'POST' && path === '/access/ticket') {
     if (isToken) throw tokenNotAllowed(path);
-    return NOBODY;
+    return ANONYMOUS;
   }
   const ticket = ticketOf(request.headers.cookie);
   if (ticket !== undefined && ticket !== '') return callerByTicket(credentials, ticket, attempt);
@@ -44,7 +44,7 @@ function callerByTicket(
   ticket: string,
   { request, profile, now }: Attempt,
 ): Caller {
-  if (isHalfTicket(ticket)) throw unauthorized('No ticket');
+  if (isChallengeTicket(ticket)) throw unauthorized('No ticket');
   const user = tickets.userOf(ticket, now);
   if (user === undefined) throw rejected(profile, 'permission denied - invalid PVE ticket');
   if (!accounts.isEnabled(user)) throw rejected(profile, `user '${user}' is disabled`);

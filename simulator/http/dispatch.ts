@@ -42,12 +42,13 @@ export function dispatch(context: DispatchContext, request: ApiRequest): Dispatc
   const match = findRoute(request, localNode);
   const { route } = match;
   const pathParameters = withLocalNode(match.pathParameters, localNode);
-  const may = (path: string, ...anyOf: readonly string[]) => permissions.has(request.caller, path, anyOf);
+  const hasPrivilege = (path: string, ...anyOf: readonly string[]) =>
+    permissions.has(request.caller, path, anyOf);
   if (route.permission) {
     const path = fillIn(route.permission.path, pathParameters);
-    if (!may(path, ...route.permission.anyOf)) throw permissionError(path, route.permission.anyOf);
+    if (!hasPrivilege(path, ...route.permission.anyOf)) throw permissionError(path, route.permission.anyOf);
   }
-  const node = answeringNode(context, route, pathParameters.node);
+  const node = handlingNode(context, route, pathParameters.node);
   // The handling node may run an older release that lacks the method.
   findRoute(request, node);
   const result = route.handle({
@@ -58,7 +59,7 @@ export function dispatch(context: DispatchContext, request: ApiRequest): Dispatc
     node,
     isLocalhost: match.pathParameters.node === 'localhost',
     shuffle: (list) => shuffled(list, context.random),
-    may,
+    hasPrivilege,
   });
   const workMs = isDelayed(result) ? result.delayMs : 0;
   const remoteMs = node === localNode ? 0 : node.slowMs;
@@ -89,7 +90,7 @@ function withLocalNode(
   return pathParameters.node === 'localhost' ? { ...pathParameters, node: localNode.name } : pathParameters;
 }
 
-function answeringNode(context: DispatchContext, route: Route, name: string | undefined): Node {
+function handlingNode(context: DispatchContext, route: Route, name: string | undefined): Node {
   if (!route.forwarded || name === undefined) return context.localNode;
   const node = context.cluster.nodes.get(name);
   if (!node) {

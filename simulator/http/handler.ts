@@ -5,8 +5,8 @@ import type { Clock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Logger } from '../../src/lib/logger.ts';
 import { ApiError } from '../endpoints/api-error.ts';
-import { type Answer, type Format, failure, send, success } from './answer.ts';
-import { authenticate, NOBODY } from './authentication.ts';
+import { type ApiResponse, type Format, failure, send, success } from './answer.ts';
+import { ANONYMOUS, authenticate } from './authentication.ts';
 import { type DispatchContext, dispatch } from './dispatch.ts';
 import type { FaultEffect, Faults } from './faults.ts';
 import { malform, sendEndless } from './malformed.ts';
@@ -31,7 +31,7 @@ interface Handler extends HandlerOptions {
 }
 
 /** What the client gets: a response, a dropped connection, no response, or a body that never ends. */
-type Reply = Answer | 'cut' | 'silence' | 'endless';
+type Reply = ApiResponse | 'cut' | 'silence' | 'endless';
 
 const REQUESTS_PER_CONNECTION = 100;
 
@@ -46,7 +46,7 @@ export function createHandler(options: HandlerOptions, stopped: AbortSignal) {
     const count = (served.get(socket) ?? 0) + 1;
     served.set(socket, count);
     settle();
-    const record = requests.begin(clock.now(), context.localNode.name, method, url);
+    const record = requests.add(clock.now(), context.localNode.name, method, url);
     try {
       const reply = await replyTo(handler, request, record);
       if (reply === 'cut') socket.destroy();
@@ -75,15 +75,18 @@ async function replyTo(handler: Handler, request: IncomingMessage, record: Reque
     return { status, reason, contentType, body };
   }
   if (effect?.kind === 'slow') await clock.sleep(effect.delayMs, stopped);
-  const answer = await answerTo(handler, request, record);
-  return effect ? spoiled(answer, effect) : answer;
+  const response = await executeRequest(handler, request, record);
+  return effect ? applyFault(response, effect) : response;
 }
 
 /** Applies a fault to the response of an executed request. */
-function spoiled(answer: Answer, effect: Exclude<FaultEffect, { kind: 'loseRequest' | 'answer' }>): Reply {
+function applyFault(
+  response: ApiResponse,
+  effect: Exclude<FaultEffect, { kind: 'loseRequest' | 'answer' }>,
+): Reply {
   switch (effect.kind) {
     case 'slow':
-      return answer;
+      return response;
     case 'loseAnswer':
       return 'cut';
     case 'hang':
@@ -91,11 +94,15 @@ function spoiled(answer: Answer, effect: Exclude<FaultEffect, { kind: 'loseReque
     case 'endless':
       return 'endless';
     default:
-      return answer.status === 200 ? malform(answer, effect.kind) : answer;
+      return response.status === 200 ? malform(response, effect.kind) : response;
   }
 }
 
-async function answerTo(handler: Handler, request: IncomingMessage, record: RequestRecord): Promise<Answer> {
+async function executeRequest(
+  handler: Handler,
+  request: IncomingMessage,
+  record: RequestRecord,
+): Promise<ApiResponse> {
   const { context, clock, settle, stopped, unauthorizedDelayMs } = handler;
   let format: Format = 'json';
   try {
@@ -105,7 +112,7 @@ async function answerTo(handler: Handler, request: IncomingMessage, record: Requ
     const { path, query } = target;
     const { profile } = context.localNode;
     const caller = authenticate(context, { request, path, profile, now: clock.now() });
-    if (caller !== NOBODY) record.user = caller.id;
+    if (caller !== ANONYMOUS) record.user = caller.id;
     const parameters = await readParameters(request, query);
     settle();
     const { result, delayMs } = dispatch(context, {

@@ -1,19 +1,19 @@
 import type { ServerResponse } from 'node:http';
 
-import type { Answer } from './answer.ts';
+import type { ApiResponse } from './answer.ts';
 import type { Malformation } from './faults.ts';
 
-export function malform(answer: Answer, malformation: Exclude<Malformation, 'endless'>): Answer {
-  const body = answer.body ?? '';
+export function malform(response: ApiResponse, malformation: Exclude<Malformation, 'endless'>): ApiResponse {
+  const body = response.body ?? '';
   switch (malformation) {
     case 'html':
-      return { ...answer, contentType: 'text/html', body: '<html><body>Please log in</body></html>' };
+      return { ...response, contentType: 'text/html', body: '<html><body>Please log in</body></html>' };
     case 'truncated':
-      return { ...answer, body: body.slice(0, Math.ceil(body.length / 2)) };
+      return { ...response, body: body.slice(0, Math.ceil(body.length / 2)) };
     case 'nullData':
-      return { ...answer, body: '{"data":null}' };
+      return { ...response, body: '{"data":null}' };
     case 'stringNumbers':
-      return { ...answer, body: JSON.stringify(JSON.parse(body), numberToString) };
+      return { ...response, body: JSON.stringify(JSON.parse(body), numberToString) };
   }
 }
 
@@ -21,16 +21,16 @@ function numberToString(_key: string, value: unknown): unknown {
   return typeof value === 'number' ? String(value) : value;
 }
 
-const PIECE = `${JSON.stringify({ id: 'qemu/100', type: 'qemu', filler: 'x'.repeat(16_000) })},`;
+const CHUNK = `${JSON.stringify({ id: 'qemu/100', type: 'qemu', filler: 'x'.repeat(16_000) })},`;
 
 /** Sends a body that only ends when the client or the server closes the connection. */
 export function sendEndless(response: ServerResponse, stopped: AbortSignal): void {
   response.writeHead(200, 'OK', { 'Content-Type': 'application/json;charset=UTF-8' });
   response.write('{"data":[');
-  const more = () => {
+  const writeChunks = () => {
     while (!response.destroyed && !stopped.aborted) {
-      if (!response.write(PIECE)) return void response.once('drain', more);
+      if (!response.write(CHUNK)) return void response.once('drain', writeChunks);
     }
   };
-  more();
+  writeChunks();
 }

@@ -14,21 +14,21 @@ export interface RequestRecord {
 }
 
 export interface RequestLog {
-  begin(time: number, node: string, method: string, target: string): RequestRecord;
+  add(time: number, node: string, method: string, target: string): RequestRecord;
   /** Returns the most recent requests, oldest first. */
   all(): readonly RequestRecord[];
 }
 
-const KEPT = 20_000;
+const MAX_RECORDS = 20_000;
 
 export function createRequestLog(): RequestLog {
   const records: RequestRecord[] = [];
   return {
-    begin(time, node, method, target) {
+    add(time, node, method, target) {
       const [path = '', query = ''] = target.replace(/^\/api2\/(json|extjs)/, '').split('?');
       const record: RequestRecord = { time, node, method, path, query, status: undefined, user: undefined };
       records.push(record);
-      if (records.length > KEPT) records.splice(0, KEPT / 2);
+      if (records.length > MAX_RECORDS) records.splice(0, MAX_RECORDS / 2);
       return record;
     },
     all: () => [...records],

@@ -3,7 +3,7 @@ import { ApiError } from '../endpoints/api-error.ts';
 import type { Format } from './answer.ts';
 
 const METHODS = ['GET', 'POST', 'PUT', 'DELETE'];
-const LONGEST_BODY_BYTES = 512 * 1024;
+const MAX_BODY_BYTES = 512 * 1024;
 
 /**
  * Rejects the requests that PVE rejects before authentication (docs/development/proxmox-api.md §1.2, §1.3).
@@ -45,7 +45,7 @@ export async function readParameters(
   if (request.method !== 'POST' && request.method !== 'PUT') {
     throw new ApiError(501, `Unexpected content for method '${request.method}'`, { body: 'Text' });
   }
-  if (length > LONGEST_BODY_BYTES) throw new ApiError(501, 'for data too large', { body: 'Text' });
+  if (length > MAX_BODY_BYTES) throw new ApiError(501, 'for data too large', { body: 'Text' });
   const type = request.headers['content-type'] ?? '';
   const isForm = /^application\/x-www-form-urlencoded\b/i.test(type);
   if (!isForm && !/^application\/json\b/i.test(type)) {

@@ -24,7 +24,7 @@ interface Running {
 }
 
 const IDLE_MS = 5_000;
-const LONGEST_HEAD_BYTES = 8 * 1024;
+const MAX_HEADER_BYTES = 8 * 1024;
 const TLS_HANDSHAKE = 0x16;
 
 export function createApiServer(options: ServerOptions): ApiServer {
@@ -59,7 +59,7 @@ function start(options: ServerOptions): Running {
     {
       key: options.certificate.key,
       cert: options.certificate.certificate,
-      maxHeaderSize: LONGEST_HEAD_BYTES,
+      maxHeaderSize: MAX_HEADER_BYTES,
       // PVE closes idle connections after 5 s without notice (docs/development/proxmox-api.md §1.8).
       keepAliveTimeout: IDLE_MS,
       keepAliveTimeoutBuffer: 0,

@@ -1,35 +1,36 @@
-import type { Judgement } from '../scenario/document.ts';
+import type { JudgeSpecification } from '../scenario/document.ts';
 import type { Cluster } from '../world/cluster.ts';
 import { type Guest, hostMemoryBytes } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
 import type { GuestMove } from '../world/task.ts';
-import { breaches } from './breaches.ts';
+import { countViolations } from './breaches.ts';
 
 /**
  * Starts the test oracle that a scenario's `judge` field configures. It checks the cluster after every change
  * and records violations. It shares no code with the planner, so it cannot share the planner's bugs.
  */
-export function startJudge(cluster: Cluster, { rules, drained, memoryReserve }: Judgement): void {
+export function startJudge(cluster: Cluster, { rules, drained, memoryReserve }: JudgeSpecification): void {
   // A rule may be broken at the start. After that it must not get worse.
-  const least = new Map(rules.map((rule) => [rule.name, Number.POSITIVE_INFINITY]));
-  const look = () => {
-    const underWay = runningMoves(cluster);
+  const minViolations = new Map(rules.map((rule) => [rule.name, Number.POSITIVE_INFINITY]));
+  const check = () => {
+    const inFlight = runningMoves(cluster);
     const nodeOf = (vmid: number) => cluster.guests.get(vmid)?.node;
     for (const rule of rules) {
-      const before = least.get(rule.name) ?? 0;
-      const now = breaches(rule, nodeOf, underWay);
-      if (now > before) cluster.violate(`rule '${rule.name}' was broken, or got worse`);
-      least.set(rule.name, Math.min(before, now));
+      const before = minViolations.get(rule.name) ?? 0;
+      const now = countViolations(rule, nodeOf, inFlight);
+      if (now > before) cluster.recordViolation(`rule '${rule.name}' was broken, or got worse`);
+      minViolations.set(rule.name, Math.min(before, now));
     }
-    for (const { vmid, target } of underWay) {
-      if (drained.includes(target)) cluster.violate(`guest ${vmid} was sent to ${target}, which is drained`);
+    for (const { vmid, target } of inFlight) {
+      if (drained.includes(target))
+        cluster.recordViolation(`guest ${vmid} was sent to ${target}, which is drained`);
     }
-    for (const target of new Set(underWay.map((move) => move.target))) {
-      judgeMemory(cluster, cluster.node(target), underWay, memoryReserve);
+    for (const target of new Set(inFlight.map((move) => move.target))) {
+      checkMemory(cluster, cluster.node(target), inFlight, memoryReserve);
     }
   };
-  look();
-  cluster.timeline.observe(look);
+  check();
+  cluster.timeline.observe(check);
 }
 
 /** The running migrations. Leaves out requests to HA (`hamigrate`), because their migration has not started yet. */
@@ -43,8 +44,8 @@ function runningMoves(cluster: Cluster): readonly GuestMove[] {
  * Checks the memory of a node that receives guests. Other nodes are skipped, because migrations do not cause
  * their growth.
  */
-function judgeMemory(cluster: Cluster, node: Node, underWay: readonly GuestMove[], reserve: number): void {
-  const arriving = underWay
+function checkMemory(cluster: Cluster, node: Node, inFlight: readonly GuestMove[], reserve: number): void {
+  const arriving = inFlight
     .filter(({ target }) => target === node.name)
     .flatMap(({ vmid }) => cluster.guests.get(vmid) ?? [])
     .filter((guest) => guest.node !== node.name);
@@ -53,9 +54,9 @@ function judgeMemory(cluster: Cluster, node: Node, underWay: readonly GuestMove[
   // Stopped guests need no memory, so they may go to a node that is already too full.
   if (bytes(arriving) === 0) return;
   const need = node.base.memoryBytes + bytes([...cluster.guestsOn(node.name)]) + bytes(arriving);
-  const room = node.memoryBytes * (1 - reserve);
-  if (need > room) {
+  const capacityBytes = node.memoryBytes * (1 - reserve);
+  if (need > capacityBytes) {
     const vmids = arriving.map(({ vmid }) => vmid).join(', ');
-    cluster.violate(`node ${node.name} has no room for what is on its way to it (${vmids})`);
+    cluster.recordViolation(`node ${node.name} has no room for what is on its way to it (${vmids})`);
   }
 }

@@ -9,45 +9,46 @@ import type { Node } from '../world/node.ts';
  * Records a violation for each reason why shutting down this node is unsafe. Does nothing unless the scenario
  * has `judge`.
  */
-export function judgePowerCommand(cluster: Cluster, node: Node): void {
+export function checkNodeShutdown(cluster: Cluster, node: Node): void {
   const { judge } = cluster.scenario;
   if (!judge) return;
-  const blame = (what: string) => cluster.violate(`node ${node.name} was shut down ${what}`);
-  if (node.powerCycle) blame('while it was shutting down already');
+  const report = (detail: string) => cluster.recordViolation(`node ${node.name} was shut down ${detail}`);
+  if (node.powerCycle) report('while it was shutting down already');
   const others = [...cluster.nodes.values()].filter((each) => each !== node);
   for (const other of others) {
-    if (!other.online || other.powerCycle) blame(`while ${other.name} was down`);
+    if (!other.online || other.powerCycle) report(`while ${other.name} was down`);
   }
   const left = others.filter(({ online }) => online).length;
-  if (!haveQuorum(left, cluster)) blame('and quorum was lost');
+  if (!haveQuorum(left, cluster)) report('and quorum was lost');
 
   const stopped = [...cluster.guestsOn(node.name)].filter(
-    (guest) => guest.status !== 'stopped' && !judge.mayStop.includes(guest.vmid) && !leaves(cluster, guest),
+    (guest) =>
+      guest.status !== 'stopped' && !judge.mayStop.includes(guest.vmid) && !isMigratedByHa(cluster, guest),
   );
-  if (stopped.length > 0) blame(`with running guests (${stopped.map(({ vmid }) => vmid).join(', ')})`);
+  if (stopped.length > 0) report(`with running guests (${stopped.map(({ vmid }) => vmid).join(', ')})`);
   for (const { type, id, node: runsOn, migration } of cluster.tasks.running()) {
     const concerns = runsOn === node.name || migration?.target === node.name;
-    if (concerns && (type === 'vzdump' || migration)) blame(`during the ${type} of ${id}`);
+    if (concerns && (type === 'vzdump' || migration)) report(`during the ${type} of ${id}`);
   }
-  judgeCeph(cluster, node, blame);
+  checkCeph(cluster, node, report);
 }
 
-function judgeCeph({ ceph }: Cluster, node: Node, blame: (what: string) => void): void {
+function checkCeph({ ceph }: Cluster, node: Node, report: (detail: string) => void): void {
   if (!ceph) return;
   if (!ceph.nodes.includes(node)) return;
-  if (ceph.isDegraded()) blame('while Ceph lacked replicas');
+  if (ceph.isDegraded()) report('while Ceph lacked replicas');
   for (const { name } of blockedPools(ceph, ceph.down().length + 1)) {
-    blame(`and Ceph's pool ${name} fell below min_size`);
+    report(`and Ceph's pool ${name} fell below min_size`);
   }
 }
 
 /** Whether HA moves the guest away before its node goes down. */
-function leaves(cluster: Cluster, guest: Guest): boolean {
+function isMigratedByHa(cluster: Cluster, guest: Guest): boolean {
   return isHaManaged(cluster, guest) && cluster.options.part('ha', 'shutdown_policy') === 'migrate';
 }
 
 /** Reports a guest that is shut down although the scenario does not allow it. */
-export function judgeStop(cluster: Cluster, { vmid }: Guest): void {
+export function checkGuestShutdown(cluster: Cluster, { vmid }: Guest): void {
   const { judge } = cluster.scenario;
-  if (judge && !judge.mayStop.includes(vmid)) cluster.violate(`guest ${vmid} was shut down`);
+  if (judge && !judge.mayStop.includes(vmid)) cluster.recordViolation(`guest ${vmid} was shut down`);
 }

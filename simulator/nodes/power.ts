@@ -1,18 +1,18 @@
-import { leaveHa } from '../ha/leave.ts';
+import { stopHaAgent } from '../ha/leave.ts';
 import type { Cluster } from '../world/cluster.ts';
 import { setStatus } from '../world/guest-changes.ts';
-import { settleLoadAverage } from '../world/load.ts';
+import { updateLoadAverage } from '../world/load.ts';
 import type { Node } from '../world/node.ts';
 import { nextKernel } from '../world/node.ts';
 import { delay, type Process, runProcess } from '../world/process.ts';
 import { TaskFailure } from '../world/task.ts';
-import { ended } from '../world/tasks.ts';
+import { waitForTasks } from '../world/tasks.ts';
 import { requestStartAll, requestStopAll } from './startup.ts';
 
 export type PowerCommand = 'reboot' | 'shutdown';
 
 /** The delay between the API's response and the start of the shutdown. */
-const ANSWER_FIRST_MS = 2_000;
+const SHUTDOWN_DELAY_MS = 2_000;
 const STOP_SERVICES_MS = 10_000;
 
 /** Cuts the node's power. Its guests and tasks end immediately, and the tasks log no final line. */
@@ -33,32 +33,32 @@ export function turnOn(cluster: Cluster, node: Node): void {
  * The effect of POST /nodes/{node}/status. Does nothing if the node is already shutting down
  * (docs/development/proxmox-api.md §14.1, §14.2).
  */
-export function startPowerCycle(cluster: Cluster, node: Node, what: PowerCommand): void {
-  node.powerCycle ??= runProcess(cyclePower(cluster, node, what), (error) => {
+export function startPowerCycle(cluster: Cluster, node: Node, command: PowerCommand): void {
+  node.powerCycle ??= runProcess(cyclePower(cluster, node, command), (error) => {
     node.powerCycle = undefined;
     if (error !== undefined) throw error;
   });
 }
 
-function* cyclePower(cluster: Cluster, node: Node, what: PowerCommand): Process {
+function* cyclePower(cluster: Cluster, node: Node, command: PowerCommand): Process {
   const { timeline } = cluster;
-  yield delay(timeline, ANSWER_FIRST_MS);
+  yield delay(timeline, SHUTDOWN_DELAY_MS);
   // Interrupt backups first, because their locks would keep guests from stopping.
   for (const task of cluster.tasks.running()) {
     if (task.node === node.name && task.type === 'vzdump') cluster.tasks.interrupt(task);
   }
-  yield* ended(cluster.timeline, [requestStopAll(cluster, node)]);
-  yield* leaveHa(cluster, node, what);
+  yield* waitForTasks(cluster.timeline, [requestStopAll(cluster, node)]);
+  yield* stopHaAgent(cluster, node, command);
   yield delay(timeline, STOP_SERVICES_MS);
   losePower(cluster, node);
-  if (what === 'shutdown') return;
+  if (command === 'shutdown') return;
   yield delay(timeline, node.bootTimeMs);
   if (!node.failsToBoot) boot(cluster, node);
 }
 
 function losePower(cluster: Cluster, node: Node): void {
   if (!node.online) return;
-  settleLoadAverage(cluster, node);
+  updateLoadAverage(cluster, node);
   for (const task of cluster.tasks.running()) {
     if (task.node === node.name) cluster.tasks.kill(task, new TaskFailure('unexpected status', true));
   }

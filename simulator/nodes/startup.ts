@@ -6,7 +6,7 @@ import { type Guest, kindOf } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
 import { delay, type Process } from '../world/process.ts';
 import type { Task } from '../world/task.ts';
-import { ended } from '../world/tasks.ts';
+import { waitForTasks } from '../world/tasks.ts';
 
 const USER = 'root@pam';
 /** Defaults of `startup`: seconds until the next VM starts, and until a guest that does not stop is killed. */
@@ -29,7 +29,7 @@ function* stopAll(cluster: Cluster, node: Node, task: Task): Process {
       task.log.push(`Stopping ${kindOf(guest)} ${guest.vmid} (timeout = ${timeout} seconds)`);
       return requestStop(cluster, guest, { timeoutMs: timeout * 1000, force: true }, USER);
     });
-    yield* ended(cluster.timeline, tasks);
+    yield* waitForTasks(cluster.timeline, tasks);
   }
 }
 
@@ -69,7 +69,7 @@ function* startAll(cluster: Cluster, node: Node, task: Task, { user, force, vmid
       const seconds = startupOf(guest).up ?? (guest.type === 'qemu' ? DEFAULT_UP : 0);
       yield delay(cluster.timeline, seconds * 1000);
     }
-    yield* ended(cluster.timeline, tasks);
+    yield* waitForTasks(cluster.timeline, tasks);
   }
 }
 

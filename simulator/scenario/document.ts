@@ -288,5 +288,5 @@ export type PoolSpecification = Filled<typeof POOL>;
 export type MappingSpecification = Filled<typeof MAPPING>;
 export type CephSpecification = Filled<typeof CEPH>;
 export type CephPoolSpecification = Filled<typeof CEPH_POOL>;
-export type Judgement = Filled<typeof JUDGE>;
+export type JudgeSpecification = Filled<typeof JUDGE>;
 export type JudgedRule = Filled<typeof JUDGED_RULE>;

@@ -35,7 +35,7 @@ const FAULT = record(
 );
 export type FaultSpecification = Filled<typeof FAULT>;
 
-const SWITCHED = record({ node: NAME, on: FLAG }, {});
+const NODE_TOGGLE = record({ node: NAME, on: FLAG }, {});
 
 const FIELDS = record(
   { at: TIME },
@@ -49,11 +49,11 @@ const FIELDS = record(
     /** A health check of Ceph that warns from now on, such as `OSD_NEARFULL`; `none` ends the warning. */
     cephWarning: value({ type: 'string', pattern: '^([A-Z][A-Z0-9_]*|none)$' }),
     quorum: FLAG,
-    maintenance: SWITCHED,
+    maintenance: NODE_TOGGLE,
     /** Delays every response of the node. Forwarded requests time out after 30 s. `0s` removes the delay. */
     slowNode: record({ node: NAME, delay: TIME }, {}),
     /** Stops the node from updating the statistics of itself and its guests. */
-    freezeStatistics: SWITCHED,
+    freezeStatistics: NODE_TOGGLE,
     /** Makes one guest or all guests fail to start on the node. */
     failStarts: record({ node: NAME }, { vmid: VMID, reason: TEXT }),
     /** Lets all guests start on the node again. */
@@ -95,4 +95,4 @@ const FIELDS = record(
 export const EVENT = { ...FIELDS, schema: { ...FIELDS.schema, minProperties: 2, maxProperties: 2 } };
 export type EventDocument = Written<typeof EVENT>;
 export type ScenarioEvent = Filled<typeof EVENT>;
-export type MigrationRemnants = NonNullable<NonNullable<ScenarioEvent['failNextMigration']>['leaves']>;
+export type StateAfterFailure = NonNullable<NonNullable<ScenarioEvent['failNextMigration']>['leaves']>;

@@ -1,17 +1,17 @@
 import { constantDemand, type Demand } from './demand.ts';
 import { HA_RESOURCE } from './ha-document.ts';
-import { type Filled, type Kind, kind, list, or, record, value, type Written } from './kinds.ts';
+import { type FieldType, type Filled, fieldType, list, or, record, value, type Written } from './kinds.ts';
 import { FLAG, NAME, SIZE, type Size, TEXT, TIME, VMID } from './values.ts';
 
 const CPUS = value({ type: 'number', exclusiveMinimum: 0, maximum: 8192 });
 const BUSY_CORES = value({ type: 'number', minimum: 0, maximum: 8192 });
 
 /** Defines a demand field, which is either a constant or a time series. */
-function demand<W extends Size>(amount: Kind<W, number>) {
+function demand<W extends Size>(amount: FieldType<W, number>) {
   const points = list(record({ at: TIME, value: { ...amount, unit: '' as const } }, {}), 1);
   const steps = record({ steps: points }, {});
   const ramp = record({ ramp: points }, {});
-  return kind(
+  return fieldType(
     { anyOf: [amount.schema, steps.schema, ramp.schema] },
     (written: W | Written<typeof steps> | Written<typeof ramp>): Demand => {
       if (typeof written !== 'object') return constantDemand(amount.fill(written));
@@ -40,7 +40,7 @@ export type DiskDocument = Written<typeof DISK>;
 export type Disk = Filled<typeof DISK>;
 
 const TYPE = value({ enum: ['qemu', 'lxc'] });
-const TRAITS = {
+const COMMON_FIELDS = {
   status: or(value({ enum: ['running', 'stopped', 'paused'] }), 'running'),
   tags: or(list(value({ type: 'string', pattern: '^[A-Za-z0-9_][A-Za-z0-9_+.-]*$' })), []),
   pool: TEXT,
@@ -56,7 +56,7 @@ const TRAITS = {
    * Additional configuration lines: `hostpci0: "0000:41:00"`, `usb0: "mapping=key"`, `mp1: "/srv,mp=/srv"`.
    */
   config: or(
-    kind(
+    fieldType(
       { type: 'object', additionalProperties: { type: ['string', 'number'] } },
       (lines: Readonly<Record<string, string | number>>) => lines,
     ),
@@ -71,7 +71,7 @@ const TRAITS = {
 export const GUEST = record(
   { vmid: VMID, type: TYPE, node: NAME, cpus: CPUS, memory: SIZE },
   {
-    ...TRAITS,
+    ...COMMON_FIELDS,
     name: TEXT,
     /** `cpu` in busy cores, `memory` in bytes as the guest sees it. */
     demand: or(record({}, { cpu: demand(BUSY_CORES), memory: demand(SIZE) }), {}),
@@ -84,9 +84,9 @@ export type GuestDocument = Written<typeof GUEST>;
 /** One value for all members of a group, or a minimum and a maximum. */
 export type Range<T> = T | readonly [T, T];
 
-function range<T extends Size>({ schema }: Kind<T, number>) {
+function range<T extends Size>({ schema }: FieldType<T, number>) {
   const both = { type: 'array', items: schema, minItems: 2, maxItems: 2 };
-  return kind({ anyOf: [schema, both] }, (written: Range<T>) => written);
+  return fieldType({ anyOf: [schema, both] }, (written: Range<T>) => written);
 }
 
 /** A template that expands to `count` guests. */
@@ -97,7 +97,7 @@ export const GUEST_GROUP = record(
     firstVmid: VMID,
     type: TYPE,
     /** The members' node. With a list, they are assigned round-robin. */
-    node: kind(
+    node: fieldType(
       { anyOf: [NAME.schema, list(NAME, 1).schema] },
       (written: string | readonly string[]) => written,
     ),
@@ -105,7 +105,7 @@ export const GUEST_GROUP = record(
     memory: range(SIZE),
   },
   {
-    ...TRAITS,
+    ...COMMON_FIELDS,
     /** `{n}` becomes the member's number, from 1. */
     name: TEXT,
     demand: record({}, { cpu: range(BUSY_CORES), memory: range(SIZE) }),

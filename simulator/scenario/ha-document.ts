@@ -1,4 +1,4 @@
-import { type Filled, kind, list, or, record, value, type Written } from './kinds.ts';
+import { type Filled, fieldType, list, or, record, value, type Written } from './kinds.ts';
 import { FLAG, TEXT } from './values.ts';
 
 const COUNT = value({ type: 'integer', minimum: 0, maximum: 10 });
@@ -8,7 +8,7 @@ const RESOURCES = list(value({ type: 'string', pattern: '^(vm|ct):[0-9]+$' }), 1
 
 const NODE = value({ type: 'string', pattern: '^[a-zA-Z0-9-]+(:[0-9]+)?$' });
 /** `pve1`, or `pve1:2` with a priority. */
-const NODES = kind(list(NODE, 1).schema, (nodes: readonly string[]): ReadonlyMap<string, number> => {
+const NODES = fieldType(list(NODE, 1).schema, (nodes: readonly string[]): ReadonlyMap<string, number> => {
   const parts = nodes.map((text) => text.split(':'));
   return new Map(parts.map(([node = '', priority = '0']) => [node, Number(priority)]));
 });
@@ -64,7 +64,7 @@ export const HA = record(
     /** HA rules, which require PVE 9. */
     rules: or(
       list(
-        kind(
+        fieldType(
           { anyOf: [NODE_AFFINITY.schema, RESOURCE_AFFINITY.schema] },
           (rule: HaRuleDocument): HaRule =>
             rule.type === 'node-affinity' ? NODE_AFFINITY.fill(rule) : RESOURCE_AFFINITY.fill(rule),

@@ -54,7 +54,7 @@ export type Feature =
   /** `cpuinfo.vendor` and `family` (§4.5). */
   | 'cpuVendor';
 
-const NINE: readonly Feature[] = [
+const PVE_9_FEATURES: readonly Feature[] = [
   'haRules',
   'containerPreconditions',
   'conntrackState',
@@ -80,7 +80,7 @@ export const PROFILES: readonly Profile[] = [
     kernel: '6.17.2-1-pve',
     qemu: '10.1.2',
     machine: '10.1',
-    features: new Set(NINE),
+    features: new Set(PVE_9_FEATURES),
   },
   {
     version: '9.2.11',
@@ -89,7 +89,7 @@ export const PROFILES: readonly Profile[] = [
     kernel: '7.0.2-6-pve',
     qemu: '10.2.1',
     machine: '10.2',
-    features: new Set([...NINE, 'plainUnauthorized', 'haAutoRebalance', 'cpuVendor']),
+    features: new Set([...PVE_9_FEATURES, 'plainUnauthorized', 'haAutoRebalance', 'cpuVendor']),
   },
 ];
 

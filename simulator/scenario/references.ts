@@ -1,5 +1,5 @@
 import { OperatorError } from '../../src/lib/errors.ts';
-import type { Judgement } from './document.ts';
+import type { JudgeSpecification } from './document.ts';
 import type { EventDocument } from './event-document.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -10,45 +10,49 @@ import type { Scenario } from './scenario.ts';
 export function checkReferences(scenario: Scenario, events: readonly EventDocument[]): void {
   const nodes = new Set<string>();
   for (const node of scenario.nodes) {
-    if (nodes.has(node.name)) throw wrong(`nodes: there are two nodes '${node.name}'`);
+    if (nodes.has(node.name)) throw invalidScenario(`nodes: there are two nodes '${node.name}'`);
     nodes.add(node.name);
   }
   const vmids = checkGuests(scenario, nodes);
   for (const { guest, target } of scenario.replication) {
-    if (!vmids.has(guest)) throw wrong(`replication: there is no guest ${guest}`);
-    if (!nodes.has(target)) throw wrong(`replication of ${guest}: there is no node '${target}'`);
+    if (!vmids.has(guest)) throw invalidScenario(`replication: there is no guest ${guest}`);
+    if (!nodes.has(target)) throw invalidScenario(`replication of ${guest}: there is no node '${target}'`);
   }
   for (const { id, node } of scenario.backupJobs) {
-    if (node !== undefined && !nodes.has(node)) throw wrong(`backup job '${id}': there is no node '${node}'`);
+    if (node !== undefined && !nodes.has(node))
+      throw invalidScenario(`backup job '${id}': there is no node '${node}'`);
   }
   for (const each of [...scenario.ha.groups, ...scenario.ha.rules]) {
     const named = 'nodes' in each ? [...each.nodes.keys()] : [];
     const unknown = named.find((node) => !nodes.has(node));
-    if (unknown !== undefined) throw wrong(`ha: '${each.name}' names no node of the cluster: '${unknown}'`);
+    if (unknown !== undefined)
+      throw invalidScenario(`ha: '${each.name}' names no node of the cluster: '${unknown}'`);
   }
   const unknown = scenario.ceph?.nodes?.find((node) => !nodes.has(node));
-  if (unknown !== undefined) throw wrong(`ceph: there is no node '${unknown}'`);
+  if (unknown !== undefined) throw invalidScenario(`ceph: there is no node '${unknown}'`);
   const { nodes: withCeph = [...nodes], monitors = [], metadataServers = [] } = scenario.ceph ?? {};
   const stray = [...monitors, ...metadataServers].find((node) => !withCeph.includes(node));
-  if (stray !== undefined) throw wrong(`ceph: '${stray}' is not one of its nodes`);
+  if (stray !== undefined) throw invalidScenario(`ceph: '${stray}' is not one of its nodes`);
   checkEvents(scenario, events, nodes, vmids);
   if (scenario.judge) checkJudge(scenario.judge, nodes, vmids);
 }
 
 function checkJudge(
-  { rules, drained, mayStop }: Judgement,
+  { rules, drained, mayStop }: JudgeSpecification,
   nodes: ReadonlySet<string>,
   vmids: ReadonlySet<number>,
 ): void {
   for (const rule of rules) {
     const guest = rule.guests.find((vmid) => !vmids.has(vmid));
-    if (guest !== undefined) throw wrong(`judge: '${rule.name}' names no guest of the cluster: ${guest}`);
+    if (guest !== undefined)
+      throw invalidScenario(`judge: '${rule.name}' names no guest of the cluster: ${guest}`);
   }
   const unknown = mayStop.find((vmid) => !vmids.has(vmid));
-  if (unknown !== undefined) throw wrong(`judge: mayStop names no guest of the cluster: ${unknown}`);
+  if (unknown !== undefined)
+    throw invalidScenario(`judge: mayStop names no guest of the cluster: ${unknown}`);
   const named = [...drained, ...rules.flatMap((rule) => (rule.type === 'on' ? rule.nodes : []))];
   const node = named.find((name) => !nodes.has(name));
-  if (node !== undefined) throw wrong(`judge: there is no node '${node}'`);
+  if (node !== undefined) throw invalidScenario(`judge: there is no node '${node}'`);
 }
 
 function checkGuests(scenario: Scenario, nodes: ReadonlySet<string>): ReadonlySet<number> {
@@ -58,19 +62,20 @@ function checkGuests(scenario: Scenario, nodes: ReadonlySet<string>): ReadonlySe
   const vmids = new Set<number>();
   for (const guest of scenario.guests) {
     const place = `guest ${guest.vmid}`;
-    if (vmids.has(guest.vmid)) throw wrong(`guests: there are two guests ${guest.vmid}`);
+    if (vmids.has(guest.vmid)) throw invalidScenario(`guests: there are two guests ${guest.vmid}`);
     vmids.add(guest.vmid);
-    if (!nodes.has(guest.node)) throw wrong(`${place}: there is no node '${guest.node}'`);
+    if (!nodes.has(guest.node)) throw invalidScenario(`${place}: there is no node '${guest.node}'`);
     if (guest.pool !== undefined && !pools.has(guest.pool)) {
-      throw wrong(`${place}: there is no pool '${guest.pool}'`);
+      throw invalidScenario(`${place}: there is no pool '${guest.pool}'`);
     }
     if (guest.type === 'lxc' && guest.status === 'paused') {
-      throw wrong(`${place}: a container cannot be paused`);
+      throw invalidScenario(`${place}: a container cannot be paused`);
     }
     const disk = guest.disks.find((each) => !storages.has(each.storage));
-    if (disk) throw wrong(`${place}: there is no storage '${disk.storage}'`);
+    if (disk) throw invalidScenario(`${place}: there is no storage '${disk.storage}'`);
     const group = guest.ha?.group;
-    if (group !== undefined && !groups.has(group)) throw wrong(`${place}: there is no HA group '${group}'`);
+    if (group !== undefined && !groups.has(group))
+      throw invalidScenario(`${place}: there is no HA group '${group}'`);
   }
   return vmids;
 }
@@ -83,7 +88,7 @@ function checkEvents(
 ): void {
   for (const document of events) {
     if (document.cephWarning !== undefined && !scenario.ceph) {
-      throw wrong(`event at ${document.at}: the cluster has no ceph`);
+      throw invalidScenario(`event at ${document.at}: the cluster has no ceph`);
     }
     const node =
       document.nodeOffline ??
@@ -101,22 +106,24 @@ function checkEvents(
         document.installKernel
       )?.node;
     if (node !== undefined && !nodes.has(node)) {
-      throw wrong(`event at ${document.at}: there is no node '${node}'`);
+      throw invalidScenario(`event at ${document.at}: there is no node '${node}'`);
     }
     const listener = document.closeListener ?? document.openListener;
     if (listener !== undefined && scenario.listen !== 'perNode' && listener !== scenario.nodes[0]?.name) {
-      throw wrong(`event at ${document.at}: '${listener}' has no port of its own without listen: perNode`);
+      throw invalidScenario(
+        `event at ${document.at}: '${listener}' has no port of its own without listen: perNode`,
+      );
     }
     const { failNextMigration, failStarts, lock, backup, demand, haServiceState } = document;
     const vmid =
       document.unlock ??
       (failNextMigration ?? failStarts ?? lock ?? backup ?? demand ?? haServiceState)?.vmid;
     if (vmid !== undefined && !vmids.has(vmid)) {
-      throw wrong(`event at ${document.at}: there is no guest ${vmid}`);
+      throw invalidScenario(`event at ${document.at}: there is no guest ${vmid}`);
     }
   }
 }
 
-function wrong(what: string): OperatorError {
-  return new OperatorError('InvalidInput', `The scenario is wrong at ${what}.`);
+function invalidScenario(problem: string): OperatorError {
+  return new OperatorError('InvalidInput', `The scenario is wrong at ${problem}.`);
 }

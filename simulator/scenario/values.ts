@@ -1,6 +1,6 @@
 import { parseBytes } from '../../src/lib/bytes.ts';
 import { parseDuration } from '../../src/lib/duration.ts';
-import { type Filled, type Kind, kind, value } from './kinds.ts';
+import { type FieldType, type Filled, fieldType, value } from './kinds.ts';
 import { PROFILES, profileOf } from './profile.ts';
 
 export const NAME = value({ type: 'string', pattern: '^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?$' });
@@ -11,18 +11,18 @@ export const VMID = value({ type: 'integer', minimum: 100, maximum: 999_999_999 
 /** A kernel release, such as `6.17.4-1-pve`. */
 export const KERNEL = value({ type: 'string', pattern: '^[0-9]+(\\.[0-9]+){2}-[0-9]+-pve$' });
 /** A PVE release, such as `9.1`. */
-export const RELEASE = kind({ enum: PROFILES.map((profile) => profile.release) }, profileOf);
+export const RELEASE = fieldType({ enum: PROFILES.map((profile) => profile.release) }, profileOf);
 
 /** Bytes, or a quantity such as `64Gi`. */
 export type Size = number | string;
-export const SIZE: Kind<Size, number, 'Bytes'> = {
+export const SIZE: FieldType<Size, number, 'Bytes'> = {
   schema: { type: ['number', 'string'], minimum: 0, pattern: '^[0-9]+(\\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi)?$' },
   fill: (size) => (typeof size === 'number' ? size : (parseBytes(size) ?? 0)),
   unit: 'Bytes',
 };
 
 /** A duration, such as `90s` or `1h30m`. */
-export const TIME: Kind<string, number, 'Ms'> = {
+export const TIME: FieldType<string, number, 'Ms'> = {
   schema: { type: 'string', pattern: '^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$|^0$' },
   fill: (duration) => parseDuration(duration) ?? 0,
   unit: 'Ms',
@@ -31,7 +31,7 @@ export const TIME: Kind<string, number, 'Ms'> = {
 type Option = string | number | boolean | readonly string[];
 const OPTION = { type: ['string', 'number', 'boolean', 'array'], items: { type: 'string' } };
 /** Datacenter options, named as in /cluster/options. Numbers may be written as numbers, 1 and 0 also as booleans. */
-export const OPTIONS = kind(
+export const OPTIONS = fieldType(
   {
     type: 'object',
     additionalProperties: { anyOf: [OPTION, { type: 'object', additionalProperties: OPTION }] },

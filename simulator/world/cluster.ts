@@ -1,5 +1,5 @@
 import type { NetworkSpecification, PoolSpecification, StorageSpecification } from '../scenario/document.ts';
-import type { MigrationRemnants } from '../scenario/event-document.ts';
+import type { StateAfterFailure } from '../scenario/event-document.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { type Ceph, createCeph } from './ceph.ts';
 import { createGuest, type Guest } from './guest.ts';
@@ -30,7 +30,7 @@ export interface Cluster {
   /** The running live migrations, by VMID, as their targets see them. */
   readonly arrivals: Map<number, Arrival>;
   /** How the next migration of a guest will fail, by VMID. */
-  readonly plannedFailures: Map<number, PlannedFailure>;
+  readonly injectedFailures: Map<number, InjectedFailure>;
   /** One message for each invariant violation so far. */
   readonly violations: readonly string[];
   readonly corosync: Corosync;
@@ -47,7 +47,7 @@ export interface Cluster {
   /** Calls the listener whenever a node loses power or gets it back. */
   onPower(listener: (node: Node) => void): void;
   setPower(node: Node, online: boolean): void;
-  violate(what: string): void;
+  recordViolation(message: string): void;
 }
 
 export interface Corosync {
@@ -63,14 +63,14 @@ export interface Arrival {
   arrivedBytes(): number;
 }
 
-export interface PlannedFailure {
+export interface InjectedFailure {
   readonly exitStatus: string;
   readonly reason: string;
   /**
    * The state in which the moved guest is left. If undefined, the exit status decides when the migration
    * fails.
    */
-  readonly leaves?: MigrationRemnants | undefined;
+  readonly leaves?: StateAfterFailure | undefined;
 }
 
 export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluster {
@@ -95,7 +95,7 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
   const { qdevice } = scenario.cluster;
   const corosync: Corosync = { qdevice: qdevice ? 'running' : 'none', version: nodes.size + Number(qdevice) };
   let forcedQuorum: boolean | undefined;
-  const isThere = (name: string) => (each: { readonly nodes: readonly string[] | undefined }) =>
+  const isOnNode = (name: string) => (each: { readonly nodes: readonly string[] | undefined }) =>
     each.nodes?.includes(name) ?? true;
 
   return {
@@ -114,7 +114,7 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
     options: createOptions(scenario.options),
     replication: createReplication(scenario.replication),
     arrivals: new Map(),
-    plannedFailures: new Map(),
+    injectedFailures: new Map(),
     get violations() {
       return [...violations];
     },
@@ -130,14 +130,14 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
     elapsedMs: () => timeline.now() - start,
     node,
     guestsOn: (name) => guestsByNode.get(name) ?? [],
-    storagesOn: (name) => scenario.storages.filter(isThere(name)),
-    networksOn: (name) => scenario.networks.filter(isThere(name)),
+    storagesOn: (name) => scenario.storages.filter(isOnNode(name)),
+    networksOn: (name) => scenario.networks.filter(isOnNode(name)),
     onPower: (listener) => powerListeners.add(listener),
     setPower(changed, online) {
       changed.online = online;
       for (const listener of powerListeners) listener(changed);
     },
-    violate: (what) => violations.add(what),
+    recordViolation: (message) => violations.add(message),
   };
 }
 

@@ -1,28 +1,28 @@
 import type { Cluster } from './cluster.ts';
 import type { Guest } from './guest.ts';
-import { settleLoadAverage } from './load.ts';
+import { updateLoadAverage } from './load.ts';
 import { machineOf } from './machine.ts';
 
 // These functions change a node's load, so each one updates the node's load averages first.
 
 export function moveGuest(cluster: Cluster, guest: Guest, target: string): void {
   cluster.replication.reverse(guest.vmid, guest.node, target);
-  settleLoadAverage(cluster, cluster.node(guest.node));
-  settleLoadAverage(cluster, cluster.node(target));
+  updateLoadAverage(cluster, cluster.node(guest.node));
+  updateLoadAverage(cluster, cluster.node(target));
   cluster.guestsByNode.get(guest.node)?.delete(guest);
   guest.node = target;
   cluster.guestsByNode.get(target)?.add(guest);
 }
 
 export function removeGuest(cluster: Cluster, guest: Guest): void {
-  settleLoadAverage(cluster, cluster.node(guest.node));
+  updateLoadAverage(cluster, cluster.node(guest.node));
   cluster.guestsByNode.get(guest.node)?.delete(guest);
   cluster.guests.delete(guest.vmid);
 }
 
 export function setStatus(cluster: Cluster, guest: Guest, status: Guest['status']): void {
   const node = cluster.node(guest.node);
-  settleLoadAverage(cluster, node);
+  updateLoadAverage(cluster, node);
   if (guest.status === 'stopped' && status !== 'stopped') {
     guest.startTime = cluster.now();
     guest.machine = machineOf(guest.config, node);

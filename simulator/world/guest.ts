@@ -17,7 +17,7 @@ export interface Guest
    * Set if the guest was recovered from a dead node. Names that node, which still has the local disks and
    * devices, and the replication targets at that time.
    */
-  takenFrom?: { readonly node: string; readonly replicas: readonly string[] } | undefined;
+  recoveredFrom?: { readonly node: string; readonly replicas: readonly string[] } | undefined;
   cpuDemand: Demand;
   memoryDemand: Demand;
   /** When the guest's current process started. Meaningless while the guest is stopped. */
@@ -81,8 +81,8 @@ export function guestMemoryBytes(guest: Guest, elapsedMs: number): number {
 }
 
 // QEMU's memory overhead: a fixed amount, plus page tables and caches that grow with the guest.
-const QEMU_BYTES = 64 * 1024 ** 2;
-const QEMU_SHARE = 0.01;
+const QEMU_OVERHEAD_BYTES = 64 * 1024 ** 2;
+const QEMU_OVERHEAD_FRACTION = 0.01;
 
 /** How much memory the guest takes from its node. For a VM this includes QEMU's own memory. */
 export function hostMemoryBytes(guest: Guest, elapsedMs: number): number {
@@ -91,7 +91,7 @@ export function hostMemoryBytes(guest: Guest, elapsedMs: number): number {
   // Windows zeroes all its memory when it boots, and only a balloon takes the unused part back.
   const keptBytes = Number(guest.config.balloon ?? 0) * 1024 ** 2 || guest.memoryBytes;
   const touched = String(guest.config.ostype).startsWith('w') ? Math.max(memory, keptBytes) : memory;
-  return Math.round(touched + QEMU_BYTES + QEMU_SHARE * guest.memoryBytes);
+  return Math.round(touched + QEMU_OVERHEAD_BYTES + QEMU_OVERHEAD_FRACTION * guest.memoryBytes);
 }
 
 export function countersOf(guest: Guest, uptime: number): Counters {

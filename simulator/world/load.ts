@@ -27,7 +27,7 @@ export interface NodeLoad {
 
 // ksmtuned's default: it starts to merge pages when less than a fifth of the memory is free.
 const KSM_THRESHOLD = 0.8;
-const CACHE_SHARE = 0.1;
+const CACHE_FRACTION = 0.1;
 
 export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
   const elapsed = cluster.elapsedMs();
@@ -57,7 +57,7 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
     ksmSharedBytes: shared,
     memoryUsedBytes: used,
     zfsCacheBytes,
-    memoryFreeBytes: Math.round((node.memoryBytes - used) * (1 - CACHE_SHARE)),
+    memoryFreeBytes: Math.round((node.memoryBytes - used) * (1 - CACHE_FRACTION)),
   };
 }
 
@@ -77,7 +77,7 @@ const WINDOWS_MS = [60_000, 300_000, 900_000] as const;
  * Updates the load averages. Call it before every load change, because it assumes a constant load since the
  * last call.
  */
-export function settleLoadAverage(cluster: Cluster, node: Node): void {
+export function updateLoadAverage(cluster: Cluster, node: Node): void {
   const elapsed = cluster.now() - node.loadTime;
   if (elapsed <= 0) return;
   const target = nodeLoad(cluster, node).demandedCores;

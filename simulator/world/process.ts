@@ -19,24 +19,24 @@ export function delay(timeline: Timeline, milliseconds: number): Wait {
 export function firstOf(...waits: readonly Wait[]): Wait {
   return (resume) => {
     const cancels: (() => void)[] = [];
-    const giveUp = () => {
+    const cancelWait = () => {
       for (const cancel of cancels) cancel();
     };
     for (const wait of waits) {
       cancels.push(
         wait(() => {
-          giveUp();
+          cancelWait();
           resume();
         }),
       );
     }
-    return giveUp;
+    return cancelWait;
   };
 }
 
 /** Runs the process up to its first wait before it returns. `ended` gets the error that ends the process, or undefined. */
 export function runProcess(process: Process, ended: (error: unknown) => void): RunningProcess {
-  let giveUp: () => void = () => undefined;
+  let cancelWait: () => void = () => undefined;
   let running = true;
 
   function step(): void {
@@ -53,7 +53,7 @@ export function runProcess(process: Process, ended: (error: unknown) => void): R
       ended(undefined);
       return;
     }
-    giveUp = result.value(step);
+    cancelWait = result.value(step);
   }
 
   step();
@@ -61,7 +61,7 @@ export function runProcess(process: Process, ended: (error: unknown) => void): R
     stop() {
       if (!running) return;
       running = false;
-      giveUp();
+      cancelWait();
       process.return();
     },
   };

@@ -7,7 +7,7 @@ import {
   guestMemoryBytes,
   hostMemoryBytes,
 } from './guest.ts';
-import { type NodeLoad, nodeLoad, settleLoadAverage } from './load.ts';
+import { type NodeLoad, nodeLoad, updateLoadAverage } from './load.ts';
 import { type Node, ROOT_USED_BYTES, uptimeSeconds } from './node.ts';
 
 const ROUND_MS = 10_000;
@@ -22,20 +22,20 @@ export function startStatistics(cluster: Cluster): void {
     const offset = Math.round(((index + 1) / nodes.length) * ROUND_MS);
     const load = nodeLoad(cluster, node).demandedCores;
     node.loadAverage = [load, load, load];
-    takeRound(cluster, node, true);
+    reportStatistics(cluster, node, true);
     const round = () => {
-      if (node.online && !node.statisticsFrozen) takeRound(cluster, node, false);
+      if (node.online && !node.statisticsFrozen) reportStatistics(cluster, node, false);
       cluster.timeline.after(ROUND_MS, round);
     };
     cluster.timeline.after(offset, round);
   });
 }
 
-function takeRound(cluster: Cluster, node: Node, first: boolean): void {
-  settleLoadAverage(cluster, node);
+function reportStatistics(cluster: Cluster, node: Node, first: boolean): void {
+  updateLoadAverage(cluster, node);
   const load = nodeLoad(cluster, node);
   if (load.memoryNeedBytes > node.memoryBytes) {
-    cluster.violate(`node ${node.name} needs more memory than it has`);
+    cluster.recordViolation(`node ${node.name} needs more memory than it has`);
   }
   node.statistics = {
     time: cluster.now(),

@@ -15,9 +15,9 @@ export interface Task extends Upid {
    * Whether the task reacts too slowly to an interrupt, and so gets killed (docs/development/proxmox-api.md
    * §6.7).
    */
-  slowToEnd: boolean;
+  slowToStop: boolean;
   /** Whether the task was interrupted and had time to clean up. */
-  endsInOrder: boolean;
+  stopsGracefully: boolean;
 }
 
 /** A guest's move from one node to another. */

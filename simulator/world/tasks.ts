@@ -75,13 +75,13 @@ export function createTasks(timeline: Timeline, retentionPerNode: number): Tasks
     },
     interrupt(task) {
       if (!isRunning(task)) return 0;
-      if (task.slowToEnd) {
+      if (task.slowToStop) {
         timeline.after(KILL_AFTER_MS, () => {
           if (isRunning(task)) tasksOfCluster.kill(task, new TaskFailure('unexpected status', true));
         });
         return KILL_AFTER_MS;
       }
-      task.endsInOrder = true;
+      task.stopsGracefully = true;
       tasksOfCluster.kill(task, new TaskFailure('received interrupt'));
       return 0;
     },
@@ -110,8 +110,8 @@ function createTask({ node, type, id, user, migration }: TaskRequest, now: numbe
     endedAt: undefined,
     exitStatus: undefined,
     process: undefined,
-    slowToEnd: false,
-    endsInOrder: false,
+    slowToStop: false,
+    stopsGracefully: false,
   };
 }
 
@@ -122,6 +122,6 @@ function lastLine(exitStatus: string): string {
 const POLL_MS = 1_000;
 
 /** Waits until all of these tasks have ended. */
-export function* ended(timeline: Timeline, tasks: readonly Task[]): Process {
+export function* waitForTasks(timeline: Timeline, tasks: readonly Task[]): Process {
   while (tasks.some(isRunning)) yield delay(timeline, POLL_MS);
 }

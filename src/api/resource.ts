@@ -3,11 +3,11 @@ export const GROUP = 'pve-cslb.io';
 const VERSION = 'v1alpha1';
 export const API_VERSION = `${GROUP}/${VERSION}` as const;
 
-export const PVE_CLUSTER = kindCalled('PveCluster', 'pveclusters');
-export const BALANCE_POLICY = kindCalled('BalancePolicy', 'balancepolicies');
-export const NODE_MAINTENANCE = kindCalled('NodeMaintenance', 'nodemaintenances');
+export const PVE_CLUSTER = defineKind('PveCluster', 'pveclusters');
+export const BALANCE_POLICY = defineKind('BalancePolicy', 'balancepolicies');
+export const NODE_MAINTENANCE = defineKind('NodeMaintenance', 'nodemaintenances');
 /** GuestReports are written only by the operator. */
-export const GUEST_REPORT = kindCalled('GuestReport', 'guestreports');
+export const GUEST_REPORT = defineKind('GuestReport', 'guestreports');
 
 /** Setting this annotation to a new value requests an immediate evaluation. */
 export const REQUESTED_AT = `${GROUP}/requested-at`;
@@ -23,6 +23,6 @@ export const REBOOT = `${GROUP}/reboot`;
 /** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */
 export const POLICY_LABEL = `${GROUP}/policy`;
 
-function kindCalled<const K extends string, const P extends string>(kind: K, plural: P) {
+function defineKind<const K extends string, const P extends string>(kind: K, plural: P) {
   return { group: GROUP, version: VERSION, plural, kind } as const;
 }

@@ -1,14 +1,14 @@
 import { formatDuration } from '../lib/duration.ts';
 import { type Cluster, type Guest, type Load, onlineNodes } from './cluster.ts';
 import { isOpen } from './exclusions.ts';
-import { comparedLoad, presentLoad, presentNodeLoad, sumOfLoads } from './load.ts';
-import { averageLoads, type LoadSample, type Loads, packLoads, partLoads } from './load-history.ts';
+import { comparedLoad, currentLoad, currentNodeLoad, sumOfLoads } from './load.ts';
+import { averageLoads, type LoadSample, type Loads, packLoads, splitLoads } from './load-history.ts';
 import type { BalanceSettings } from './plan.ts';
 
 /** How long a sudden imbalance must last before it causes migrations, as a fraction of the window. */
-export const LASTING_SHARE = 1 / 3;
+export const LASTING_FRACTION = 1 / 3;
 /** The minimum length of the load history before guests migrate for balance. */
-const LEAST_KNOWN_MS = 300_000;
+const MIN_HISTORY_MS = 300_000;
 
 /**
  * Adds average loads to the guests and nodes. A node's average is computed from its current guests, so a
@@ -26,8 +26,8 @@ export function withAverageLoads(
   if (milliseconds === 0) return cluster;
   const samplesUntil = (end: number) =>
     history.filter(({ time }) => time > end - milliseconds && time <= end);
-  const averages = averageLoads([...samplesUntil(now), packLoads(now, presentLoads(cluster))]);
-  const earlier = averageLoads(samplesUntil(now - LASTING_SHARE * milliseconds));
+  const averages = averageLoads([...samplesUntil(now), packLoads(now, currentLoads(cluster))]);
+  const earlier = averageLoads(samplesUntil(now - LASTING_FRACTION * milliseconds));
   const guests = cluster.guests.map((guest) => {
     const average = averages.get(guest.vmid);
     return average === undefined ? guest : { ...guest, average: rounded(average) };
@@ -47,7 +47,7 @@ export function withAverageLoads(
     };
   });
   const known = now - (history[0]?.time ?? now);
-  const needed = Math.min(milliseconds, LEAST_KNOWN_MS);
+  const needed = Math.min(milliseconds, MIN_HISTORY_MS);
   const unsettledLoad = `The loads of the nodes are known for ${formatDuration(known)}, and are compared once it is ${formatDuration(needed)}`;
   return { ...cluster, guests, nodes, ...(known < needed && { unsettledLoad }) };
 }
@@ -63,12 +63,12 @@ function rounded({ busyCpus, memoryBytes }: Load): Load {
   };
 }
 
-export function presentLoads(cluster: Cluster): Loads {
-  return partLoads(
-    new Map(onlineNodes(cluster).map((node) => [node.name, presentNodeLoad(node)])),
+export function currentLoads(cluster: Cluster): Loads {
+  return splitLoads(
+    new Map(onlineNodes(cluster).map((node) => [node.name, currentNodeLoad(node)])),
     cluster.guests
       .filter(({ status }) => status !== 'stopped')
-      .map((guest) => ({ ...guest, load: presentLoad(guest) })),
+      .map((guest) => ({ ...guest, load: currentLoad(guest) })),
   );
 }
 
@@ -82,17 +82,17 @@ export function withUrgentMemory(
 ): Cluster {
   const { memory } = settings.relieveAbove;
   const isUrgent = onlineNodes(cluster).some(
-    ({ name, figures: { memoryUsedBytes, memoryTotalBytes } }) =>
+    ({ name, stats: { memoryUsedBytes, memoryTotalBytes } }) =>
       memory < 1 && memoryUsedBytes > memory * memoryTotalBytes && isOpen(name, settings),
   );
   if (!isUrgent) return cluster;
   const withMemory = (average: Load, { memoryBytes }: Load) => ({ average: { ...average, memoryBytes } });
   const guests = cluster.guests.map((guest) =>
-    guest.average ? { ...guest, ...withMemory(guest.average, presentLoad(guest)) } : guest,
+    guest.average ? { ...guest, ...withMemory(guest.average, currentLoad(guest)) } : guest,
   );
   const nodes = cluster.nodes.map((node) =>
     node.availability === 'Online' && node.average
-      ? { ...node, ...withMemory(node.average, presentNodeLoad(node)) }
+      ? { ...node, ...withMemory(node.average, currentNodeLoad(node)) }
       : node,
   );
   return { ...cluster, guests, nodes };

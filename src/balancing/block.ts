@@ -1,5 +1,5 @@
-import { someOf } from '../lib/listing.ts';
-import type { AbsentNode } from './cluster.ts';
+import { abbreviateList } from '../lib/listing.ts';
+import type { UnavailableNode } from './cluster.ts';
 import type { GuestVolume } from './guest-examination.ts';
 
 /**
@@ -8,11 +8,11 @@ import type { GuestVolume } from './guest-examination.ts';
  */
 
 /** A message builder for each kind of block. `target` is the name of the rejected node. */
-type Sentences<Particulars> = {
-  readonly [Kind in keyof Particulars]: (known: Particulars[Kind], target: string) => string;
+type MessageTable<Details> = {
+  readonly [Kind in keyof Details]: (known: Details[Kind], target: string) => string;
 };
 
-const GUEST_SENTENCES = sentences({
+const GUEST_MESSAGES = messageTable({
   Template: () => 'is a template',
   NodeExcluded: () => 'its node is excluded by the policy',
   NodeUnavailable: ({ availability }: { availability: keyof typeof UNAVAILABLE }) =>
@@ -37,7 +37,7 @@ const GUEST_SENTENCES = sentences({
     state === undefined ? 'managed by Proxmox HA, which does not know it yet' : `its HA state is '${state}'`,
   /** `most` is the companion limit of a migration. It is set only if the guest exceeds that limit. */
   MovesWithOthers: ({ others, most }: { others: readonly string[]; most?: number }) =>
-    `Proxmox HA would move ${someOf(others)} along with it${most === undefined ? '' : `, and a migration has ${most} companions at most`}`,
+    `Proxmox HA would move ${abbreviateList(others)} along with it${most === undefined ? '' : `, and a migration has ${most} companions at most`}`,
   /** Proxmox HA would move the `others` to the node that the guest leaves. */
   OthersFollow: ({ others }: { others: readonly number[] }) =>
     `Proxmox HA would then move ${guestList(others)} to its node`,
@@ -47,7 +47,7 @@ const GUEST_SENTENCES = sentences({
   RefusedByProxmox: ({ detail }: { detail: string }) => `Proxmox refuses: ${detail}`,
   NotExamined: ({ detail }: { detail: string }) => `the operator could not read it: ${detail}`,
   Passthrough: ({ devices }: { devices: readonly string[] }) =>
-    `it uses devices of its node: ${someOf(devices)}`,
+    `it uses devices of its node: ${abbreviateList(devices)}`,
   TiedToNode: describeTie,
   LocalImage: ({ volume }: { volume: GuestVolume }) =>
     `its ${describeVolume(volume)} is local to its node, and Proxmox cannot copy it`,
@@ -57,18 +57,18 @@ const GUEST_SENTENCES = sentences({
   LocalDisk: ({ volumes, isReplicated }: { volumes: readonly GuestVolume[]; isReplicated?: true }) =>
     isReplicated
       ? 'it has disks on local storage, and may only go to their replicas with migration.replicatedDisks: true'
-      : `it has disks on local storage (${someOf([...new Set(volumes.map(({ storage, volume }) => storage ?? volume))].sort())}), which are only copied with migration.localDisks: true`,
+      : `it has disks on local storage (${abbreviateList([...new Set(volumes.map(({ storage, volume }) => storage ?? volume))].sort())}), which are only copied with migration.localDisks: true`,
 });
 
 /** The message for each state of an unavailable node. `Missing` means that the node is not in the cluster. */
-const UNAVAILABLE: Readonly<Record<AbsentNode['availability'] | 'Missing', string>> = {
+const UNAVAILABLE: Readonly<Record<UnavailableNode['availability'] | 'Missing', string>> = {
   Missing: 'its node is not in the cluster',
   Offline: 'its node is offline',
   Maintenance: 'its node is in maintenance',
   Unknown: 'the load of its node is not known',
 };
 
-const TARGET_SENTENCES = sentences({
+const TARGET_MESSAGES = messageTable({
   TargetUnavailable: ({ why }: { why: string }, target) => `${target} ${why}`,
   /** Proxmox HA would also move the `others` to the target, from other nodes. */
   MovesWithOthers: ({ others }: { others: readonly number[] }, target) =>
@@ -98,7 +98,7 @@ const TARGET_SENTENCES = sentences({
   ) =>
     `storage ${storage} of its ${key} is ${visible ? `not available on ${target}` : 'disabled, or the user lacks Datastore.Audit on it'}`,
   TargetNotAllowed: ({ reasons }: { reasons: readonly string[] }, target) =>
-    `Proxmox does not allow ${target}: ${someOf(reasons)}`,
+    `Proxmox does not allow ${target}: ${abbreviateList(reasons)}`,
   LocalSnapshot: ({ volume }: { volume: GuestVolume }) =>
     `it has a snapshot of its ${describeVolume(volume)}, which is on local storage`,
   CpuIncompatible: ({ why }: { why: string }, target) => `it may not run on the CPU of ${target}: ${why}`,
@@ -130,42 +130,42 @@ const TARGET_SENTENCES = sentences({
   NoGain: () => 'the load would be no more even on any target',
 });
 
-type BlockOf<Particulars, Kind extends keyof Particulars = keyof Particulars> = {
-  [Each in Kind]: { kind: Each } & Particulars[Each];
+type BlockOf<Details, Kind extends keyof Details = keyof Details> = {
+  [Each in Kind]: { kind: Each } & Details[Each];
 }[Kind];
-type BlockIn<Table> = Table extends Sentences<infer Particulars> ? Readonly<BlockOf<Particulars>> : never;
+type BlockIn<Table> = Table extends MessageTable<infer Details> ? Readonly<BlockOf<Details>> : never;
 
 /** Why a guest may not move at all now. */
-export type GuestBlock = BlockIn<typeof GUEST_SENTENCES>;
+export type GuestBlock = BlockIn<typeof GUEST_MESSAGES>;
 /** Why a guest may not move to a certain node now. */
-export type TargetBlock = BlockIn<typeof TARGET_SENTENCES>;
+export type TargetBlock = BlockIn<typeof TARGET_MESSAGES>;
 export type BlockKind = GuestBlock['kind'] | TargetBlock['kind'];
 
 export function describeGuestBlock(block: GuestBlock): string {
-  return describe(GUEST_SENTENCES, block, '');
+  return describe(GUEST_MESSAGES, block, '');
 }
 
 /** Returns the message for a block. `target` is the name of the rejected node. */
 export function describeTargetBlock(block: TargetBlock, target: string): string {
-  return describe(TARGET_SENTENCES, block, target);
+  return describe(TARGET_MESSAGES, block, target);
 }
 
-function describe<Particulars, Kind extends keyof Particulars>(
-  table: Sentences<Particulars>,
-  block: BlockOf<Particulars, Kind>,
+function describe<Details, Kind extends keyof Details>(
+  table: MessageTable<Details>,
+  block: BlockOf<Details, Kind>,
   target: string,
 ): string {
   return table[block.kind](block, target);
 }
 
 /** Returns the table unchanged. The call makes the compiler infer each block's fields from the table. */
-function sentences<Particulars>(table: Sentences<Particulars>): Sentences<Particulars> {
+function messageTable<Details>(table: MessageTable<Details>): MessageTable<Details> {
   return table;
 }
 
 /** Whether blocks of this kind always concern a specific target. */
 export function isAboutTarget(kind: string): boolean {
-  return kind in TARGET_SENTENCES && !(kind in GUEST_SENTENCES);
+  return kind in TARGET_MESSAGES && !(kind in GUEST_MESSAGES);
 }
 
 function describeTie({
@@ -180,7 +180,7 @@ function describeTie({
 }
 
 function guestList(vmids: readonly number[]): string {
-  return someOf(vmids.map((vmid) => `guest ${vmid}`));
+  return abbreviateList(vmids.map((vmid) => `guest ${vmid}`));
 }
 
 function describeVolume({ key, volume }: GuestVolume): string {

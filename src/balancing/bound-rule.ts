@@ -8,7 +8,7 @@ import { proxlbRules } from './proxlb-tags.ts';
 import { comparesDomains, dependsOnOtherGuests, forbidsNode } from './rules/rule-types.ts';
 
 /** The maximum number of rules that one `perTag` expands to. */
-export const MOST_TAGS = 64;
+export const MAX_TAGS = 64;
 
 /** Resolves the policy's rules against a cluster, sorted by name. Rules never select templates. */
 export function bindRules(cluster: Cluster, settings: PlacementSettings): readonly BoundRule[] {
@@ -17,8 +17,8 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
   const { domains = [], spreadsKubernetesNodes } = settings.placement;
   if (rules.length === 0 && !spreadsKubernetesNodes) return [];
   const names = nodes.map(({ name }) => name).sort(compareNames);
-  const known = guestsByName(cluster);
-  const itself: DomainOfNode = new Map(names.map((name) => [name, name]));
+  const known = indexGuests(cluster);
+  const byNode: DomainOfNode = new Map(names.map((name) => [name, name]));
   const byDomain: DomainOfNode = new Map(
     names.flatMap((name) => {
       const domain = domains.find((each) => matchesAnyGlob(each.nodes, name));
@@ -26,18 +26,18 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
     }),
   );
   const bound: BoundRule[] = rules
-    .flatMap((rule) => rulePerTag(rule, cluster))
+    .flatMap((rule) => expandPerTag(rule, cluster))
     .sort((left, right) => compareNames(left.name, right.name))
     .map((rule) => ({
       ...rule,
       ...membersOf(rule.guests, known, cluster),
       nodes: names.filter((name) => matchesAnyGlob(rule.nodes, name)),
       acrossDomains: rule.acrossDomains === true,
-      domainOf: rule.acrossDomains ? byDomain : itself,
+      domainOf: rule.acrossDomains ? byDomain : byNode,
       maxSkew: rule.maxSkew ?? 1,
     }));
   if (spreadsKubernetesNodes)
-    bound.push(...kubernetesRules(guests, bound, domains.length > 0 ? [itself, byDomain] : [itself]));
+    bound.push(...kubernetesRules(guests, bound, domains.length > 0 ? [byNode, byDomain] : [byNode]));
   if (!bound.some(comparesDomains)) return bound;
   // A node that is only temporarily closed to guests, such as after a reboot, still counts. Otherwise guests
   // would leave it and come back later.
@@ -82,10 +82,10 @@ function kubernetesRules(
 }
 
 /** Expands a `perTag` rule into one rule for each matching tag. Returns any other rule unchanged. */
-function rulePerTag(rule: PlacementRule, cluster: Cluster): readonly PlacementRule[] {
+function expandPerTag(rule: PlacementRule, cluster: Cluster): readonly PlacementRule[] {
   if (rule.perTag === undefined) return [rule];
   const ofTag = (tag: string) => ({ ...rule, guests: { vmids: [], tags: [tag], pools: [] } });
-  const tags = matchingTags(rule.perTag, cluster).slice(0, MOST_TAGS);
+  const tags = matchingTags(rule.perTag, cluster).slice(0, MAX_TAGS);
   // A rule that treats each guest separately needs no expansion. A rule without matching tags is kept, so
   // that it can be reported.
   if (!dependsOnOtherGuests(rule) || tags.length === 0) return [ofTag(rule.perTag)];
@@ -125,7 +125,7 @@ function openDomains(
 
 function membersOf(
   { vmids, names, tags, pools }: RuleGuests,
-  known: ReturnType<typeof guestsByName>,
+  known: ReturnType<typeof indexGuests>,
   cluster: Cluster,
 ): Pick<BoundRule, 'vmids' | 'possibleMembers'> {
   const members = new Set([
@@ -153,7 +153,7 @@ function membersOf(
 }
 
 /** Indexes the guests by every attribute that a rule can select. */
-function guestsByName(cluster: Cluster) {
+function indexGuests(cluster: Cluster) {
   const live = selectableGuests(cluster);
   return {
     vmids: new Set(live.map(({ vmid }) => vmid)),

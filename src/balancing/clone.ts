@@ -1,5 +1,5 @@
 import { type Cluster, examined, type Guest } from './cluster.ts';
-import type { NodeRefusal } from './guest-examination.ts';
+import type { NodeRejection } from './guest-examination.ts';
 import { isInUse } from './volumes.ts';
 
 /**
@@ -9,36 +9,36 @@ import { isInUse } from './volumes.ts';
  *
  * @param storage The target storage of a full clone, or undefined to use the guest's storages.
  */
-export function cloneRefusals(
+export function cloneRejections(
   { nodes, storages }: Pick<Cluster, 'nodes' | 'storages'>,
   source: Guest,
   storage: string | undefined,
-): readonly NodeRefusal[] {
+): readonly NodeRejection[] {
   const { node, type, vmid } = source;
   const isShared = (name: string | undefined) => storages.some((each) => each.name === name && each.shared);
   // A clone uses the physical CD drive of whichever node it is on.
   const volumes = (examined(source)?.volumes ?? []).filter(
     (each) => isInUse(each) && each.volume !== 'cdrom',
   );
-  const refuse = (reason: string, isRefused = (_: string) => true) =>
-    nodes.flatMap(({ name }) => (isRefused(name) ? [{ node: name, reasons: [reason] }] : []));
+  const reject = (reason: string, isRejected = (_: string) => true) =>
+    nodes.flatMap(({ name }) => (isRejected(name) ? [{ node: name, reasons: [reason] }] : []));
   const isElsewhere = (name: string) => name !== node;
 
   const path = volumes.find(({ kind }) => kind === 'NodePath')?.key ?? examined(source)?.sharedMount;
-  if (path !== undefined) return refuse(`it clones no guest with a path of its node, such as ${path}`);
+  if (path !== undefined) return reject(`it clones no guest with a path of its node, such as ${path}`);
   const target = storages.find(({ name }) => name === storage);
   if (target !== undefined && !target.nodes.includes(node)) {
-    return refuse(`storage ${target.name} is not available on ${node}, where it clones guest ${vmid}`);
+    return reject(`storage ${target.name} is not available on ${node}, where it clones guest ${vmid}`);
   }
   if (target?.shared === false) {
-    return refuse(`it clones guest ${vmid} to the local storage of ${node} only`, isElsewhere);
+    return reject(`it clones guest ${vmid} to the local storage of ${node} only`, isElsewhere);
   }
   // A full clone of a container works from any source storage. A VM's source storage must be shared.
   if (type === 'lxc' && target !== undefined) return [];
   const local = volumes.find((volume) => volume.local || !isShared(volume.storage));
   return local === undefined
     ? []
-    : refuse(
+    : reject(
         `${local.key} of guest ${vmid} is local to ${node}, so it clones the guest only there`,
         isElsewhere,
       );

@@ -34,8 +34,8 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
   const required = byGuest(placementRules.filter(({ enforcement }) => enforcement === 'Required'));
   const named = placementRules.flatMap(({ vmids }) => vmids);
   const places = placesOf(cluster, new Set([...rules.keys(), ...named]));
-  const byNode = remembered((rule: GuestRule) => byPlace(rule, places, (node) => node));
-  const byDomain = remembered((rule: BoundRule) => byPlace(rule, places, (node) => rule.domainOf.get(node)));
+  const byNode = memoize((rule: GuestRule) => byPlace(rule, places, (node) => node));
+  const byDomain = memoize((rule: BoundRule) => byPlace(rule, places, (node) => rule.domainOf.get(node)));
   /** Returns the guests that HA keeps together with this guest, directly or transitively, sorted by VMID. */
   const partnersOf = (vmid: number): readonly number[] =>
     partners(vmid)
@@ -65,7 +65,7 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
           : [],
       ),
     /** Returns the rule's online nodes with the highest priority. A node without stats counts as online. */
-    preferredNodesOf: remembered((rule: NodeAffinity) => {
+    preferredNodesOf: memoize((rule: NodeAffinity) => {
       const online = rule.nodes.filter(({ name }) => {
         const availability = nodes.get(name)?.availability;
         return availability === 'Online' || availability === 'Unknown';
@@ -98,7 +98,7 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
   };
 }
 
-function remembered<Rule extends GuestRule, Result>(find: (rule: Rule) => Result): (rule: Rule) => Result {
+function memoize<Rule extends GuestRule, Result>(find: (rule: Rule) => Result): (rule: Rule) => Result {
   const known = new WeakMap<Rule, Result>();
   return (rule) => {
     const found = known.get(rule) ?? find(rule);

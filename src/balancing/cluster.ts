@@ -14,13 +14,13 @@ interface NodeBase {
   readonly name: string;
   readonly uptimeSeconds: number;
   /** Why the node is temporarily not a migration target, as a phrase that follows the node's name. */
-  readonly receivesNothing?: string;
+  readonly closedReason?: string;
 }
 
 /** An online node with current stats. */
 export interface OnlineNode extends NodeBase {
   readonly availability: 'Online';
-  readonly figures: NodeFigures;
+  readonly stats: NodeStats;
   /** The average load, which Optimize compares. If it is absent, Optimize uses the current stats. */
   readonly average?: Load;
   /** The average load of a few minutes ago, computed from the node's current guests. */
@@ -55,7 +55,7 @@ export interface Load {
 }
 
 /** A node that takes no part in balancing. */
-export interface AbsentNode extends NodeBase {
+export interface UnavailableNode extends NodeBase {
   /**
    * `Unknown` means that the node is online, but its stats are missing or stale. No guest moves from or to
    * such a node.
@@ -64,14 +64,14 @@ export interface AbsentNode extends NodeBase {
   /** Why the node is unavailable, for condition messages. */
   readonly detail: string;
   /** Whether the stats of an `Unknown` node are unreadable or stale. */
-  readonly doubt?: 'Unread' | 'Stale';
+  readonly statsProblem?: 'Unread' | 'Stale';
   /** Whether an admin requested the `Maintenance` state from HA, in which case it survives a reboot. */
   readonly byRequest?: boolean;
 }
 
-export type ClusterNode = OnlineNode | AbsentNode;
+export type ClusterNode = OnlineNode | UnavailableNode;
 
-export interface NodeFigures {
+export interface NodeStats {
   /**
    * The clock speed (`cpuinfo.mhz`), or 0 if unknown. It fluctuates on nodes with frequency scaling
    * (docs/development/proxmox-api.md §4.5).
@@ -148,7 +148,7 @@ export interface Guest {
    */
   readonly settling: boolean;
   /** The end of the guest's cooldown after a successful or failed migration, in RFC 3339 format. */
-  readonly restsUntil?: string;
+  readonly cooldownUntil?: string;
   /**
    * The nodes that the guest left recently. Only a rule, a drain or a full node makes Optimize move it back.
    */
@@ -187,10 +187,10 @@ export interface ClusterStorage {
   /** The nodes on which the storage is enabled and available. */
   readonly nodes: readonly string[];
   /** The usage of a local storage on each node for which Proxmox reports it. */
-  readonly fills?: readonly StorageFill[];
+  readonly fills?: readonly StorageUsage[];
 }
 
-export interface StorageFill {
+export interface StorageUsage {
   readonly node: string;
   readonly totalBytes: number;
   readonly usedBytes: number;
@@ -252,7 +252,7 @@ export function examined({ examination }: Guest): ExaminedGuest | undefined {
 }
 
 /** Returns how much free memory the guest needs on a target. */
-export function guestRoomBytes(guest: Guest): number {
+export function requiredMemoryBytes(guest: Guest): number {
   const { memoryBytes, memoryHostBytes, memoryMaxBytes } = guest;
   return Math.max(memoryBytes, memoryHostBytes, hasHugepages(guest) ? memoryMaxBytes : 0);
 }
@@ -269,7 +269,7 @@ export function hasHugepages(guest: Guest): boolean {
 }
 
 /** Even an idle system uses more than this fraction of its memory. */
-const LEAST_USED_SHARE = 0.04;
+const MIN_USED_FRACTION = 0.04;
 /** Below this VM size, QEMU's own overhead is too large a part of the usage to draw conclusions. */
 const LARGE_BYTES = 8 * 2 ** 30;
 
@@ -284,17 +284,14 @@ export function mayHideHugepages(guest: Guest): boolean {
     status === 'running' &&
     examination === undefined &&
     memoryMaxBytes >= LARGE_BYTES &&
-    Math.max(memoryBytes, memoryHostBytes) < LEAST_USED_SHARE * memoryMaxBytes
+    Math.max(memoryBytes, memoryHostBytes) < MIN_USED_FRACTION * memoryMaxBytes
   );
 }
 
 /** Returns the cluster with some stats of its online nodes overridden. */
-export function withFigures(
-  cluster: Cluster,
-  figuresOf: (node: OnlineNode) => Partial<NodeFigures>,
-): Cluster {
+export function withStats(cluster: Cluster, statsOf: (node: OnlineNode) => Partial<NodeStats>): Cluster {
   const nodes = cluster.nodes.map((node) =>
-    node.availability === 'Online' ? { ...node, figures: { ...node.figures, ...figuresOf(node) } } : node,
+    node.availability === 'Online' ? { ...node, stats: { ...node.stats, ...statsOf(node) } } : node,
   );
   return { ...cluster, nodes };
 }

@@ -10,7 +10,7 @@ import type { Plan } from './plan.ts';
 export function continuesAfter(
   { balanced, evensOut }: Pick<Plan, 'balanced' | 'evensOut'>,
   before: boolean,
-  { acts, resting }: { readonly acts: boolean; readonly resting: boolean },
+  { acts, isInCooldown }: { readonly acts: boolean; readonly isInCooldown: boolean },
 ): boolean {
   switch (evensOut) {
     case 'InPart':
@@ -19,7 +19,7 @@ export function continuesAfter(
       return before && !acts;
     case 'No':
       // An inconclusive evaluation does not end the continuation.
-      return before && (resting || balanced === undefined);
+      return before && (isInCooldown || balanced === undefined);
   }
 }
 
@@ -27,6 +27,6 @@ export function continuesAfter(
  * Whether the plan relieves a full node, drains a node or repairs a rule. Such a plan does not wait for the
  * imbalance to persist.
  */
-export function isNecessary({ fullNodes, unmet }: Pick<Plan, 'fullNodes' | 'unmet'>): boolean {
+export function isUrgentPlan({ fullNodes, unmet }: Pick<Plan, 'fullNodes' | 'unmet'>): boolean {
   return fullNodes.length > 0 || unmet.after < unmet.before;
 }

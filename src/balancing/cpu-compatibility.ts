@@ -1,10 +1,10 @@
-import { someOf } from '../lib/listing.ts';
-import type { NodeFigures } from './cluster.ts';
+import { abbreviateList } from '../lib/listing.ts';
+import type { NodeStats } from './cluster.ts';
 import { cpuTypeFeatures } from './cpu-types.ts';
 import type { GuestCpu } from './guest-examination.ts';
 
 /** The node stats that describe the CPU. */
-export type NodeCpu = Pick<NodeFigures, 'architecture' | 'cpuModel' | 'cpuFlags'>;
+export type NodeCpu = Pick<NodeStats, 'architecture' | 'cpuModel' | 'cpuFlags'>;
 
 /**
  * Returns why a VM might crash or fail to start on the target's CPU, or undefined if the CPU is compatible.
@@ -40,7 +40,7 @@ export function cpuIncompatibility(
   const type = cpu.kind === 'Default' ? 'kvm64' : (cpu.model ?? cpu.type);
   const needed = isNamed ? cpuTypeFeatures(type, cpu.flags) : undefined;
   const missing = lacking.filter((flag) => needed?.has(flag) ?? true);
-  return missing.length === 0 ? undefined : `${what}, and it lacks ${someOf(missing)}`;
+  return missing.length === 0 ? undefined : `${what}, and it lacks ${abbreviateList(missing)}`;
 }
 
 type Flags = readonly string[];

@@ -69,7 +69,7 @@ const FEATURES: Readonly<Record<string, string>> = {
 };
 
 /** The features that only some versions and variants require. A type without a suffix means version 1. */
-const OF_VERSIONS: readonly (readonly [RegExp, string])[] = [
+const VERSION_FEATURES: readonly (readonly [RegExp, string])[] = [
   [/^(?:Haswell|Broadwell)(?:-IBRS|-v[13])?$/, TSX],
   [/^(?:(?:Skylake|Cascadelake)-\w+(?:-IBRS|-v[12])?|Icelake-\w+(?:-v[17])?)$/, TSX],
   [/-IBRS$|^(?:Skylake-\w+|EPYC-Rome)-v[2-5]$/, 'ibrs'],
@@ -81,7 +81,7 @@ const OF_VERSIONS: readonly (readonly [RegExp, string])[] = [
  * Maps QEMU's flag names to `/proc/cpuinfo` names. `nested-virt` means `vmx` or `svm`, whichever the node
  * has.
  */
-const OTHER_NAMES: Readonly<Record<string, string>> = {
+const CPUINFO_NAMES: Readonly<Record<string, string>> = {
   'spec-ctrl': 'ibrs',
   'amd-ssbd': 'ssbd',
   'nested-virt': 'vmx svm',
@@ -102,12 +102,12 @@ export function cpuTypeFeatures(
 ): ReadonlySet<string> | undefined {
   const family = type.replace(/(?:-(?:noTSX|IBRS|IBPB|v\d+))+$/, '');
   if (!Object.hasOwn(FEATURES, type) && !Object.hasOwn(FEATURES, family)) return undefined;
-  const ofVersion = OF_VERSIONS.filter(([types]) => types.test(type)).map(([, names]) => names);
+  const ofVersion = VERSION_FEATURES.filter(([types]) => types.test(type)).map(([, names]) => names);
   const names = [FEATURES[type] ?? FEATURES[family], ...ofVersion].join(' ');
   const features = new Set<string>(names.match(/\S+/g));
   for (const flag of flags) {
     const name = flag.slice(1);
-    for (const feature of (OTHER_NAMES[name] ?? name.replaceAll(/[.-]/g, '_')).split(' ')) {
+    for (const feature of (CPUINFO_NAMES[name] ?? name.replaceAll(/[.-]/g, '_')).split(' ')) {
       if (flag.startsWith('-')) features.delete(feature);
       else features.add(feature);
     }

@@ -4,7 +4,14 @@ import type { WeightImbalance } from './imbalance.ts';
 import { skippedGuest } from './movable-guests.ts';
 import { compareGuests, compareNames } from './order.ts';
 import type { BalanceSettings, SkippedGuest } from './plan.ts';
-import { cpuMhz, freeOf, guestCpuMhz, guestWeight, type Participant, type WeightShares } from './weight.ts';
+import {
+  cpuMhz,
+  freeOf,
+  guestCpuMhz,
+  guestWeight,
+  type Participant,
+  type ResourceWeights,
+} from './weight.ts';
 
 export interface CslbMove {
   readonly guest: Guest;
@@ -13,9 +20,9 @@ export interface CslbMove {
 }
 
 /** The inputs from which CSLB chooses moves. */
-export interface CslbSituation {
+export interface CslbContext {
   readonly settings: BalanceSettings;
-  readonly shares: WeightShares;
+  readonly shares: ResourceWeights;
   readonly participants: readonly Participant[];
   readonly imbalance: WeightImbalance;
   /** The nodes that guests should leave, heaviest first. */
@@ -57,7 +64,7 @@ export function limitOf(imbalance: WeightImbalance): number {
 export function findSources(
   participants: readonly Participant[],
   imbalance: WeightImbalance,
-  shares: WeightShares,
+  shares: ResourceWeights,
   heldOn: (node: string) => readonly Guest[],
 ): readonly Participant[] {
   function hasEnoughGuests(source: Participant): boolean {
@@ -94,7 +101,7 @@ export function chooseMoves({
   shares,
   settings,
   blockOf,
-}: CslbSituation): readonly CslbMove[] {
+}: CslbContext): readonly CslbMove[] {
   const moves: CslbMove[] = [];
   const remaining = [...targets];
   for (const source of sources) {
@@ -116,13 +123,13 @@ export function chooseMoves({
 export function findStranded(
   guests: readonly Guest[],
   targets: readonly Participant[],
-  blockOf: CslbSituation['blockOf'],
+  blockOf: CslbContext['blockOf'],
 ): readonly SkippedGuest[] {
   return guests.flatMap((guest) => {
     let first: SkippedGuest | undefined;
     for (const target of targets) {
       const block = blockOf(guest, target);
-      if (block === undefined || isAboutRoom(block)) return [];
+      if (block === undefined || isCapacityBlock(block)) return [];
       first ??= skippedGuest(guest, block.kind, describeTargetBlock(block, target.node.name));
     }
     return first ?? [];
@@ -130,7 +137,12 @@ export function findStranded(
 }
 
 /** Returns the guests that would move if a target had enough memory. */
-export function findRoomless({ sources, targets, shares, blockOf }: CslbSituation): readonly SkippedGuest[] {
+export function findBlockedByCapacity({
+  sources,
+  targets,
+  shares,
+  blockOf,
+}: CslbContext): readonly SkippedGuest[] {
   return sources.flatMap((source) => {
     const guest = lightestGuest(source, shares);
     if (guest === undefined) return [];
@@ -139,19 +151,19 @@ export function findRoomless({ sources, targets, shares, blockOf }: CslbSituatio
       return [];
     for (const { target, block } of blocks) {
       const full = block ?? (hasMemory(target, guest) ? undefined : ({ kind: 'NoRoom' } as const));
-      if (full === undefined || !isAboutRoom(full)) continue;
+      if (full === undefined || !isCapacityBlock(full)) continue;
       return skippedGuest(guest, full.kind, describeTargetBlock(full, target.node.name));
     }
     return [];
   });
 }
 
-function isAboutRoom({ kind }: TargetBlock): boolean {
+function isCapacityBlock({ kind }: TargetBlock): boolean {
   return kind === 'NoRoom' || kind === 'Overcommitted';
 }
 
-function lightestGuest(source: Participant, shares: WeightShares): Guest | undefined {
-  const mhz = cpuMhz(source.node.figures);
+function lightestGuest(source: Participant, shares: ResourceWeights): Guest | undefined {
+  const mhz = cpuMhz(source.node.stats);
   let lightest: { readonly guest: Guest; readonly weight: number } | undefined;
   for (const guest of source.movable) {
     const weight = guestWeight(guest, mhz, shares);
@@ -163,11 +175,9 @@ function lightestGuest(source: Participant, shares: WeightShares): Guest | undef
 
 /** Checks CSLB's own two conditions: enough free memory and enough free CPU. */
 function hasCapacity(target: Participant, guest: Guest, source: Participant): boolean {
-  return (
-    hasMemory(target, guest) && freeOf(target.load.cpu) > guestCpuMhz(guest, cpuMhz(source.node.figures))
-  );
+  return hasMemory(target, guest) && freeOf(target.load.cpu) > guestCpuMhz(guest, cpuMhz(source.node.stats));
 }
 
 function hasMemory(target: Participant, guest: Guest): boolean {
-  return target.node.figures.memoryFreeBytes > guest.memoryBytes;
+  return target.node.stats.memoryFreeBytes > guest.memoryBytes;
 }

@@ -1,5 +1,5 @@
-import { someOf } from '../lib/listing.ts';
-import { type CslbMove, type CslbSituation, isAboveLimit, limitOf } from './cslb-moves.ts';
+import { abbreviateList } from '../lib/listing.ts';
+import { type CslbContext, type CslbMove, isAboveLimit, limitOf } from './cslb-moves.ts';
 import type { WeightImbalance } from './imbalance.ts';
 import { RESOURCE_NAMES } from './load-sentences.ts';
 import { describeSlightGain } from './minimum-gain.ts';
@@ -33,7 +33,7 @@ function describeLimit({ mean, deviation }: WeightImbalance): string {
 
 /** Explains why CSLB moves nothing in an unbalanced cluster. The message has no final period. */
 export function describeStandstill(
-  { participants, sources, targets, imbalance, settings }: CslbSituation,
+  { participants, sources, targets, imbalance, settings }: CslbContext,
   { slight, setbacks }: CslbChoice,
   skipped: readonly SkippedGuest[],
 ): string {
@@ -47,9 +47,9 @@ export function describeStandstill(
     return `CSLB finds no node that should give guests: none weighs more than ${describeLimit(imbalance)}${few}`;
   }
   if (sources.length === 0) {
-    return `CSLB finds no node to take guests from: ${someOf(above.map((node) => describeFewGuests(node, skipped)))}, and it takes none from a node with fewer than two`;
+    return `CSLB finds no node to take guests from: ${abbreviateList(above.map((node) => describeFewGuests(node, skipped)))}, and it takes none from a node with fewer than two`;
   }
-  const names = someOf(sources.map(({ node }) => node.name));
+  const names = abbreviateList(sources.map(({ node }) => node.name));
   if (targets.length === 0) {
     return `CSLB would move guests from ${names}, but no node below the mean may receive any`;
   }
@@ -60,7 +60,7 @@ export function describeStandstill(
     const moves = setbacks.map(
       ({ guest, source, target }) => `guest ${guest.vmid} from ${source.node.name} to ${target.node.name}`,
     );
-    return `CSLB would move ${someOf(moves)}, which would only shift the load to another node`;
+    return `CSLB would move ${abbreviateList(moves)}, which would only shift the load to another node`;
   }
   const overcommitting = skipped.find(({ block }) => block === 'Overcommitted');
   return overcommitting === undefined

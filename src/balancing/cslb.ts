@@ -1,10 +1,10 @@
 import { type Cluster, examined } from './cluster.ts';
 import { type ClusterIndex, indexCluster } from './cluster-index.ts';
 import {
+  type CslbContext,
   type CslbMove,
-  type CslbSituation,
+  findBlockedByCapacity,
   findLighter,
-  findRoomless,
   findSources,
   findStranded,
   isAboveLimit,
@@ -12,16 +12,16 @@ import {
 import { describeMove, describeStandstill } from './cslb-sentences.ts';
 import { guestBlock } from './guest-block.ts';
 import { imbalanceOf, isBalanced } from './imbalance.ts';
-import { sortGuests } from './movable-guests.ts';
-import { assessNodes, type NodePart } from './node-assessment.ts';
+import { partitionGuests } from './movable-guests.ts';
+import { assessNodes, type NodeOutcome } from './node-assessment.ts';
 import { measureOvercommitment, overcommitmentBlock } from './overcommitment.ts';
 import { findPlacementProblems } from './placement-problems.ts';
 import type { BalanceSettings, NodeRole, Plan } from './plan.ts';
 import { dependsOnOtherGuests } from './rules/rule-types.ts';
-import { whatIsUndecided } from './sufficiency.ts';
+import { describeMissingStats } from './sufficiency.ts';
 import { targetBlock, whyNotATarget } from './target-block.ts';
 import { findViolations } from './violations.ts';
-import { findParticipants, type Participant, weightShares } from './weight.ts';
+import { findParticipants, normalizeWeights, type Participant } from './weight.ts';
 import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
 
 /**
@@ -29,16 +29,16 @@ import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
  * docs/guides/coming-from-pve-cslb.md describes where this deliberately differs from pve-cslb.
  */
 export function planCslb(cluster: Cluster, settings: BalanceSettings) {
-  const shares = weightShares(settings.weights);
+  const shares = normalizeWeights(settings.weights);
   const index = indexCluster(cluster, settings);
-  const sorted = sortGuests(cluster, index, settings);
+  const sorted = partitionGuests(cluster, index, settings);
   const all = findParticipants(cluster, settings, sorted.movable, shares);
   const imbalance = imbalanceOf(all, settings.tolerance);
-  const undecided = whatIsUndecided(cluster, settings.exclusions);
+  const undecided = describeMissingStats(cluster, settings.exclusions);
   const balanced = undecided === undefined ? isBalanced(imbalance) : undefined;
   const acting = balanced === false;
   const overcommitment = measureOvercommitment(cluster, index, settings);
-  const blockOf: CslbSituation['blockOf'] = (guest, { node }, after = []) =>
+  const blockOf: CslbContext['blockOf'] = (guest, { node }, after = []) =>
     targetBlock(guest, node, { index: indexAfter(after, cluster, index, settings), settings }) ??
     overcommitmentBlock([guest], node, overcommitment);
 
@@ -65,17 +65,17 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
           !guestBlock(guest, index, settings) && findStranded([guest], targets, blockOf).length === 0,
       );
   const sources = acting ? findSources(participants, imbalance, shares, heldOn) : [];
-  const situation = { settings, shares, participants, imbalance, sources, targets, blockOf };
-  const choice = chooseWorthwhileMoves(situation);
+  const context = { settings, shares, participants, imbalance, sources, targets, blockOf };
+  const choice = chooseWorthwhileMoves(context);
   const { moves, predicted } = choice;
-  const skipped = [...sorted.skipped, ...stranded, ...findRoomless(situation)].sort(
+  const skipped = [...sorted.skipped, ...stranded, ...findBlockedByCapacity(context)].sort(
     (left, right) => left.vmid - right.vmid,
   );
   return {
     strategy: 'Cslb',
     balanced,
     imbalance,
-    nodes: assessNodes(cluster, settings, partsOf(moves, situation)),
+    nodes: assessNodes(cluster, settings, nodeOutcomes(moves, context)),
     migrations: moves.map(({ guest, source, target }) => ({
       vmid: guest.vmid,
       type: guest.type,
@@ -88,7 +88,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     })),
     predicted,
     skipped,
-    exhausted: acting && moves.length === 0 ? describeStandstill(situation, choice, skipped) : undefined,
+    exhausted: acting && moves.length === 0 ? describeStandstill(context, choice, skipped) : undefined,
     undecided,
     problems: findPlacementProblems(cluster, index, settings),
     violations: findViolations(cluster, index, settings),
@@ -122,9 +122,9 @@ function indexAfter(
   return indexCluster({ ...cluster, ha, guests: cluster.guests.map(moved) }, settings);
 }
 
-function partsOf(moves: readonly CslbMove[], situation: CslbSituation): ReadonlyMap<string, NodePart> {
-  const { participants, sources, targets } = situation;
-  const loads = plannedLoads(moves, situation);
+function nodeOutcomes(moves: readonly CslbMove[], context: CslbContext): ReadonlyMap<string, NodeOutcome> {
+  const { participants, sources, targets } = context;
+  const loads = plannedLoads(moves, context);
   const roleOf = (participant: Participant): NodeRole => {
     if (participant.overloaded) return 'Overloaded';
     if (sources.includes(participant)) return 'Source';

@@ -1,12 +1,12 @@
 import { formatBytes } from '../lib/bytes.ts';
 import { describeGuestBlock, describeTargetBlock, type GuestBlock, isAboutTarget } from './block.ts';
 import {
-  type AbsentNode,
   type Cluster,
   examined,
   type Guest,
   type GuestType,
   onlineNodes,
+  type UnavailableNode,
 } from './cluster.ts';
 import { type ClusterIndex, indexCluster } from './cluster-index.ts';
 import { companionsOf, examinationBlock } from './guest-block.ts';
@@ -101,7 +101,7 @@ export function explainNodes({ nodes }: Cluster, settings: BalanceSettings): rea
     .sort((left, right) => compareNames(left.name, right.name));
 }
 
-const ABSENT: Readonly<Record<AbsentNode['availability'], string>> = {
+const ABSENT: Readonly<Record<UnavailableNode['availability'], string>> = {
   Offline: 'is offline',
   Maintenance: 'is in maintenance',
   Unknown: 'has an unknown load',
@@ -188,7 +188,7 @@ const NONE: readonly Obstacle[] = [];
 /**
  * Describes a block that applies to all targets. It names no volume, so that guests can share the obstacle.
  */
-function describeBond({ kind }: GuestBlock): string {
+function describeGlobalBlock({ kind }: GuestBlock): string {
   return kind === 'Passthrough'
     ? 'it uses devices of its own node'
     : 'it has volumes that only its own node has';
@@ -205,14 +205,15 @@ function obstacleFinder(
 ): (guest: Guest) => readonly Obstacle[] {
   const known = new Map<string, readonly Obstacle[]>();
   const online = onlineNodes(cluster).toSorted((left, right) => compareNames(left.name, right.name));
-  const cpus = Math.min(...online.map(({ figures }) => figures.cpuThreads));
-  const memoryBytes = Math.min(...online.map(({ figures }) => figures.memoryTotalBytes));
+  const cpus = Math.min(...online.map(({ stats }) => stats.cpuThreads));
+  const memoryBytes = Math.min(...online.map(({ stats }) => stats.memoryTotalBytes));
 
   function find(guest: Guest): readonly Obstacle[] {
     const examination = examined(guest);
-    const bond = examination && examinationBlock(examination, guest, index, settings);
+    const globalBlock = examination && examinationBlock(examination, guest, index, settings);
     const others = online.map(({ name }) => name).filter((name) => name !== guest.node);
-    if (bond) return others.length === 0 ? NONE : [{ detail: describeBond(bond), nodes: others }];
+    if (globalBlock)
+      return others.length === 0 ? NONE : [{ detail: describeGlobalBlock(globalBlock), nodes: others }];
     const companions = companionsOf(guest, index);
     const blocked = online.flatMap((node) => {
       const block = node.name === guest.node ? undefined : lastingTargetBlock(guest, node, index, companions);
@@ -224,7 +225,7 @@ function obstacleFinder(
   }
 
   /** Returns the guest's cache key, or undefined if its targets depend on where other guests are. */
-  function situationOf(guest: Guest): string | undefined {
+  function cacheKeyOf(guest: Guest): string | undefined {
     const { vmid, type, node, ha, cpuCount, memoryMaxBytes, replicationTargets } = guest;
     const rules = index.requiredRulesOf(vmid);
     const haRules = ha === undefined ? [] : index.rulesOf(vmid);
@@ -237,10 +238,10 @@ function obstacleFinder(
   }
 
   return (guest) => {
-    const situation = situationOf(guest);
-    if (situation === undefined) return find(guest);
-    const obstacles = known.get(situation) ?? find(guest);
-    known.set(situation, obstacles);
+    const key = cacheKeyOf(guest);
+    if (key === undefined) return find(guest);
+    const obstacles = known.get(key) ?? find(guest);
+    known.set(key, obstacles);
     return obstacles;
   };
 }

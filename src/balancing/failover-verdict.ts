@@ -1,11 +1,11 @@
 import type { OutageFinding, OutageSubject } from './outage/outage.ts';
 
 /** `Yes` and `No` are proven. Everything else is `Unknown`. */
-export type Answer = 'Yes' | 'No' | 'Unknown';
+export type FailoverAnswer = 'Yes' | 'No' | 'Unknown';
 
 /** One reason why an answer is not `Yes`. */
 export interface FailoverProblem extends Pick<OutageFinding, 'affectedPart'> {
-  readonly answer: Exclude<Answer, 'Yes'>;
+  readonly answer: Exclude<FailoverAnswer, 'Yes'>;
   /**
    * - `Placement`: guests have no place;
    * - `NoRestart`: guests stay down however much capacity there is;
@@ -22,7 +22,7 @@ export interface FailoverProblem extends Pick<OutageFinding, 'affectedPart'> {
 /** The verdict on the loss of one node, without the lists of guests. */
 export interface NodeVerdict {
   readonly name: string;
-  readonly answer: Answer;
+  readonly answer: FailoverAnswer;
   /** The most severe cause. Undefined if the answer is `Yes`. */
   readonly cause: FailoverProblem['cause'] | undefined;
   /** The number of running guests on the node. */

@@ -14,7 +14,7 @@ import { isLocal, localDisks } from './volumes.ts';
 /**
  * The maximum number of companions in a migration record. Larger groups stay, as every move must be recorded.
  */
-export const MOST_COMPANIONS = 16;
+export const MAX_COMPANIONS = 16;
 
 /** Returns the first reason why a guest may not leave its node now, or undefined if it may. */
 export function guestBlock(
@@ -27,7 +27,7 @@ export function guestBlock(
 
 /** Considers only the guest itself, not the guests that would move along. */
 function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
-  const { status, lock, activeTask: task, kubernetesNode, restsUntil, ha, examination } = guest;
+  const { status, lock, activeTask: task, kubernetesNode, cooldownUntil, ha, examination } = guest;
   if (guest.template) return { kind: 'Template' };
   const node = index.node(guest.node);
   if (node === undefined) return { kind: 'NodeUnavailable', availability: 'Missing' };
@@ -43,7 +43,7 @@ function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings):
   if (guest.settling) return { kind: 'Settling' };
   if (kubernetesNode?.unfit !== undefined)
     return { kind: 'KubernetesNode', name: kubernetesNode.name, why: kubernetesNode.unfit };
-  if (restsUntil !== undefined) return { kind: 'CoolingDown', until: restsUntil };
+  if (cooldownUntil !== undefined) return { kind: 'CoolingDown', until: cooldownUntil };
   if (guest.type === 'lxc' && status !== 'stopped' && settings.containers === 'Never')
     return { kind: 'ContainerNeedsRestart', setting: (settings.terms ?? SPEC_TERMS).containersNever };
   return (
@@ -111,7 +111,7 @@ function companionBlock(
   const together = { kind: 'MovesWithOthers', others: partners.map((vmid) => `guest ${vmid}`) } as const;
   if (settings.strategy !== 'Optimize') return together;
   const companions = index.movesWith(guest.vmid);
-  if (companions.length > MOST_COMPANIONS) return { ...together, most: MOST_COMPANIONS };
+  if (companions.length > MAX_COMPANIONS) return { ...together, most: MAX_COMPANIONS };
   const group = [guest, ...guestsOf(partners, index)];
   const moved = [guest, ...guestsOf(companions, index)];
   const allMayMove = moved.every(

@@ -16,7 +16,7 @@ export interface ExaminedGuest {
    * The targets that PVE allows. Undefined before PVE 8.4 for running VMs, and before PVE 9 for containers.
    */
   readonly allowedNodes: readonly string[] | undefined;
-  readonly refusals: readonly NodeRefusal[];
+  readonly refusals: readonly NodeRejection[];
   /**
    * The HA resources (`vm:101`) that HA would move along. Undefined before PVE 9 and for guests without HA.
    */
@@ -35,9 +35,9 @@ export interface ExaminedGuest {
   /** The VM's CPU type. Undefined for a container. */
   readonly cpu: GuestCpu | undefined;
   /** The VM's hardware requirements. Undefined for a container. */
-  readonly needs: HardwareNeeds | undefined;
+  readonly needs: HardwareRequirements | undefined;
   /** The start requirements of the guest that individual nodes do not meet. */
-  readonly lacks: readonly NodeLack[];
+  readonly lacks: readonly UnmetRequirement[];
   /** The guest's dependencies on its node. Absent if there are none. */
   readonly ties?: readonly NodeTie[];
   /** The key of a container's first bind mount with `shared=1`. Such a mount migrates, but cannot be cloned. */
@@ -67,7 +67,7 @@ export interface NodeTie {
 }
 
 /** The hardware that a VM needs on its node, as configured. */
-export interface HardwareNeeds {
+export interface HardwareRequirements {
   /** The maximum number of vCPUs, including hot-pluggable ones. */
   readonly vcpus: number;
   /** How many logical CPUs the node must have for the VM's CPU affinity; 0 when it has none. */
@@ -82,15 +82,14 @@ export interface HardwareNeeds {
   readonly acceptsSmallPages?: boolean;
 }
 
-export type NodeLack = { readonly node: string } & /** The node lacks a bridge or VNet. */
-(
+export type UnmetRequirement = { readonly node: string } /** The node lacks a bridge or VNet. */ & (
   | { readonly kind: 'Network'; readonly network: string }
   /** The VM's machine version, such as `10.1` or `9.2+pve1`, is newer than the node's QEMU supports. */
   | { readonly kind: 'Machine'; readonly machine: string; readonly newest: string }
 );
 
 /** A node that PVE rejects as a target, with a phrase for each reason. */
-export interface NodeRefusal {
+export interface NodeRejection {
   readonly node: string;
   readonly reasons: readonly string[];
 }

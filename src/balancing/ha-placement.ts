@@ -13,7 +13,7 @@ export function haTargetBlock(guest: Guest, target: string, index: ClusterIndex)
   if (apart) return apart;
   for (const rule of index.rulesOf(guest.vmid)) {
     if (rule.kind === 'NodeAffinity') {
-      if (!suits(rule, guest, target, index)) return { kind: 'HaNodeAffinity', rule: rule.name };
+      if (!wouldStayOn(rule, guest, target, index)) return { kind: 'HaNodeAffinity', rule: rule.name };
     } else if (rule.affinity === 'Negative') {
       const there = rule.vmids.filter((vmid) => vmid !== guest.vmid && index.isOnOrMigratingTo(vmid, target));
       if (there.length > 0) {
@@ -40,7 +40,7 @@ export function haNodeBlock(guest: Guest, target: string, index: ClusterIndex): 
     guest.ha &&
     index
       .rulesOf(guest.vmid)
-      .find((rule) => rule.kind === 'NodeAffinity' && !suits(rule, guest, target, index))
+      .find((rule) => rule.kind === 'NodeAffinity' && !wouldStayOn(rule, guest, target, index))
   );
 }
 
@@ -58,7 +58,9 @@ export function followerBlock(moved: readonly Guest[], index: ClusterIndex): Gue
     if (guest?.ha?.state !== 'started') return false;
     if (joinsPartners(guest, moved[0]?.node, leaving, index)) return true;
     const rule = index.rulesOf(vmid).find((each) => each.kind === 'NodeAffinity') ?? anyNode(index);
-    return suits(rule, guest, guest.node, index) && !suits(rule, guest, guest.node, index, leaving);
+    return (
+      wouldStayOn(rule, guest, guest.node, index) && !wouldStayOn(rule, guest, guest.node, index, leaving)
+    );
   });
   followers.sort((left, right) => left - right);
   return followers.length === 0 ? undefined : { kind: 'OthersFollow', others: followers };
@@ -89,7 +91,7 @@ function anyNode(index: ClusterIndex): NodeAffinity {
 const NO_GUESTS: ReadonlySet<number> = new Set();
 
 /** Whether HA would let the guest stay on the node, ignoring the `leaving` guests. */
-function suits(
+function wouldStayOn(
   rule: NodeAffinity,
   { vmid, ha, node: current }: Guest,
   node: string,

@@ -27,7 +27,7 @@ export function serviceId({ type, vmid }: { readonly type: 'qemu' | 'lxc'; reado
 /**
  * The states in which HA is not acting on a guest. `undefined` stands for a guest that HA does not manage.
  */
-export const HA_AT_REST: readonly (string | undefined)[] = [
+export const HA_IDLE_STATES: readonly (string | undefined)[] = [
   'started',
   'stopped',
   'disabled',

@@ -1,4 +1,4 @@
-import { someOf } from '../lib/listing.ts';
+import { abbreviateList } from '../lib/listing.ts';
 import { formatPercent } from '../lib/percent.ts';
 import type { FullNode, Resource } from './plan.ts';
 
@@ -9,7 +9,7 @@ export const RESOURCE_NAMES: Readonly<Record<Resource, string>> = { cpu: 'CPU', 
  * 14.0% of the time (memoryPressure is 10.0%)`.
  */
 export function describeFullNodes(nodes: readonly FullNode[]): string {
-  return someOf(nodes.map(describeFullNode));
+  return abbreviateList(nodes.map(describeFullNode));
 }
 
 function describeFullNode({

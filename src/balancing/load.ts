@@ -2,22 +2,22 @@ import {
   type Cluster,
   type ClusterNode,
   type Guest,
-  guestRoomBytes,
   hasHugepages,
   type Load,
   type OnlineNode,
-  withFigures,
+  requiredMemoryBytes,
+  withStats,
 } from './cluster.ts';
 
 const NO_LOAD: Load = { busyCpus: 0, memoryBytes: 0 };
 /** These caps are far above any real machine. They keep sums finite whatever Proxmox reports. */
-const MOST_CPUS = 1e9;
-export const MOST_BYTES = 1e18;
+const MAX_CPUS = 1e9;
+export const MAX_BYTES = 1e18;
 
-export function presentLoad(guest: Guest): Load {
+export function currentLoad(guest: Guest): Load {
   if (guest.status === 'stopped') return NO_LOAD;
   return {
-    busyCpus: Math.min(MOST_CPUS, guest.cpuUsedShare * guest.cpuCount),
+    busyCpus: Math.min(MAX_CPUS, guest.cpuUsedShare * guest.cpuCount),
     memoryBytes: memoryDemandBytes(guest),
   };
 }
@@ -26,17 +26,17 @@ export function presentLoad(guest: Guest): Load {
 export function comparedLoad(guest: Guest): Load {
   if (guest.status === 'stopped') return NO_LOAD;
   const { average } = guest;
-  if (average === undefined) return presentLoad(guest);
+  if (average === undefined) return currentLoad(guest);
   return hasHugepages(guest) ? { ...average, memoryBytes: memoryDemandBytes(guest) } : average;
 }
 
 /** Returns the node's current load, including its guests. */
-export function presentNodeLoad({ figures }: OnlineNode): Load {
-  return { busyCpus: figures.cpuUsedShare * figures.cpuThreads, memoryBytes: figures.memoryUsedBytes };
+export function currentNodeLoad({ stats }: OnlineNode): Load {
+  return { busyCpus: stats.cpuUsedShare * stats.cpuThreads, memoryBytes: stats.memoryUsedBytes };
 }
 
 export function comparedNodeLoad(node: OnlineNode): Load {
-  return node.average ?? presentNodeLoad(node);
+  return node.average ?? currentNodeLoad(node);
 }
 
 export function sumOfLoads(loads: readonly Load[]): Load {
@@ -54,7 +54,7 @@ export function sumOfLoads(loads: readonly Load[]): Load {
  * its stats show some as free.
  */
 export function withSwappedMemory(cluster: Cluster): Cluster {
-  return withFigures(cluster, ({ figures: { memoryUsedBytes, swappedBytes = 0 } }) => ({
+  return withStats(cluster, ({ stats: { memoryUsedBytes, swappedBytes = 0 } }) => ({
     memoryUsedBytes: memoryUsedBytes + swappedBytes,
   }));
 }
@@ -62,31 +62,34 @@ export function withSwappedMemory(cluster: Cluster): Cluster {
 /** Returns the memory that the guest frees on its source and uses on its target, or 0 if it is stopped. */
 export function memoryDemandBytes(guest: Guest): number {
   if (guest.status === 'stopped') return 0;
-  if (hasHugepages(guest)) return roomDemandBytes(guest);
-  return Math.min(MOST_BYTES, guest.memoryHostBytes > 0 ? guest.memoryHostBytes : guest.memoryBytes);
+  if (hasHugepages(guest)) return requiredFreeBytes(guest);
+  return Math.min(MAX_BYTES, guest.memoryHostBytes > 0 ? guest.memoryHostBytes : guest.memoryBytes);
 }
 
 /** Returns the memory that must be free on the guest's target, or 0 if the guest is stopped. */
-export function roomDemandBytes(guest: Guest): number {
-  return guest.status === 'stopped' ? 0 : Math.min(MOST_BYTES, guestRoomBytes(guest));
+export function requiredFreeBytes(guest: Guest): number {
+  return guest.status === 'stopped' ? 0 : Math.min(MAX_BYTES, requiredMemoryBytes(guest));
 }
 
 /** Returns the nodes with the load of the given guests added. */
-export function nodesWith(guests: readonly Guest[], nodes: readonly ClusterNode[]): readonly ClusterNode[] {
+export function nodesWithGuests(
+  guests: readonly Guest[],
+  nodes: readonly ClusterNode[],
+): readonly ClusterNode[] {
   const byNode = Map.groupBy(guests, ({ node }) => node);
   return nodes.map((node) =>
-    (byNode.get(node.name) ?? []).reduce((loaded, guest) => loadedWith(guest, loaded), node),
+    (byNode.get(node.name) ?? []).reduce((loaded, guest) => nodeWithGuest(guest, loaded), node),
   );
 }
 
 /** Returns the node with the guest's load added. */
-export function loadedWith(guest: Guest, node: ClusterNode): ClusterNode {
+export function nodeWithGuest(guest: Guest, node: ClusterNode): ClusterNode {
   if (node.availability !== 'Online') return node;
-  const { cpuUsedShare, cpuThreads, memoryUsedBytes } = node.figures;
-  const figures = {
-    ...node.figures,
+  const { cpuUsedShare, cpuThreads, memoryUsedBytes } = node.stats;
+  const stats = {
+    ...node.stats,
     cpuUsedShare: cpuUsedShare + (guest.cpuUsedShare * guest.cpuCount) / Math.max(1, cpuThreads),
     memoryUsedBytes: memoryUsedBytes + guest.memoryBytes,
   };
-  return { ...node, figures };
+  return { ...node, stats };
 }

@@ -1,11 +1,11 @@
 import { formatPercent } from '../lib/percent.ts';
 import type { Imbalance } from './plan.ts';
 
-const ROUNDING = 1e-9;
+const EPSILON = 1e-9;
 
 /** Whether a plan lowers the imbalance by less than `minimumGain`. */
-export function isSlightGain(before: Imbalance, after: Imbalance, minimumGain: number): boolean {
-  return minimumGain > 0 && (before.value ?? 0) - (after.value ?? 0) < minimumGain - ROUNDING;
+export function isBelowMinimumGain(before: Imbalance, after: Imbalance, minimumGain: number): boolean {
+  return minimumGain > 0 && (before.value ?? 0) - (after.value ?? 0) < minimumGain - EPSILON;
 }
 
 /** Explains that the best plan gains too little. The message has no final period. */

@@ -5,7 +5,7 @@ import { isDrained } from './exclusions.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
 import type { BalanceSettings, SkippedGuest } from './plan.ts';
 
-export interface SortedGuests {
+export interface PartitionedGuests {
   /** The movable guests by node name. */
   readonly movable: ReadonlyMap<string, readonly Guest[]>;
   readonly skipped: readonly SkippedGuest[];
@@ -17,12 +17,12 @@ export interface SortedGuests {
  *
  * @param whyNotDrained If set, the guests of drained nodes are skipped with this reason.
  */
-export function sortGuests(
+export function partitionGuests(
   cluster: Cluster,
   index: ClusterIndex,
   settings: BalanceSettings,
   whyNotDrained?: string,
-): SortedGuests {
+): PartitionedGuests {
   const { strategy, placement } = settings;
   const movable: Guest[] = [];
   const skipped: SkippedGuest[] = [];

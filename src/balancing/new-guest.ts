@@ -1,7 +1,7 @@
-import { cloneRefusals } from './clone.ts';
+import { cloneRejections } from './clone.ts';
 import { type Cluster, examined, type Guest, onlineNodes } from './cluster.ts';
 import type { ExaminedGuest } from './guest-examination.ts';
-import { nodesWith } from './load.ts';
+import { nodesWithGuests } from './load.ts';
 import { compareGuests, compareNames } from './order.ts';
 import type { BalanceSettings } from './plan.ts';
 
@@ -100,7 +100,7 @@ export function withGuestOn({ cluster, guest }: ExpectedGuest, name: string): Cl
   });
   return {
     ...cluster,
-    nodes: nodesWith([placed], cluster.nodes),
+    nodes: nodesWithGuests([placed], cluster.nodes),
     guests: [...cluster.guests, placed],
     storages,
   };
@@ -120,7 +120,7 @@ export function withStoppedRunning(expected: ExpectedGuest): ExpectedGuest {
   const stopped = cluster.guests
     .filter(({ status, template }) => status === 'stopped' && !template)
     .map((guest) => ({ ...guest, cpuUsedShare, memoryBytes: guest.memoryMaxBytes }));
-  return { ...expected, cluster: { ...cluster, nodes: nodesWith(stopped, cluster.nodes) } };
+  return { ...expected, cluster: { ...cluster, nodes: nodesWithGuests(stopped, cluster.nodes) } };
 }
 
 /** Returns a VMID that no guest, rule or exclusion uses. */
@@ -139,7 +139,7 @@ function unusedVmid(
 
 /** Returns the architecture of the `like` guest, or else the most common one among guests; '' if unknown. */
 function architectureFor(cluster: Cluster, like: Guest | undefined): string {
-  const known = new Map(onlineNodes(cluster).map(({ name, figures }) => [name, figures.architecture]));
+  const known = new Map(onlineNodes(cluster).map(({ name, stats }) => [name, stats.architecture]));
   const [most] = [
     ...Map.groupBy(like === undefined ? cluster.guests : [like], ({ node }) => known.get(node) ?? ''),
   ].sort(([one, ofOne], [other, ofOther]) => ofOther.length - ofOne.length || compareNames(one, other));
@@ -167,7 +167,7 @@ function examinationOf(
     kind: 'Examined',
     // Proxmox's migration preconditions for the `like` guest do not apply to a new guest.
     allowedNodes: undefined,
-    refusals: isClone && like !== undefined ? cloneRefusals(cluster, like, disk?.storage) : [],
+    refusals: isClone && like !== undefined ? cloneRejections(cluster, like, disk?.storage) : [],
     dependents: undefined,
     devices: known?.devices ?? [],
     volumes: (disk

@@ -1,19 +1,19 @@
 import type { Cluster, ClusterNode, Load, OnlineNode } from './cluster.ts';
 import { isExcludedNode } from './exclusions.ts';
-import { presentNodeLoad } from './load.ts';
+import { currentNodeLoad } from './load.ts';
 import { compareNames } from './order.ts';
-import type { BalanceSettings, NodeAssessment, UsedShares } from './plan.ts';
+import type { BalanceSettings, NodeAssessment, Utilization } from './plan.ts';
 import { averagePressure } from './pressure.ts';
 
 /** A node's role, weight and predicted load in a plan. */
-export type NodePart = Pick<NodeAssessment, 'role' | 'weight' | 'planned'>;
+export type NodeOutcome = Pick<NodeAssessment, 'role' | 'weight' | 'planned'>;
 
 /** Describes every node of the cluster, sorted by name, including nodes that take no part in the plan. */
 export function assessNodes(
   cluster: Cluster,
   settings: Pick<BalanceSettings, 'exclusions' | 'pressureWindowMs'>,
   /** The nodes that take part in the plan, by name. */
-  parts: ReadonlyMap<string, NodePart>,
+  parts: ReadonlyMap<string, NodeOutcome>,
 ): NodeAssessment[] {
   const running = Map.groupBy(
     cluster.guests.filter(({ status }) => status === 'running'),
@@ -29,7 +29,7 @@ export function assessNodes(
         name: node.name,
         role: part?.role ?? (isExcluded ? 'Excluded' : node.availability),
         weight: part?.weight,
-        ...usedShares(node),
+        ...nodeUtilization(node),
         ...(pressure && { pressure }),
         ...(part?.planned && { planned: part.planned }),
         guests: running.get(node.name)?.length ?? 0,
@@ -41,18 +41,18 @@ export function assessNodes(
  * Returns the node's utilisation as the strategy sees it. If that is an average, `present` holds the current
  * values. The values are undefined for a node without stats.
  */
-export function usedShares(
+export function nodeUtilization(
   node: ClusterNode,
 ): Pick<NodeAssessment, 'cpuUsedShare' | 'memoryUsedShare' | 'present'> {
   if (node.availability !== 'Online') return { cpuUsedShare: undefined, memoryUsedShare: undefined };
-  const present = sharesOf(node, presentNodeLoad(node));
-  return node.average === undefined ? present : { ...sharesOf(node, node.average), present };
+  const present = utilizationAt(node, currentNodeLoad(node));
+  return node.average === undefined ? present : { ...utilizationAt(node, node.average), present };
 }
 
-function sharesOf(
-  { figures: { cpuThreads, memoryTotalBytes } }: OnlineNode,
+function utilizationAt(
+  { stats: { cpuThreads, memoryTotalBytes } }: OnlineNode,
   { busyCpus, memoryBytes }: Load,
-): UsedShares {
+): Utilization {
   return {
     cpuUsedShare: cpuThreads > 0 ? busyCpus / cpuThreads : undefined,
     memoryUsedShare: memoryTotalBytes > 0 ? memoryBytes / memoryTotalBytes : undefined,

@@ -14,7 +14,7 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   const { ignoredTies, terms = SPEC_TERMS } = index.settings;
   const ties = tiesAgainst(guest, target, ignoredTies);
   if (ties.length === 0) return undefined;
-  const tie = isOrdered(guest, target, index)
+  const tie = isMandated(guest, target, index)
     ? ties.find(({ harm }) => harm === 'Outage' && guest.status !== 'stopped')
     : ties[0];
   return (
@@ -60,7 +60,7 @@ function tiesAgainst(
 /**
  * Whether a drain or a Pin demands this move. Maintenances also use a Pin to return guests after a reboot.
  */
-function isOrdered({ vmid, node }: Guest, target: string, index: ClusterIndex): boolean {
+function isMandated({ vmid, node }: Guest, target: string, index: ClusterIndex): boolean {
   return (
     isDrained(node, index.settings.placement) ||
     index.placementRules.some(

@@ -13,7 +13,7 @@ export function compareGuests(left: Guest, right: Guest): number {
 }
 
 /** Sorts the cluster's lists. Proxmox returns them in arbitrary order, which must not affect a plan. */
-export function inOrder(cluster: Cluster): Cluster {
+export function sortCluster(cluster: Cluster): Cluster {
   return {
     ...cluster,
     nodes: cluster.nodes.toSorted((left, right) => compareNames(left.name, right.name)),

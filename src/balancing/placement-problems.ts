@@ -1,4 +1,4 @@
-import { MOST_TAGS, matchingTags } from './bound-rule.ts';
+import { MAX_TAGS, matchingTags } from './bound-rule.ts';
 import type { Cluster } from './cluster.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 import { isOpen } from './exclusions.ts';
@@ -55,8 +55,8 @@ function tooManyTags(cluster: Cluster, rules: readonly PlacementRule[]): readonl
   return rules.flatMap(({ name, type, perTag }): readonly PlacementProblem[] => {
     const count =
       perTag === undefined || !dependsOnOtherGuests({ type }) ? 0 : matchingTags(perTag, cluster).length;
-    if (count <= MOST_TAGS) return [];
-    const reason = `matches ${count} tags, and applies to the first ${MOST_TAGS} only`;
+    if (count <= MAX_TAGS) return [];
+    const reason = `matches ${count} tags, and applies to the first ${MAX_TAGS} only`;
     return [{ subject: `rule '${name}'`, kind: 'Conflict', reason }];
   });
 }

@@ -13,16 +13,16 @@ export interface Placement {
   /** Globs of the nodes that all guests should leave. */
   readonly drainNodes: readonly string[];
   /** Whether a drain waits if it would push other nodes above `relieveAbove`. */
-  readonly waitsForRoom?: boolean;
+  readonly waitsForCapacity?: boolean;
   /** The fraction of a target's memory that must stay free, 0.1 for `10%`. */
-  readonly memoryReserveShare: number;
+  readonly memoryReserveFraction: number;
   /**
    * The maximum ratio of the running guests' configured memory to a target's memory, 1 for `100%`. There is
    * no limit if this is absent.
    */
-  readonly memoryOvercommitShare?: number;
+  readonly memoryOvercommitRatio?: number;
   /** The maximum ratio of the running guests' configured CPUs to a target's CPUs, 4 for `400%`. */
-  readonly cpuOvercommitShare?: number;
+  readonly cpuOvercommitRatio?: number;
   /** How many simultaneous node failures the cluster must survive. Nothing is checked if this is absent. */
   readonly failures?: 1 | 2;
 }
@@ -64,7 +64,7 @@ export interface RuleGuests {
   readonly pools: readonly string[];
 }
 
-export const NO_PLACEMENT: Placement = { rules: [], drainNodes: [], memoryReserveShare: 0 };
+export const NO_PLACEMENT: Placement = { rules: [], drainNodes: [], memoryReserveFraction: 0 };
 
 /** A placement rule whose selectors have been resolved to the guests and nodes of a cluster. */
 export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {

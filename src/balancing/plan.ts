@@ -1,6 +1,6 @@
 import type { BlockKind } from './block.ts';
-import type { AbsentNode, GuestType, Pressure } from './cluster.ts';
-import type { Answer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
+import type { GuestType, Pressure, UnavailableNode } from './cluster.ts';
+import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
 import type { SettingTerms } from './setting-terms.ts';
@@ -30,7 +30,7 @@ export interface BalanceSettings {
    * The target spread of Optimize. It is well below the tolerance, which triggers balancing, so that a small
    * rise in load does not cause another plan.
    */
-  readonly aim: number;
+  readonly targetSpread: number;
   /**
    * Whether earlier plans have started to balance the load. If so, Optimize continues below the tolerance.
    */
@@ -86,26 +86,26 @@ export type NodeRole =
   | 'Neutral'
   | 'Overloaded'
   | 'Excluded'
-  | AbsentNode['availability'];
+  | UnavailableNode['availability'];
 
 /** A node's utilisation, from 0 to 1. A value is undefined if it is unknown. */
-export interface UsedShares {
+export interface Utilization {
   readonly cpuUsedShare: number | undefined;
   readonly memoryUsedShare: number | undefined;
 }
 
-export interface PlannedLoad extends UsedShares {
+export interface PlannedLoad extends Utilization {
   readonly weight: number | undefined;
 }
 
 /** A node as a plan reports it, with the utilisation that the strategy compared. */
-export interface NodeAssessment extends UsedShares {
+export interface NodeAssessment extends Utilization {
   readonly name: string;
   readonly role: NodeRole;
   /** Cslb's weight of the node, always finite. Undefined for nodes that take no part, and under other strategies. */
   readonly weight: number | undefined;
   /** The current utilisation. It is set only if the main values are averages. */
-  readonly present?: UsedShares;
+  readonly present?: Utilization;
   /** The average pressure, or undefined if the node does not report it. */
   readonly pressure?: Pressure;
   /** The predicted load after the plan. It is set only for sources and targets. */
@@ -218,7 +218,7 @@ export type Violation = Pick<PlacementProblem, 'subject' | 'reason'>;
 
 /** The worst-case effect on running guests if `Placement.failures` nodes fail. */
 export interface NodeLoss {
-  readonly survives: Answer;
+  readonly survives: FailoverAnswer;
   /** Why the check did not pass, or undefined if it did. */
   readonly cause: FailoverProblem['cause'] | undefined;
   readonly message: string;

@@ -1,6 +1,6 @@
 import { withUrgentMemory } from './average-load.ts';
-import { keepRoom } from './capacity/keep-room.ts';
-import { judgeNodeLoss } from './capacity/node-loss.ts';
+import { keepFailoverCapacity } from './capacity/keep-room.ts';
+import { evaluateNodeLoss } from './capacity/node-loss.ts';
 import type { Cluster } from './cluster.ts';
 import { planCslb } from './cslb.ts';
 import { planWithinDailyLimit } from './daily-limit.ts';
@@ -8,17 +8,17 @@ import { planWithLastResort } from './last-resort.ts';
 import { withSwappedMemory } from './load.ts';
 import { planOptimize } from './optimize/optimize.ts';
 import type { TimeCheck } from './optimize/search.ts';
-import { inOrder } from './order.ts';
+import { sortCluster } from './order.ts';
 import type { BalanceSettings, Plan } from './plan.ts';
 import { withoutZfsCache } from './zfs-cache.ts';
 
 /** The fraction of the planning timeout that the failover check may use. */
-const NODE_LOSS_SHARE = 0.1;
+const NODE_LOSS_TIME_FRACTION = 0.1;
 /**
  * The extra time for checking a plan's failover capacity, as a fraction of the planning timeout. An unchecked
  * plan would have to be dropped.
  */
-const RECHECK_SHARE = 0.25;
+const RECHECK_TIME_FRACTION = 0.25;
 
 /**
  * Makes a plan with the configured strategy.
@@ -35,17 +35,17 @@ export function makePlan(
     planWithinDailyLimit(given, wanted, (each, limited) => planByStrategy(each, limited, shouldStop));
   if (settings.placement.failures === undefined) return replan(cluster, settings);
   // The failover check runs first, because planning may use all the remaining time.
-  const { nodeLoss, capacity } = judgeNodeLoss(cluster, settings, (share = 1) =>
-    shouldStop(share * NODE_LOSS_SHARE),
+  const { nodeLoss, capacity } = evaluateNodeLoss(cluster, settings, (fraction = 1) =>
+    shouldStop(fraction * NODE_LOSS_TIME_FRACTION),
   );
   const plan = replan(cluster, settings);
   if (capacity === undefined) return { ...plan, nodeLoss };
-  const isOverdrawn: TimeCheck = (share = 1) => shouldStop(1 + share * RECHECK_SHARE);
-  return { ...keepRoom(plan, { cluster, settings, capacity }, replan, isOverdrawn), nodeLoss };
+  const isOvertimeUp: TimeCheck = (fraction = 1) => shouldStop(1 + fraction * RECHECK_TIME_FRACTION);
+  return { ...keepFailoverCapacity(plan, { cluster, settings, capacity }, replan, isOvertimeUp), nodeLoss };
 }
 
 function planByStrategy(cluster: Cluster, settings: BalanceSettings, shouldStop: TimeCheck): Plan {
-  const known = withoutZfsCache(inOrder(cluster), settings);
+  const known = withoutZfsCache(sortCluster(cluster), settings);
   if (settings.strategy === 'Cslb') return planCslb(known, settings);
   return planWithLastResort(withUrgentMemory(withSwappedMemory(known), settings), (each) =>
     planOptimize(each, settings, shouldStop),

@@ -1,4 +1,4 @@
-import { someOf } from '../lib/listing.ts';
+import { abbreviateList } from '../lib/listing.ts';
 import { type Cluster, type OnlineNode, onlineNodes, type Pressure } from './cluster.ts';
 import { isExcludedNode } from './exclusions.ts';
 import type { BalanceSettings, PlacementProblem, Resource } from './plan.ts';
@@ -11,7 +11,7 @@ import type { BalanceSettings, PlacementProblem, Resource } from './plan.ts';
 const DEFAULT_WINDOW_MS = 900_000;
 const MINUTE_MS = 60_000;
 /** The maximum number of minutes missing from a window. A node that has just booted exceeds it. */
-const MOST_MISSING = 2;
+const MAX_MISSING_MINUTES = 2;
 
 type WindowSettings = Pick<BalanceSettings, 'pressureWindowMs'>;
 
@@ -25,7 +25,7 @@ export function averagePressure(
 ): Pressure | undefined {
   const newest = pressures.at(-1)?.time ?? 0;
   const minutes = pressures.filter(({ time }) => time > newest - pressureWindowMs || time === newest);
-  if (minutes.length < Math.max(1, pressureWindowMs / MINUTE_MS - MOST_MISSING)) return undefined;
+  if (minutes.length < Math.max(1, pressureWindowMs / MINUTE_MS - MAX_MISSING_MINUTES)) return undefined;
   const average = (resource: Resource) =>
     minutes.reduce((sum, minute) => sum + minute[resource], 0) / minutes.length;
   return { cpu: average('cpu'), memory: average('memory') };
@@ -85,7 +85,7 @@ export function findUnreportedPressure(
     ({ name, pressures }) => pressures?.length === 0 && !isExcludedNode(name, exclusions),
   );
   if (fields.length === 0 || silent.length === 0) return [];
-  const names = someOf(silent.map(({ name }) => name));
+  const names = abbreviateList(silent.map(({ name }) => name));
   return [
     {
       subject: fields.join(' and '),

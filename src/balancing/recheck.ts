@@ -1,4 +1,4 @@
-import { standsFor } from '../lib/shortened-text.ts';
+import { matchesShortened } from '../lib/shortened-text.ts';
 import { describeGuestBlock, describeTargetBlock } from './block.ts';
 import { type Cluster, type Guest, hasHugepages } from './cluster.ts';
 import { indexCluster } from './cluster-index.ts';
@@ -44,7 +44,7 @@ function isSameGroup(companions: readonly Guest[], migration: PlannedMigration):
 
 /** Compares type and name. The name may be truncated in a plan that was stored for approval. */
 function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
-  return planned.type === type && standsFor(planned.name, name);
+  return planned.type === type && matchesShortened(planned.name, name);
 }
 
 /**

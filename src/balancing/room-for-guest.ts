@@ -1,8 +1,8 @@
 import { withoutRepairs } from './capacity/find-room.ts';
 import { type Cluster, type Guest, onlineNodes } from './cluster.ts';
 import { indexCluster } from './cluster-index.ts';
-import { loadedWith } from './load.ts';
-import { sortGuests } from './movable-guests.ts';
+import { nodeWithGuest } from './load.ts';
+import { partitionGuests } from './movable-guests.ts';
 import type { ExpectedGuest } from './new-guest.ts';
 import { currentAssignment, moveUnit } from './optimize/assignment.ts';
 import { at } from './optimize/figures.ts';
@@ -11,51 +11,51 @@ import { type Migration, reachedIfPossible } from './optimize/migration-order.ts
 import { buildProblem, hasCapacity, type Problem } from './optimize/problem.ts';
 import { createSearch, type TimeCheck } from './optimize/search.ts';
 import { searchRound } from './optimize/search-round.ts';
-import { sharesOf } from './optimize/spread.ts';
+import { utilizationOf } from './optimize/spread.ts';
 import { formUnits, type Unit } from './optimize/unit.ts';
-import { inOrder } from './order.ts';
-import type { BalanceSettings, Resource, UsedShares } from './plan.ts';
+import { sortCluster } from './order.ts';
+import type { BalanceSettings, Resource, Utilization } from './plan.ts';
 import { withoutZfsCache } from './zfs-cache.ts';
 
 /** The migrations that free enough capacity on a node for a new guest. */
-export interface RoomForGuest extends UsedShares {
+export interface CapacityForGuest extends Utilization {
   /** The chosen node. The utilisation fields describe this node with the new guest. */
   readonly node: string;
   /** The migrations in execution order. No step leaves a node short of memory. */
-  readonly migrations: readonly RoomMigration[];
+  readonly migrations: readonly CapacityMigration[];
 }
 
-export interface RoomMigration extends Unit {
+export interface CapacityMigration extends Unit {
   readonly source: string;
   readonly target: string;
 }
 
 /** The name of the placeholder node that holds the new guest. Real node names cannot contain spaces. */
-const WAITING = 'new guest';
+const PLACEHOLDER_NODE = 'new guest';
 
 /**
  * Finds migrations that free capacity for a guest that currently fits nowhere, by draining a placeholder node
  * that holds the guest. Returns undefined if no solution is found that keeps every node below `relieveAbove`.
  * The result exceeds `placement.overcommit` only if there is no other way.
  */
-export function findRoomForGuest(
+export function findCapacityForGuest(
   { cluster, guest }: ExpectedGuest,
   given: BalanceSettings,
   shouldStop: TimeCheck = () => false,
-): RoomForGuest | undefined {
+): CapacityForGuest | undefined {
   const settings: BalanceSettings = {
     ...given,
-    ...{ strategy: 'Optimize', tolerance: 1, aim: 1, minimumGain: 0, continues: false },
+    ...{ strategy: 'Optimize', tolerance: 1, targetSpread: 1, minimumGain: 0, continues: false },
     relievesNone: ['cpu', 'memory'],
-    placement: { ...given.placement, drainNodes: [...given.placement.drainNodes, WAITING] },
+    placement: { ...given.placement, drainNodes: [...given.placement.drainNodes, PLACEHOLDER_NODE] },
   };
-  const { memoryOvercommitShare, cpuOvercommitShare, ...placement } = settings.placement;
+  const { memoryOvercommitRatio, cpuOvercommitRatio, ...placement } = settings.placement;
   const waiting = {
-    cluster: withoutZfsCache(inOrder(cluster), settings),
-    guest: { ...guest, node: WAITING },
+    cluster: withoutZfsCache(sortCluster(cluster), settings),
+    guest: { ...guest, node: PLACEHOLDER_NODE },
   };
   const found = search(waiting, settings, shouldStop);
-  if (found !== undefined || (memoryOvercommitShare ?? cpuOvercommitShare) === undefined) return found;
+  if (found !== undefined || (memoryOvercommitRatio ?? cpuOvercommitRatio) === undefined) return found;
   return search(waiting, { ...settings, placement }, shouldStop);
 }
 
@@ -63,8 +63,8 @@ function search(
   { cluster, guest }: ExpectedGuest,
   settings: BalanceSettings,
   shouldStop: TimeCheck,
-): RoomForGuest | undefined {
-  const problem = poseProblem(cluster, guest, settings);
+): CapacityForGuest | undefined {
+  const problem = buildPlacementProblem(cluster, guest, settings);
   const unit = problem?.units.findIndex((each) => each.guest === guest) ?? -1;
   if (problem === undefined || unit === -1) return undefined;
   const found = searchRound(problem, createSearch(shouldStop))?.migrations ?? [];
@@ -75,16 +75,25 @@ function search(
   return fullnessAfter(problem, [...needed, arrival]) > 0 ? undefined : describe(problem, needed, arrival);
 }
 
-function poseProblem(cluster: Cluster, guest: Guest, settings: BalanceSettings): Problem | undefined {
+function buildPlacementProblem(
+  cluster: Cluster,
+  guest: Guest,
+  settings: BalanceSettings,
+): Problem | undefined {
   const like = onlineNodes(cluster).find(hasCapacity);
   if (like === undefined) return undefined;
-  const figures = { ...like.figures, cpuUsedShare: 0, memoryUsedBytes: 0 };
-  const place = loadedWith(guest, { name: WAITING, availability: 'Online', uptimeSeconds: 0, figures });
+  const stats = { ...like.stats, cpuUsedShare: 0, memoryUsedBytes: 0 };
+  const place = nodeWithGuest(guest, {
+    name: PLACEHOLDER_NODE,
+    availability: 'Online',
+    uptimeSeconds: 0,
+    stats,
+  });
   const all = { ...cluster, guests: [...cluster.guests, guest] };
   // The index omits the placeholder node, so that rules do not count it and its CPU does not restrict the
   // targets.
   const index = indexCluster(all, settings);
-  const movable = [...sortGuests(cluster, index, settings).movable.values()].flat();
+  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
   const units = [...formUnits(movable, index), { guest, companions: [] }];
   const problem = buildProblem({ ...all, nodes: [...cluster.nodes, place] }, units, index, settings);
   const misplaced = Int16Array.from(problem.units, (unit) => Number(unit.guest === guest));
@@ -118,7 +127,7 @@ function fullnessAfter(problem: Problem, migrations: readonly Migration[]): numb
   return reached === undefined ? Number.POSITIVE_INFINITY : overfullOf(reached);
 }
 
-function describe(problem: Problem, migrations: readonly Migration[], arrival: Migration): RoomForGuest {
+function describe(problem: Problem, migrations: readonly Migration[], arrival: Migration): CapacityForGuest {
   const { nodes, units, resources } = problem;
   const assignment = currentAssignment(problem);
   const nameOf = (node: number) => nodes[node]?.name ?? '';
@@ -130,7 +139,7 @@ function describe(problem: Problem, migrations: readonly Migration[], arrival: M
   });
   moveUnit(assignment, arrival.unit, arrival.target);
   const shareOf = (resource: Resource) =>
-    sharesOf(assignment, arrival.target)[resources.findIndex(({ name }) => name === resource)];
+    utilizationOf(assignment, arrival.target)[resources.findIndex(({ name }) => name === resource)];
   return {
     node: nameOf(arrival.target),
     cpuUsedShare: shareOf('cpu'),

@@ -1,4 +1,4 @@
-import { someOf } from '../lib/listing.ts';
+import { abbreviateList } from '../lib/listing.ts';
 import type { Cluster } from './cluster.ts';
 import { isExcludedNode } from './exclusions.ts';
 import { compareNames } from './order.ts';
@@ -9,7 +9,7 @@ import type { Exclusions } from './plan.ts';
  * are needed either for all online nodes, or for at least two and at least half of them. Excluded nodes do
  * not count.
  */
-export function whatIsUndecided(cluster: Cluster, exclusions: Exclusions): string | undefined {
+export function describeMissingStats(cluster: Cluster, exclusions: Exclusions): string | undefined {
   const nodes = cluster.nodes.filter((node) => !isExcludedNode(node.name, exclusions));
   const known = nodes.filter((node) => node.availability === 'Online').length;
   const unknown = nodes
@@ -19,5 +19,5 @@ export function whatIsUndecided(cluster: Cluster, exclusions: Exclusions): strin
   const online = known + unknown.length;
   if (unknown.length === 0 || (known >= 2 && known * 2 >= online)) return undefined;
   const needed = Math.max(2, Math.ceil(online / 2));
-  return `The load is known for only ${known} of ${online} online nodes, and at least ${needed} are needed. Not known: ${someOf(unknown)}`;
+  return `The load is known for only ${known} of ${online} online nodes, and at least ${needed} are needed. Not known: ${abbreviateList(unknown)}`;
 }

@@ -3,15 +3,15 @@ import {
   type ClusterNode,
   examined,
   type Guest,
-  guestRoomBytes,
-  type NodeFigures,
+  type NodeStats,
   type OnlineNode,
   onlineNodes,
+  requiredMemoryBytes,
 } from './cluster.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 import { cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
 import { isDrained, isExcludedNode } from './exclusions.ts';
-import type { ExaminedGuest, HardwareNeeds } from './guest-examination.ts';
+import type { ExaminedGuest, HardwareRequirements } from './guest-examination.ts';
 import { haTargetBlock } from './ha-placement.ts';
 import { tieBlock } from './node-ties.ts';
 import type { Placement } from './placement.ts';
@@ -46,8 +46,11 @@ export function targetBlock(
   const lasting = lastingTargetBlock(guest, target, index, companions);
   if (lasting) return lasting;
   const moved = [guest, ...companions];
-  if (!hasRoom(moved, target, index, settings.placement)) {
-    const isReserved = hasRoom(moved, target, index, { ...settings.placement, memoryReserveShare: 0 });
+  if (!hasFreeMemory(moved, target, index, settings.placement)) {
+    const isReserved = hasFreeMemory(moved, target, index, {
+      ...settings.placement,
+      memoryReserveFraction: 0,
+    });
     return { kind: 'NoRoom', ...(isReserved && { isReserved }) };
   }
   const storage = fullStorage(moved, target.name, index);
@@ -82,13 +85,13 @@ export function ownTargetBlock(
   if (replicationTargets?.includes(target.name) === false) return { kind: 'NotReplicated' };
   const examination = examined(guest);
   const node = index.node(guest.node);
-  const source = node?.availability === 'Online' ? node.figures : undefined;
+  const source = node?.availability === 'Online' ? node.stats : undefined;
   const block =
     (examination && examinedBlock(guest, examination, target, index)) ??
     startBlock(guest, examination, source, target, index);
   if (block !== undefined) return block;
   const cpu = source ?? neededCpu(guest, index);
-  const why = cpu && cpuIncompatibility(examination?.cpu, cpu, target.figures);
+  const why = cpu && cpuIncompatibility(examination?.cpu, cpu, target.stats);
   return why === undefined ? tieBlock(guest, target.name, index) : { kind: 'CpuIncompatible', why };
 }
 
@@ -100,10 +103,10 @@ export function whyNotATarget(
   if (isExcludedNode(node.name, exclusions)) return 'is excluded';
   if (isDrained(node.name, placement)) return 'is being drained';
   if (node.uptimeSeconds < TARGET_UPTIME_SECONDS) return 'has been up for less than 5 minutes';
-  return node.receivesNothing;
+  return node.closedReason;
 }
 
-function hasRoom(
+function hasFreeMemory(
   moved: readonly Guest[],
   target: OnlineNode,
   index: ClusterIndex,
@@ -111,18 +114,18 @@ function hasRoom(
 ): boolean {
   // Stopped guests need no memory, so they may also go to a node that is already too full.
   const demanding = moved.filter(({ status }) => status !== 'stopped');
-  const demand = demanding.reduce((sum, guest) => sum + guestRoomBytes(guest), 0);
-  return demanding.length === 0 || memoryRoomBytes(target, index, placement) >= demand;
+  const demand = demanding.reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
+  return demanding.length === 0 || availableMemoryBytes(target, index, placement) >= demand;
 }
 
 /** Returns a node's free memory minus its reserve and incoming migrations. The result may be negative. */
-export function memoryRoomBytes(
+export function availableMemoryBytes(
   target: OnlineNode,
   index: ClusterIndex,
-  { memoryReserveShare }: Placement,
+  { memoryReserveFraction }: Placement,
 ): number {
-  const { memoryTotalBytes, memoryUsedBytes } = target.figures;
-  const reserved = memoryTotalBytes * memoryReserveShare;
+  const { memoryTotalBytes, memoryUsedBytes } = target.stats;
+  const reserved = memoryTotalBytes * memoryReserveFraction;
   return memoryTotalBytes - memoryUsedBytes - reserved - index.incomingBytes(target.name);
 }
 
@@ -162,7 +165,7 @@ const clusterCpuFlags = new WeakMap<ClusterIndex, readonly string[]>();
 function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | undefined {
   if (architecture === undefined) return undefined;
   const cpuFlags = clusterCpuFlags.get(index) ?? [
-    ...new Set(onlineNodes(index).flatMap(({ figures }) => figures.cpuFlags)),
+    ...new Set(onlineNodes(index).flatMap(({ stats }) => stats.cpuFlags)),
   ];
   clusterCpuFlags.set(index, cpuFlags);
   return { architecture, cpuModel: '', cpuFlags };
@@ -178,22 +181,22 @@ function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | unde
 function startBlock(
   guest: Guest,
   examined: ExaminedGuest | undefined,
-  source: NodeFigures | undefined,
-  { name, figures }: OnlineNode,
+  source: NodeStats | undefined,
+  { name, stats }: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
   const vcpus = Math.max(guest.cpuCount, examined?.needs?.vcpus ?? 0);
   // A container can start on a node with fewer CPUs than it is configured with.
-  if (guest.type === 'qemu' && vcpus > figures.cpuThreads) return { kind: 'TooFewCpus' };
+  if (guest.type === 'qemu' && vcpus > stats.cpuThreads) return { kind: 'TooFewCpus' };
   // If a guest is configured with more memory than even its current node has, only its usage is checked.
   const fitsNow = source === undefined || guest.memoryMaxBytes <= source.memoryTotalBytes;
-  if (fitsNow && guest.memoryMaxBytes > figures.memoryTotalBytes) return { kind: 'TooLittleMemory' };
-  const missing = examined?.needs && missingHardware(examined.needs, source, figures);
+  if (fitsNow && guest.memoryMaxBytes > stats.memoryTotalBytes) return { kind: 'TooLittleMemory' };
+  const missing = examined?.needs && missingHardware(examined.needs, source, stats);
   if (missing !== undefined) return { kind: 'HardwareMissing', what: missing };
   // No API reports which nodes reserved 1 GiB pages at boot. A Pin counts as the user's confirmation.
   const isPinned = () =>
     index.placementRules.some((rule) => vouchesForNode(rule, name) && rule.vmids.includes(guest.vmid));
-  if (needsGigabytePages(examined?.needs, source, figures) && source !== undefined && !isPinned()) {
+  if (needsGigabytePages(examined?.needs, source, stats) && source !== undefined && !isPinned()) {
     return { kind: 'HardwareMissing', what: GIGABYTE_PAGES, unknown: true };
   }
   const lack = examined?.lacks.find(({ node }) => node === name);
@@ -204,9 +207,9 @@ function startBlock(
 }
 
 function missingHardware(
-  needs: HardwareNeeds,
-  source: NodeFigures | undefined,
-  target: NodeFigures,
+  needs: HardwareRequirements,
+  source: NodeStats | undefined,
+  target: NodeStats,
 ): string | undefined {
   const { cpus, numaNodes } = needs;
   if (cpus > target.cpuThreads) return `CPU ${cpus - 1}`;
@@ -216,19 +219,19 @@ function missingHardware(
 }
 
 function needsGigabytePages(
-  needs: HardwareNeeds | undefined,
-  source: NodeFigures | undefined,
-  target: NodeFigures,
+  needs: HardwareRequirements | undefined,
+  source: NodeStats | undefined,
+  target: NodeStats,
 ): boolean {
   if (needs?.hugepages !== 'Gigabyte') return false;
   return !(needs.acceptsSmallPages && lacksGigabytePages(source ?? target) && lacksGigabytePages(target));
 }
 
-function lacksGigabytePages({ cpuFlags }: NodeFigures): boolean {
+function lacksGigabytePages({ cpuFlags }: NodeStats): boolean {
   return cpuFlags.length > 0 && !cpuFlags.includes('pdpe1gb');
 }
 
-function isSameHardware(source: NodeFigures | undefined, target: NodeFigures): boolean {
+function isSameHardware(source: NodeStats | undefined, target: NodeStats): boolean {
   return (
     source !== undefined &&
     source.cpuModel === target.cpuModel &&

@@ -1,5 +1,5 @@
 import { isLiteralGlob, matchesAnyGlob } from '../lib/glob.ts';
-import { someOf } from '../lib/listing.ts';
+import { abbreviateList } from '../lib/listing.ts';
 import { similarName } from '../lib/similar-name.ts';
 import type { Cluster } from './cluster.ts';
 import { matchesAnyName, matchesAnyTag } from './exclusions.ts';
@@ -22,7 +22,7 @@ export function findUnmatchedExclusions(
   exclusions: Exclusions,
 ): readonly PlacementProblem[] {
   return unmatchedByList(cluster, exclusions).flatMap(([subject, entries]) =>
-    listProblem(subject, 'has entries that match nothing now', entries.map(inWords), 'Unmatched'),
+    listProblem(subject, 'has entries that match nothing now', entries.map(describeUnmatched), 'Unmatched'),
   );
 }
 
@@ -33,13 +33,13 @@ export function listProblem(
   entries: readonly string[],
   kind: PlacementProblem['kind'] = 'Conflict',
 ): readonly PlacementProblem[] {
-  return entries.length === 0 ? [] : [{ subject, kind, reason: `${reason}: ${someOf(entries)}` }];
+  return entries.length === 0 ? [] : [{ subject, kind, reason: `${reason}: ${abbreviateList(entries)}` }];
 }
 
 /** Returns the unmatched exclusions that resemble an existing name: `PVE1 (did you mean pve1?)`. */
 export function misspelledExclusions(cluster: Cluster, exclusions: Exclusions): readonly string[] {
   return unmatchedByList(cluster, exclusions).flatMap(([, entries]) =>
-    entries.filter(({ similar }) => similar !== undefined).map(inWords),
+    entries.filter(({ similar }) => similar !== undefined).map(describeUnmatched),
   );
 }
 
@@ -76,7 +76,7 @@ function unmatchedByList(
 
 /** Returns the globs that match none of the names, each with a suggestion if a similar name exists. */
 export function unmatched(globs: readonly string[], names: readonly string[]): readonly string[] {
-  return findUnmatched(globs, names).map(inWords);
+  return findUnmatched(globs, names).map(describeUnmatched);
 }
 
 /** Returns the node globs that match nothing. If any glob matches a node, only literal names are reported. */
@@ -101,6 +101,6 @@ function findUnmatched(
     }));
 }
 
-function inWords({ entry, similar }: Unmatched): string {
+function describeUnmatched({ entry, similar }: Unmatched): string {
   return similar === undefined ? entry : `${entry} (did you mean ${similar}?)`;
 }

@@ -1,4 +1,4 @@
-import { someOf } from '../lib/listing.ts';
+import { abbreviateList } from '../lib/listing.ts';
 import type { Cluster } from './cluster.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 import { isDrained } from './exclusions.ts';
@@ -29,7 +29,7 @@ export function findViolations(
 
 function describePlaces(guests: readonly PlacedGuest[]): string {
   const sorted = guests.toSorted((left, right) => left.vmid - right.vmid);
-  return someOf(
+  return abbreviateList(
     sorted.map(({ vmid, node }) => `${vmid} on ${node}`),
     3,
   );

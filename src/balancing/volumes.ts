@@ -22,7 +22,7 @@ export function isInUse({ key, volume }: GuestVolume): boolean {
  * The fraction of a storage that must stay free after disks are copied. A full thin pool breaks all its
  * guests.
  */
-const FREE_SHARE = 0.1;
+const MIN_FREE_FRACTION = 0.1;
 
 /**
  * Returns the disk bytes that migrating the guests would copy, by storage. Replicated disks do not count,
@@ -43,14 +43,14 @@ export function copiedBytes(guests: readonly Guest[], index: ClusterIndex): Read
 /**
  * Returns how many bytes may be copied to a node's storage, or Infinity if Proxmox does not report its usage.
  */
-export function diskRoomBytes(storage: string, node: string, index: ClusterIndex): number {
+export function availableDiskBytes(storage: string, node: string, index: ClusterIndex): number {
   const fill = index.storage(storage)?.fills?.find((each) => each.node === node);
   if (fill === undefined) return Number.POSITIVE_INFINITY;
-  return fill.totalBytes * (1 - FREE_SHARE) - fill.usedBytes;
+  return fill.totalBytes * (1 - MIN_FREE_FRACTION) - fill.usedBytes;
 }
 
 /** Returns the node's first storage that lacks space for the guests' disks, or undefined if all disks fit. */
 export function fullStorage(guests: readonly Guest[], node: string, index: ClusterIndex): string | undefined {
   const copied = [...copiedBytes(guests, index)];
-  return copied.find(([storage, bytes]) => bytes > diskRoomBytes(storage, node, index))?.[0];
+  return copied.find(([storage, bytes]) => bytes > availableDiskBytes(storage, node, index))?.[0];
 }

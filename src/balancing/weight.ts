@@ -1,11 +1,11 @@
-import type { Guest, NodeFigures } from './cluster.ts';
+import type { Guest, NodeStats } from './cluster.ts';
 import { type Cluster, type OnlineNode, onlineNodes } from './cluster.ts';
 import { isExcludedNode } from './exclusions.ts';
 import { compareNames } from './order.ts';
 import type { BalanceSettings, Resource } from './plan.ts';
 
 /** How much CPU and memory count in a weight. The two add up to 1. */
-export type WeightShares = Readonly<Record<Resource, number>>;
+export type ResourceWeights = Readonly<Record<Resource, number>>;
 
 /** A node's load as CSLB measures it: CPU in megahertz, and memory in bytes before KSM deduplication. */
 export type NodeLoad = Readonly<Record<Resource, { readonly total: number; readonly used: number }>>;
@@ -21,25 +21,25 @@ export interface NodeWeight {
  * (docs/development/decisions/overloaded-nodes.md).
  */
 const SATURATED_RATIO = 100;
-const LEAST_CPU_MHZ = 0.001;
+const MIN_CPU_MHZ = 0.001;
 
-export function weightShares(weights: BalanceSettings['weights']): WeightShares {
+export function normalizeWeights(weights: BalanceSettings['weights']): ResourceWeights {
   const sum = weights.cpu + weights.memory;
   return { cpu: weights.cpu / sum, memory: weights.memory / sum };
 }
 
 /** Returns the clock speed, or 1 MHz if unknown, as in CSLB. Nodes without a speed still compare by cores. */
-export function cpuMhz(figures: NodeFigures): number {
-  return figures.cpuMhz > 0 ? figures.cpuMhz : 1;
+export function cpuMhz(stats: NodeStats): number {
+  return stats.cpuMhz > 0 ? stats.cpuMhz : 1;
 }
 
-export function nodeLoad(figures: NodeFigures): NodeLoad {
-  const mhz = cpuMhz(figures);
-  const cores = hasCountedCores(figures) ? figures.cpuCores : figures.cpuThreads;
-  const [one, five, fifteen] = figures.loadAverage;
+export function nodeLoad(stats: NodeStats): NodeLoad {
+  const mhz = cpuMhz(stats);
+  const cores = hasCountedCores(stats) ? stats.cpuCores : stats.cpuThreads;
+  const [one, five, fifteen] = stats.loadAverage;
   return {
     cpu: { total: mhz * cores, used: mhz * ((one + five + fifteen) / 3) },
-    memory: { total: figures.memoryTotalBytes, used: figures.memoryUsedBytes + figures.ksmSharedBytes },
+    memory: { total: stats.memoryTotalBytes, used: stats.memoryUsedBytes + stats.ksmSharedBytes },
   };
 }
 
@@ -47,7 +47,7 @@ export function nodeLoad(figures: NodeFigures): NodeLoad {
  * Whether PVE's core count is plausible. PVE counts cores by `physical id`, which ARM lacks. On ARM it
  * reports 1 core and no flags, or fewer cores than sockets.
  */
-function hasCountedCores({ cpuCores, cpuSockets, cpuFlags }: NodeFigures): boolean {
+function hasCountedCores({ cpuCores, cpuSockets, cpuFlags }: NodeStats): boolean {
   return cpuCores >= Math.max(1, cpuSockets) && (cpuCores > 1 || cpuFlags.length > 0);
 }
 
@@ -62,7 +62,7 @@ export function freeOf({ total, used }: NodeLoad[Resource]): number {
  */
 export function weighNodes<Node extends { readonly load: NodeLoad }>(
   nodes: readonly Node[],
-  shares: WeightShares,
+  shares: ResourceWeights,
 ): (Node & NodeWeight)[] {
   const weighed = nodes.map((node) => {
     const weight = nodeWeight(node.load, shares, Number.POSITIVE_INFINITY);
@@ -71,7 +71,7 @@ export function weighNodes<Node extends { readonly load: NodeLoad }>(
     return { ...node, weight, overloaded: !(weight <= Number.MAX_SAFE_INTEGER) };
   });
   const heaviest = weighed.reduce(
-    (most, { weight, overloaded }) => (overloaded ? most : Math.max(most, weight)),
+    (limit, { weight, overloaded }) => (overloaded ? limit : Math.max(limit, weight)),
     0,
   );
   return weighed.map((node) =>
@@ -84,14 +84,14 @@ export function weighNodes<Node extends { readonly load: NodeLoad }>(
 /**
  * Returns a node's weight.
  *
- * @param most The cap on the ratio of total to free capacity. It is also used for an exhausted resource.
+ * @param limit The cap on the ratio of total to free capacity. It is also used for an exhausted resource.
  */
-function nodeWeight(load: NodeLoad, shares: WeightShares, most: number): number {
+function nodeWeight(load: NodeLoad, shares: ResourceWeights, limit: number): number {
   const partOf = (resource: Resource) => {
     const free = freeOf(load[resource]);
     const ratio = load[resource].total / free;
     // Multiplying 0 by an infinite ratio would give NaN.
-    return shares[resource] === 0 ? 0 : shares[resource] * (free > 0 && ratio < most ? ratio : most) * 100;
+    return shares[resource] === 0 ? 0 : shares[resource] * (free > 0 && ratio < limit ? ratio : limit) * 100;
   };
   return roundHalfEven(partOf('cpu') + partOf('memory'));
 }
@@ -105,15 +105,15 @@ export function guestCpuMhz(guest: Guest, nodeMhz: number): number {
  * Returns CSLB's weight of a running guest, based on the utilisation of its own CPUs and memory. The result
  * is capped at `Number.MAX_SAFE_INTEGER`.
  */
-export function guestWeight(guest: Guest, nodeMhz: number, shares: WeightShares): number {
-  const cpu = usedShare(Math.max(guestCpuMhz(guest, nodeMhz), LEAST_CPU_MHZ), nodeMhz * guest.cpuCount);
-  const memory = usedShare(guest.memoryBytes, guest.memoryMaxBytes);
+export function guestWeight(guest: Guest, nodeMhz: number, shares: ResourceWeights): number {
+  const cpu = utilization(Math.max(guestCpuMhz(guest, nodeMhz), MIN_CPU_MHZ), nodeMhz * guest.cpuCount);
+  const memory = utilization(guest.memoryBytes, guest.memoryMaxBytes);
   const weight = roundHalfEven(shares.cpu * cpu * 100 + shares.memory * memory * 100);
   return Math.min(weight, Number.MAX_SAFE_INTEGER);
 }
 
 // A guest of unknown size counts as fully used, so that CSLB does not pick it as the lightest.
-function usedShare(used: number, size: number): number {
+function utilization(used: number, size: number): number {
   const share = used / size;
   if (!(size > 0) || Number.isNaN(share)) return 1;
   return Math.min(share, Number.MAX_SAFE_INTEGER);
@@ -142,11 +142,11 @@ export function findParticipants(
   cluster: Cluster,
   { exclusions }: BalanceSettings,
   movable: ReadonlyMap<string, readonly Guest[]>,
-  shares: WeightShares,
+  shares: ResourceWeights,
 ): readonly Participant[] {
   const participants = onlineNodes(cluster)
     .filter(({ name }) => !isExcludedNode(name, exclusions))
     .sort((left, right) => compareNames(left.name, right.name))
-    .map((node) => ({ node, load: nodeLoad(node.figures), movable: movable.get(node.name) ?? [] }));
+    .map((node) => ({ node, load: nodeLoad(node.stats), movable: movable.get(node.name) ?? [] }));
   return weighNodes(participants, shares);
 }

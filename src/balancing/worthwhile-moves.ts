@@ -1,14 +1,14 @@
-import { guestRoomBytes } from './cluster.ts';
-import { type CslbMove, type CslbSituation, chooseMoves, isAboveLimit } from './cslb-moves.ts';
+import { requiredMemoryBytes } from './cluster.ts';
+import { type CslbContext, type CslbMove, chooseMoves, isAboveLimit } from './cslb-moves.ts';
 import type { WeightImbalance } from './imbalance.ts';
 import { imbalanceOf, isBalanced } from './imbalance.ts';
-import { isSlightGain } from './minimum-gain.ts';
-import { usedShares } from './node-assessment.ts';
+import { isBelowMinimumGain } from './minimum-gain.ts';
+import { nodeUtilization } from './node-assessment.ts';
 import type { PlannedLoad, Resource } from './plan.ts';
 import { cpuMhz, guestCpuMhz, type NodeLoad, type Participant, weighNodes } from './weight.ts';
 
 /** The moves that CSLB makes. If there are none, the other fields describe the rejected moves. */
-export interface CslbChoice extends Outlook {
+export interface CslbChoice extends Prediction {
   /** The imbalance after the best moves that gained less than `minimumGain`, if there were any. */
   readonly slight?: WeightImbalance | undefined;
   /** The initially chosen moves, which would only shift the load to another node. */
@@ -19,19 +19,19 @@ export interface CslbChoice extends Outlook {
  * Chooses CSLB's moves. If they gain too little or only shift the load, it retries without their guests, so
  * that a tiny guest does not prevent heavier ones from moving.
  */
-export function chooseWorthwhileMoves(situation: CslbSituation): CslbChoice {
-  const { imbalance, settings } = situation;
-  const first = chooseMoves(situation);
+export function chooseWorthwhileMoves(context: CslbContext): CslbChoice {
+  const { imbalance, settings } = context;
+  const first = chooseMoves(context);
   let slight: WeightImbalance | undefined;
-  let { sources } = situation;
-  for (let chosen = first; chosen.length > 0; chosen = chooseMoves({ ...situation, sources })) {
-    const outlook = withoutSetbacks(chosen, situation);
-    const { moves, predicted } = outlook;
+  let { sources } = context;
+  for (let chosen = first; chosen.length > 0; chosen = chooseMoves({ ...context, sources })) {
+    const prediction = withoutLoadShifts(chosen, context);
+    const { moves, predicted } = prediction;
     // Relief is exempt from `minimumGain`, because a node's weight does not drop while it is overloaded
     // (docs/development/decisions/overloaded-nodes.md).
     const relieves = moves.some(({ source }) => source.overloaded);
-    if (relieves || (moves.length > 0 && !isSlightGain(imbalance, predicted, settings.minimumGain))) {
-      return { ...outlook, setbacks: [] };
+    if (relieves || (moves.length > 0 && !isBelowMinimumGain(imbalance, predicted, settings.minimumGain))) {
+      return { ...prediction, setbacks: [] };
     }
     if (moves.length > 0 && (predicted.value ?? 0) < (slight?.value ?? Number.POSITIVE_INFINITY)) {
       slight = predicted;
@@ -46,7 +46,7 @@ export function chooseWorthwhileMoves(situation: CslbSituation): CslbChoice {
 }
 
 /** A list of moves and the imbalance that they would leave. */
-interface Outlook {
+interface Prediction {
   readonly moves: readonly CslbMove[];
   readonly predicted: WeightImbalance;
 }
@@ -56,24 +56,24 @@ interface Outlook {
  * fraction of the source's old weight. Loads vary between evaluations, so a larger fraction would let a guest
  * bounce between equal nodes forever.
  */
-const RELIEF_SHARE = 0.5;
+const RELIEF_FRACTION = 0.5;
 
 /**
  * Removes moves that only shift the load to another node, or all moves if they would not lower the imbalance.
  * This prevents the next plan from reverting them.
  */
-function withoutSetbacks(moves: readonly CslbMove[], situation: CslbSituation): Outlook {
-  const { imbalance } = situation;
+function withoutLoadShifts(moves: readonly CslbMove[], context: CslbContext): Prediction {
+  const { imbalance } = context;
   if (moves.length === 0) return { moves, predicted: imbalance };
-  const after = predictNodes(moves, situation);
+  const after = predictNodes(moves, context);
   const predicted = imbalanceOf(after, imbalance.tolerance);
   const isHeavy = (node: Participant) =>
     !isBalanced(predicted) && isAboveLimit(node, predicted, after.length);
   const heavy = new Map(after.filter(isHeavy).map(({ node, weight }) => [node.name, weight]));
   const lasting = moves.filter(
-    ({ source, target }) => (heavy.get(target.node.name) ?? 0) < source.weight * RELIEF_SHARE,
+    ({ source, target }) => (heavy.get(target.node.name) ?? 0) < source.weight * RELIEF_FRACTION,
   );
-  if (lasting.length < moves.length) return withoutSetbacks(lasting, situation);
+  if (lasting.length < moves.length) return withoutLoadShifts(lasting, context);
   const falls = (predicted.value ?? 0) < (imbalance.value ?? 0);
   return falls ? { moves, predicted } : { moves: [], predicted: imbalance };
 }
@@ -81,20 +81,20 @@ function withoutSetbacks(moves: readonly CslbMove[], situation: CslbSituation): 
 /** Returns the predicted load of each source and target, by node name. */
 export function plannedLoads(
   moves: readonly CslbMove[],
-  situation: CslbSituation,
+  context: CslbContext,
 ): ReadonlyMap<string, PlannedLoad> {
   const moved = new Set(moves.flatMap(({ source, target }) => [source.node.name, target.node.name]));
-  const planned = predictNodes(moves, situation).flatMap(({ node, load, weight }, position) => {
-    const known = situation.participants[position]?.load;
+  const planned = predictNodes(moves, context).flatMap(({ node, load, weight }, position) => {
+    const known = context.participants[position]?.load;
     if (known === undefined || !moved.has(node.name)) return [];
-    const { cpuUsedShare, memoryUsedShare } = usedShares(node);
-    const { cpuThreads, memoryTotalBytes } = node.figures;
+    const { cpuUsedShare, memoryUsedShare } = nodeUtilization(node);
+    const { cpuThreads, memoryTotalBytes } = node.stats;
     const after = (share: number | undefined, resource: Resource, capacity: number) =>
       share === undefined
         ? undefined
         : Math.max(0, share + (load[resource].used - known[resource].used) / capacity);
     const shares = {
-      cpuUsedShare: after(cpuUsedShare, 'cpu', cpuMhz(node.figures) * cpuThreads),
+      cpuUsedShare: after(cpuUsedShare, 'cpu', cpuMhz(node.stats) * cpuThreads),
       memoryUsedShare: after(memoryUsedShare, 'memory', memoryTotalBytes),
     };
     return [[node.name, { ...shares, weight }] as const];
@@ -109,12 +109,12 @@ export function plannedLoads(
  */
 function predictNodes(
   moves: readonly CslbMove[],
-  { participants, shares }: CslbSituation,
+  { participants, shares }: CslbContext,
 ): readonly Participant[] {
   const loads = new Map(participants.map(({ node, load }) => [node.name, load]));
   for (const { guest, source, target } of moves) {
-    const cpu = guest.cpuCount * guestCpuMhz(guest, cpuMhz(source.node.figures));
-    const memory = guestRoomBytes(guest);
+    const cpu = guest.cpuCount * guestCpuMhz(guest, cpuMhz(source.node.stats));
+    const memory = requiredMemoryBytes(guest);
     const add = ({ node, load }: Participant, sign: number) =>
       loads.set(node.name, changed(loads.get(node.name) ?? load, { cpu: sign * cpu, memory: sign * memory }));
     add(source, -1);

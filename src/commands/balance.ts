@@ -1,5 +1,5 @@
 import { invalidInput, messageOf } from '../lib/errors.ts';
-import { someOf } from '../lib/listing.ts';
+import { abbreviateList } from '../lib/listing.ts';
 import { silentLogger } from '../lib/logger.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
@@ -23,7 +23,7 @@ import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
 import { readPolicyFile } from './files/policy-file.ts';
-import { describeOptions, mergeOptions, outputForm } from './option-table.ts';
+import { describeOptions, mergeOptions, outputFormat } from './option-table.ts';
 import { canRedraw } from './terminal/live-screen.ts';
 import { styleFor } from './terminal/style.ts';
 import { printable } from './terminal/table.ts';
@@ -60,7 +60,7 @@ Examples:
   options: { ...RUN_OPTIONS, ...BALANCE_OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const options = await readBalanceOptions(args, io);
-    outputForm(options.run.output, ['text', 'json']);
+    outputFormat(options.run.output, ['text', 'json']);
     const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
     const location = stateLocation(options.run.state, mountPoint);
     const checkPolicy = location.kind === 'Shared' && file !== undefined ? watchPolicy(file) : undefined;
@@ -91,7 +91,7 @@ Examples:
 /** Reports that another run holds the lock. With a timer on every node, that is normal and not a failure. */
 function reportLocked({ kind }: StateLocation, options: BalanceOptions, io: CommandIo): ExitCode {
   const message = 'Another run of cslb is in progress on this cluster.';
-  newsOf(options, io).write(`${message}\n`);
+  progressSink(options, io).write(`${message}\n`);
   if (kind === 'Local') return 1;
   if (options.run.output === 'json')
     io.stdout.write(`${JSON.stringify(skippedReport(message), undefined, 2)}\n`);
@@ -106,12 +106,12 @@ async function balanceOnce(
   io: CommandIo,
 ): Promise<ExitCode> {
   const logger = io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
-  const screen = hasTable(options, io)
+  const screen = showsLiveTable(options, io)
     ? createBalanceScreen(record, io, styleFor(io, options.run['no-color']))
     : undefined;
-  const news = screen?.stdout ?? newsOf(options, io);
+  const progressOutput = screen?.stdout ?? progressSink(options, io);
   const warnings = screen?.stderr ?? io.stderr;
-  const output = { news, steps: screen ? undefined : news, warnings };
+  const output = { info: progressOutput, steps: screen ? undefined : progressOutput, warnings };
   const progress = createBalanceProgress(output, logger);
   const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
   let isSettling = false;
@@ -132,16 +132,17 @@ async function balanceOnce(
       leadership: lock,
       checkPolicy,
       wait: options.run['no-wait'] !== true,
-      onTrouble: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
+      onRetry: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
       onNearMisses(entries) {
         nearMisses = entries;
       },
       onStep(waiting) {
-        progress.underWay(record.status.migrations ?? []);
+        progress.reportInFlight(record.status.migrations ?? []);
         screen?.update(waiting);
       },
       onSettling() {
-        if (!isSettling) news.write('Waiting for the cluster statistics to reflect the last migrations.\n');
+        if (!isSettling)
+          progressOutput.write('Waiting for the cluster statistics to reflect the last migrations.\n');
         isSettling = true;
       },
     }).finally(() => screen?.end());
@@ -158,24 +159,24 @@ async function balanceOnce(
   }
   // In every other case, the plan or the result already lists these exclusions.
   if (options.run.quiet && progress.plan === undefined && nearMisses.length > 0) {
-    io.stderr.write(`cslb: These exclusions match nothing now: ${printable(someOf(nearMisses))}.\n`);
+    io.stderr.write(`cslb: These exclusions match nothing now: ${printable(abbreviateList(nearMisses))}.\n`);
   }
   const result = balanceResult(record.status, progress);
   if (options.run.output === 'json') {
     io.stdout.write(`${JSON.stringify(balanceReport(record, progress, result), undefined, 2)}\n`);
   } else {
-    (result.isGood ? news : io.stderr).write(`${result.message}\n`);
+    (result.isGood ? progressOutput : io.stderr).write(`${result.message}\n`);
   }
   return result.isGood ? 0 : 1;
 }
 
 /** Whether to show the live table. Verbose log lines would corrupt it. */
-function hasTable({ run }: BalanceOptions, io: CommandIo): boolean {
+function showsLiveTable({ run }: BalanceOptions, io: CommandIo): boolean {
   return canRedraw(io) && run['no-wait'] !== true && !run.quiet && run.output !== 'json' && !io.isVerbose;
 }
 
 /** Returns the stream for progress messages: stderr if stdout carries JSON. */
-function newsOf({ run }: BalanceOptions, io: CommandIo): TextSink {
+function progressSink({ run }: BalanceOptions, io: CommandIo): TextSink {
   if (run.quiet) return { write: () => undefined };
   return run.output === 'json' ? io.stderr : io.stdout;
 }

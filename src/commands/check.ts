@@ -1,17 +1,17 @@
 import { usageError } from '../lib/errors.ts';
 import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import { outputForm, parseOptions } from './option-table.ts';
+import { outputFormat, parseOptions } from './option-table.ts';
 import { NODE_SIZE, PERCENTAGE, parseNodeSize, parsePercentage } from './option-values.ts';
 import { createCheckProgress } from './plan/check-progress.ts';
 import { checkReport, formatCheck } from './plan/check-table.ts';
-import { describeClusterOptions, lookAtCluster, lookOptions } from './plan/cluster-source.ts';
+import { describeClusterOptions, inspectionOptions, withClusterAndSettings } from './plan/cluster-source.ts';
 import { explainCheck } from './plan/explained-check.ts';
 import { writeReport } from './plan/plan-report.ts';
-import { FAILOVER_ANSWERS } from './terminal/failover-answer.ts';
+import { FAILOVER_RESULTS } from './terminal/failover-answer.ts';
 import { styleFor } from './terminal/style.ts';
 
-const OUTPUT_FORMS = ['table', 'json', 'yaml'] as const;
+const OUTPUT_FORMATS = ['table', 'json', 'yaml'] as const;
 
 const OPTIONS = {
   without: {
@@ -32,8 +32,8 @@ const OPTIONS = {
     help: 'assume that each guest needs this much more memory than now, such as 20%',
   },
   'configured-memory': { help: 'count every guest with its configured memory, not with what it uses now' },
-  ...lookOptions('failures, rules, exclusions, reserve and domains'),
-  output: { value: 'FORM', choices: OUTPUT_FORMS, short: 'o', help: 'table (the default), json or yaml' },
+  ...inspectionOptions('failures, rules, exclusions, reserve and domains'),
+  output: { value: 'FORM', choices: OUTPUT_FORMATS, short: 'o', help: 'table (the default), json or yaml' },
 } as const;
 
 export const check: Command = {
@@ -54,7 +54,7 @@ Examples:
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
-    const output = outputForm(values.output, OUTPUT_FORMS);
+    const output = outputFormat(values.output, OUTPUT_FORMATS);
     if (values.without !== undefined && values.domains) {
       throw usageError('--without and --domains exclude each other: give only one of them.');
     }
@@ -65,11 +65,11 @@ Examples:
       growth: parsePercentage(values.growth ?? ''),
       isConfigured: values['configured-memory'],
     };
-    const found = await lookAtCluster('check', values, io, (cluster, settings) =>
+    const found = await withClusterAndSettings('check', values, io, (cluster, settings) =>
       explainCheck(cluster, settings, question, undefined, createCheckProgress(io)),
     );
     if (output === 'table') io.stdout.write(formatCheck(found, styleFor(io)));
     else writeReport(checkReport(found), output, found.notes, io);
-    return FAILOVER_ANSWERS[found.answer].exitCode;
+    return FAILOVER_RESULTS[found.answer].exitCode;
   },
 };

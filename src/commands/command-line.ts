@@ -27,7 +27,7 @@ export async function runCommandLine(
   program = CSLB,
 ): Promise<ExitCode> {
   const [name, ...rest] = args;
-  let isVerbose = hasSwitch(rest, '--verbose', '-v');
+  let isVerbose = hasFlag(rest, '--verbose', '-v');
   try {
     if (name === undefined) {
       io.stderr.write(overview(program, commands));
@@ -42,11 +42,11 @@ export async function runCommandLine(
       return 0;
     }
     const command = await find(name, commands).load();
-    if (hasSwitch(rest, '--help', '-h')) {
+    if (hasFlag(rest, '--help', '-h')) {
       io.stdout.write(command.help);
       return 0;
     }
-    isVerbose ||= isVerboseAmongSwitches(rest, command.options);
+    isVerbose ||= hasCombinedVerboseFlag(rest, command.options);
     return await command.run(rest, { ...io, isVerbose, screenSize: () => screenSizeOf(io.screenSize()) });
   } catch (error) {
     io.stderr.write(`${program.name}: ${printable(messageOf(error))}\n`);
@@ -65,14 +65,14 @@ function find(name: string, commands: readonly CommandEntry[]): CommandEntry {
   throw usageError(`unknown command '${name}': use one of ${names}, or --help.`);
 }
 
-function hasSwitch(args: readonly string[], ...spellings: readonly string[]): boolean {
+function hasFlag(args: readonly string[], ...spellings: readonly string[]): boolean {
   const end = args.indexOf('--');
   const options = end < 0 ? args : args.slice(0, end);
   return spellings.some((spelling) => options.includes(spelling));
 }
 
 /** Whether an argument combines `-v` with other short flags, as in `-dv`. */
-function isVerboseAmongSwitches(args: readonly string[], options: OptionTable = {}): boolean {
+function hasCombinedVerboseFlag(args: readonly string[], options: OptionTable = {}): boolean {
   const switches = Object.values(options).map(({ value, short = '' }) => (value === undefined ? short : ''));
   return args.some((arg) => new RegExp(`^-[${switches.join('')}]*v`).test(arg));
 }

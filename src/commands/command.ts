@@ -16,7 +16,7 @@ export interface ProcessIo {
   screenSize(): { readonly columns: number; readonly rows: number };
   readStdin(): Promise<string>;
   /** Prompts for a line, hidden unless `echo` is set. Returns undefined if stdin is not a terminal. */
-  askSecret(question: string, options?: { readonly echo: boolean }): Promise<string | undefined>;
+  prompt(question: string, options?: { readonly echo: boolean }): Promise<string | undefined>;
   /**
    * Returns a signal that the first SIGINT or SIGTERM aborts. A second SIGINT or SIGTERM exits immediately.
    * Only long-running commands may call this method, because it replaces the default signal handlers.

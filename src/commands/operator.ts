@@ -16,13 +16,13 @@ import { isOperatorError } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
 import { createOperatorMetrics, type OperatorMetrics } from '../metrics/operator-metrics.ts';
 import { createThreadedPlanner } from '../planning/threaded-planner.ts';
-import { createAnswerMemory, createCacheMemory, type OpenAccount } from '../proxmox/answers/answer-memory.ts';
+import { createCacheBudget, createMemoryBudget, type OpenAccount } from '../proxmox/answers/answer-memory.ts';
 import { createProxmoxClient } from '../proxmox/client/client.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import type { Command, CommandIo, TextSink } from './command.ts';
 import { FLAGS, type OperatorFlags, readFlags } from './operator/flags.ts';
-import { healthPages, monitorEventLoop } from './operator/health.ts';
-import { type HttpServer, type ListenAddress, type Pages, serve } from './operator/http-server.ts';
+import { healthRoutes, monitorEventLoop } from './operator/health.ts';
+import { type HttpRoutes, type HttpServer, type ListenAddress, serve } from './operator/http-server.ts';
 import { describeOptions } from './option-table.ts';
 
 /** The grace period for running steps after a stop signal. Kubernetes sends SIGKILL after 30 s. */
@@ -100,16 +100,16 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
   const instance = io.env.POD_NAME ?? hostname();
   const eventLoop = monitorEventLoop(clock, ended);
   // Only the leader reports policy and cluster metrics.
-  const acts = () => elector === undefined || elector.renewalAgeMs() !== undefined;
+  const isLeader = () => elector === undefined || elector.renewalAgeMs() !== undefined;
   const metrics = createOperatorMetrics({
     version: project.version,
     clock,
     eventLoopLagMs: eventLoop.lagMs,
     lease: leaderElection?.lease.name,
     apiServer: new URL(kubeConfig.server).host,
-    policies: () => (acts() ? operator.policies() : []),
-    clusters: () => (acts() ? operator.clusters() : []),
-    maintenances: () => (acts() ? operator.maintenances() : []),
+    policies: () => (isLeader() ? operator.policies() : []),
+    clusters: () => (isLeader() ? operator.clusters() : []),
+    maintenances: () => (isLeader() ? operator.maintenances() : []),
   });
   const access = { userAgent: 'pve-cslb-operator', requestTimeoutMs: API_TIMEOUT_MS, clock, logger };
   const client = createApiClient({ kubeConfig, ...access, observer: metrics.kubernetesClient });
@@ -125,12 +125,12 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
       logger,
       observer: metrics.leader,
     });
-  const answerMemory = createAnswerMemory();
-  const cacheMemory = createCacheMemory();
+  const responseMemory = createMemoryBudget();
+  const cacheMemory = createCacheBudget();
   const operator = createOperator({
     client,
     openProxmox({ tenant, ...connection }) {
-      const openAccount: OpenAccount = (maxBytes) => answerMemory.open(tenant, maxBytes);
+      const openAccount: OpenAccount = (maxBytes) => responseMemory.open(tenant, maxBytes);
       const observer = metrics.proxmoxClient;
       const proxmox = createProxmoxClient({ ...connection, openAccount, clock, logger, observer });
       const openCacheAccount: OpenAccount = (maxBytes) => cacheMemory.open(tenant, maxBytes);
@@ -138,7 +138,7 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
     },
     openKubernetes: (credentials, tenant) =>
       openTenantClient({ kubeConfig: connectInline(credentials), ...access }, (maxBytes) =>
-        answerMemory.open(tenant, maxBytes),
+        responseMemory.open(tenant, maxBytes),
       ),
     planner: createThreadedPlanner({ clock, logger }),
     instance,
@@ -156,15 +156,15 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
   });
   const lease = elector &&
     leaderElection && { elector, leaseDurationMs: leaderElection.timing.leaseDurationMs };
-  async function open(flag: string, address: ListenAddress | undefined, pages: Pages): Promise<void> {
+  async function open(flag: string, address: ListenAddress | undefined, pages: HttpRoutes): Promise<void> {
     if (!address) return;
     const server = await serve(flag, address, pages);
     servers.push(server);
     const { host = 'all' } = address;
     logger.info({ host, port: server.port, paths: Object.keys(pages) }, 'Serving HTTP');
   }
-  await open('--health-address', flags.healthAddress, healthPages({ eventLoop, operator, lease, signal }));
-  await open('--metrics-address', flags.metricsAddress, metricsPages(metrics));
+  await open('--health-address', flags.healthAddress, healthRoutes({ eventLoop, operator, lease, signal }));
+  await open('--metrics-address', flags.metricsAddress, metricsRoutes(metrics));
   await operator.run();
 }
 
@@ -180,7 +180,7 @@ function graceAfter(signal: AbortSignal, ended: AbortSignal): AbortSignal {
   return grace.signal;
 }
 
-function metricsPages({ registry, detailed }: OperatorMetrics): Pages {
+function metricsRoutes({ registry, detailed }: OperatorMetrics): HttpRoutes {
   const page = (metrics: OperatorMetrics['registry']) => async () => ({
     status: 200,
     contentType: metrics.contentType,

@@ -1,7 +1,7 @@
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { messageOf, usageError } from '../lib/errors.ts';
 import { unquoted } from '../lib/unquoted.ts';
-import { wrapBehind } from './terminal/table.ts';
+import { wrapWithPrefix } from './terminal/table.ts';
 
 /**
  * A command-line option. Parsing, help, documentation and environment variables all derive from one table of
@@ -25,7 +25,7 @@ export interface Option {
   /** Whether quotes around the environment variable's value are part of the value, as in a password. */
   readonly keepsQuotes?: true;
   /** The format that values must match. By default any text is valid. */
-  readonly form?: OptionForm;
+  readonly form?: OptionFormat;
   /**
    * Options that are mutually exclusive with this one. Setting either side clears what an earlier source set
    * for the other side.
@@ -33,7 +33,7 @@ export interface Option {
   readonly excludes?: readonly string[];
 }
 
-export interface OptionForm {
+export interface OptionFormat {
   /** Completes the sentence `--tolerance is ...`. */
   readonly name: string;
   matches(text: string): boolean;
@@ -88,10 +88,13 @@ export function parseOptions<const T extends OptionTable>(
     const name = names.get(spelling) ?? spelling;
     const option = table[name];
     if (option?.repeats && Array.isArray(given)) {
-      return [name, given.map((each) => valueIn(String(each), `--${name}`, option))] as const;
+      return [name, given.map((each) => parseOptionValue(String(each), `--${name}`, option))] as const;
     }
     const text = Array.isArray(given) ? given.join(' ') : given;
-    return [name, option && typeof text === 'string' ? valueIn(text, `--${name}`, option) : given] as const;
+    return [
+      name,
+      option && typeof text === 'string' ? parseOptionValue(text, `--${name}`, option) : given,
+    ] as const;
   });
   return { values: Object.fromEntries(checked) as OptionValues<T>, positionals };
 }
@@ -116,7 +119,7 @@ export function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType
  * Returns the requested output format, or the first format by default.
  * @throws OperatorError `Usage`
  */
-export function outputForm<const F extends string>(
+export function outputFormat<const F extends string>(
   given: string | undefined,
   forms: readonly [F, ...(readonly F[])],
 ): F {
@@ -140,7 +143,7 @@ export function optionsInEnvironment<T extends OptionTable>(table: T, env: Envir
     const variable = variablesOf(name, option).find((each) => env[each]);
     const given = variable === undefined ? '' : (env[variable] ?? '');
     const text = option.keepsQuotes ? given : unquoted(given);
-    return variable && text ? [[name, valueIn(text, variable, option)] as const] : [];
+    return variable && text ? [[name, parseOptionValue(text, variable, option)] as const] : [];
   });
   return Object.fromEntries(entries) as OptionValues<T>;
 }
@@ -154,7 +157,7 @@ export function variablesOf(name: string, { variables = [variableOf(name)] }: Op
  * @param variable The name that an error message uses for the option.
  * @throws OperatorError `Usage`
  */
-export function valueIn(
+export function parseOptionValue(
   text: string,
   variable: string,
   option: Option,
@@ -173,7 +176,7 @@ export function valueIn(
   throw usageError(`${variable} is true or false, not '${text}'.`);
 }
 
-function checkedValue(text: string, variable: string, form: OptionForm | undefined): string {
+function checkedValue(text: string, variable: string, form: OptionFormat | undefined): string {
   if (form === undefined) return text;
   if (form.matches(text)) return form.normalize?.(text) ?? text;
   const likely = form.suggest?.(text);
@@ -215,7 +218,7 @@ export function describeOptions(table: OptionTable): string {
   const options = Object.entries(table).map(([name, option]) => [`  ${usageOf(name, option)}`, option.help]);
   const column = Math.max(...options.map(([usage = '']) => usage.length)) + 2;
   return options
-    .flatMap(([usage = '', help = '']) => wrapBehind(usage.padEnd(column), help, HELP_WIDTH))
+    .flatMap(([usage = '', help = '']) => wrapWithPrefix(usage.padEnd(column), help, HELP_WIDTH))
     .join('\n');
 }
 

@@ -1,5 +1,5 @@
 import { parseBytes } from '../lib/bytes.ts';
-import type { OptionForm } from './option-table.ts';
+import type { OptionFormat } from './option-table.ts';
 
 /** Matches a size or percentage as users type it. All commands share this syntax. */
 
@@ -50,21 +50,21 @@ function asLikelyPercentage(text: string): string {
   return `${amount < 1 ? Number((amount * 100).toFixed(6)) : amount}%`;
 }
 
-export const MEMORY_SIZE: OptionForm = {
+export const MEMORY_SIZE: OptionFormat = {
   name: 'a size such as 16Gi or 512Mi',
   matches: (text) => parseSize(text) !== undefined,
   suggest: (text) => withLikelyUnit(text, 256),
 };
 
-export const DISK_SIZE: OptionForm = { ...MEMORY_SIZE, suggest: (text) => withLikelyUnit(text, 16_384) };
+export const DISK_SIZE: OptionFormat = { ...MEMORY_SIZE, suggest: (text) => withLikelyUnit(text, 16_384) };
 
-export const PERCENTAGE: OptionForm = {
+export const PERCENTAGE: OptionFormat = {
   name: 'a percentage such as 20%',
   matches: (text) => parsePercentage(text) !== undefined,
   suggest: asLikelyPercentage,
 };
 
-export const FRACTION: OptionForm = {
+export const FRACTION: OptionFormat = {
   name: 'a fraction from 0 to 1, such as 0.2 or 20%',
   matches: (text) => parseFraction(text) !== undefined,
   suggest: asLikelyPercentage,
@@ -82,7 +82,7 @@ export function parseNodeSize(text: string) {
     : undefined;
 }
 
-export const NODE_SIZE: OptionForm = {
+export const NODE_SIZE: OptionFormat = {
   name: 'a size such as memory=256Gi,cpus=32',
   matches: (text) => parseNodeSize(text) !== undefined,
   suggest: (text) =>

@@ -1,11 +1,11 @@
 import { usageError } from '../lib/errors.ts';
 import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import { type OptionValues, outputForm, parseOptions } from './option-table.ts';
+import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
 import { DISK_SIZE, MEMORY_SIZE, parseSize } from './option-values.ts';
-import { describeClusterOptions, lookAtCluster, lookOptions } from './plan/cluster-source.ts';
-import { explainChoice, type WantedGuest } from './plan/explained-choice.ts';
-import { roomReport } from './plan/made-room.ts';
+import { describeClusterOptions, inspectionOptions, withClusterAndSettings } from './plan/cluster-source.ts';
+import { explainChoice, type PlaceRequest } from './plan/explained-choice.ts';
+import { migrationsReport } from './plan/made-room.ts';
 import { formatChoices, receivingNodes } from './plan/place-table.ts';
 import { styleFor } from './terminal/style.ts';
 import { noteLines, printable } from './terminal/table.ts';
@@ -52,7 +52,7 @@ const OPTIONS = {
     form: VMID,
     help: 'the same for a clone of this guest or template, but only on nodes where Proxmox VE can create it; with --storage a full clone',
   },
-  ...lookOptions('rules, exclusions and drained nodes'),
+  ...inspectionOptions('rules, exclusions and drained nodes'),
   output: { value: 'FORM', choices: ['table', 'json'], short: 'o', help: 'table (the default) or json' },
 } as const;
 
@@ -78,9 +78,9 @@ Examples:
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
-    const output = outputForm(values.output, ['table', 'json']);
-    const wanted = readWanted(values);
-    const { choices, room, notes, breaksFailover } = await lookAtCluster(
+    const output = outputFormat(values.output, ['table', 'json']);
+    const wanted = readGuestRequest(values);
+    const { choices, room, notes, breaksFailover } = await withClusterAndSettings(
       'place',
       values,
       io,
@@ -95,7 +95,7 @@ Examples:
       const report = {
         node: choices[0]?.best?.name ?? null,
         ...(values.count !== undefined && { nodes }),
-        ...(values['make-room'] && { room: room === undefined ? null : roomReport(room) }),
+        ...(values['make-room'] && { room: room === undefined ? null : migrationsReport(room) }),
       };
       io.stdout.write(`${JSON.stringify(report)}\n`);
     }
@@ -105,7 +105,7 @@ Examples:
   },
 };
 
-function readWanted(values: OptionValues<typeof OPTIONS>): WantedGuest {
+function readGuestRequest(values: OptionValues<typeof OPTIONS>): PlaceRequest {
   const { memory, cpus, storage, disk, tags, pool, clone } = values;
   if (values.like !== undefined && clone !== undefined) {
     throw usageError('--like and --clone exclude each other: give only one of them.');

@@ -1,25 +1,25 @@
 import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import { outputForm, parseOptions } from './option-table.ts';
+import { outputFormat, parseOptions } from './option-table.ts';
 import {
   clusterSource,
   describeClusterOptions,
   PLANNED_CLUSTER_OPTIONS,
-  withSeenCluster,
+  withLoadedCluster,
 } from './plan/cluster-source.ts';
-import { type ExplainedPlan, explainPlan, readWantedPlan } from './plan/explained-plan.ts';
+import { type ExplainedPlan, explainPlan, readPlanOptions } from './plan/explained-plan.ts';
 import { planReport, writeReport } from './plan/plan-report.ts';
 import { formatPlan } from './plan/plan-table.ts';
 import { styleFor } from './terminal/style.ts';
 import { noteLines } from './terminal/table.ts';
 
-const OUTPUT_FORMS = ['table', 'json', 'yaml', 'html'] as const;
+const OUTPUT_FORMATS = ['table', 'json', 'yaml', 'html'] as const;
 
 const OPTIONS = {
   ...PLANNED_CLUSTER_OPTIONS,
   output: {
     value: 'FORM',
-    choices: OUTPUT_FORMS,
+    choices: OUTPUT_FORMATS,
     short: 'o',
     help: 'table (the default), json, yaml, or html: a page in one file, for a browser',
   },
@@ -47,18 +47,18 @@ Examples:
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
     const source = clusterSource('plan', values, io);
-    const output = outputForm(values.output, OUTPUT_FORMS);
-    const wanted = await readWantedPlan(values, io);
+    const output = outputFormat(values.output, OUTPUT_FORMATS);
+    const wanted = await readPlanOptions(values, io);
     const exitCode = ({ made }: ExplainedPlan) => (values['exit-code'] && made.migrations.length > 0 ? 3 : 0);
     if (output === 'html') {
       const { explainForPage, planPage } = await import('./ui/plan-feed.ts');
-      const shown = await withSeenCluster(source, io, (cluster, signal) =>
+      const shown = await withLoadedCluster(source, io, (cluster, signal) =>
         explainForPage(cluster, wanted, signal),
       );
       io.stdout.write(await planPage(shown));
       return exitCode(shown);
     }
-    const explained = await withSeenCluster(source, io, (cluster, signal) =>
+    const explained = await withLoadedCluster(source, io, (cluster, signal) =>
       explainPlan(cluster, wanted, signal),
     );
     const { made, notes } = explained;

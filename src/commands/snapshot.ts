@@ -6,7 +6,7 @@ import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS, connectionSettings } from './connection/connection-options.ts';
 import { withLiveCluster } from './connection/live-cluster.ts';
 import { readPolicyFile } from './files/policy-file.ts';
-import { withoutNames } from './files/without-names.ts';
+import { anonymiseWithPolicy } from './files/without-names.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
 
 const OPTIONS = {
@@ -57,7 +57,7 @@ Examples:
     if (errors.some(([path, { code }]) => code === 'Forbidden' && path.endsWith('/migrate'))) {
       io.stderr.write(`cslb: ${WITHOUT_VM_MIGRATE}\n`);
     }
-    const wanted = values.anonymise ? withoutNames(recorded, policy) : { ...recorded, policy };
+    const wanted = values.anonymise ? anonymiseWithPolicy(recorded, policy) : { ...recorded, policy };
     const text = `${JSON.stringify(wanted, undefined, 1)}\n`;
     if (file === '-') {
       io.stdout.write(text);

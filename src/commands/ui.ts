@@ -4,14 +4,14 @@ import type { Command, CommandIo } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
-import type { SeenCluster } from './plan/cluster-source.ts';
+import type { LoadedCluster } from './plan/cluster-source.ts';
 import {
   clusterSource,
   PLANNED_CLUSTER_OPTIONS,
   readLiveCluster,
   readSnapshot,
 } from './plan/cluster-source.ts';
-import { readWantedPlan, type WantedPlan } from './plan/explained-plan.ts';
+import { type PlanOptions, readPlanOptions } from './plan/explained-plan.ts';
 import { examineInBackground, examineRecorded } from './ui/guest-examinations.ts';
 import { createPlanFeed, explainForPage, REFRESH_MS } from './ui/plan-feed.ts';
 import { PAGE_OPTIONS, type PageValues, portOf, showPage } from './ui/show-page.ts';
@@ -40,7 +40,7 @@ Examples:
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
     const { snapshot, connection } = clusterSource('ui', values, io);
     const page = { ...values, port: portOf(values) };
-    const wanted = await readWantedPlan(values, io);
+    const wanted = await readPlanOptions(values, io);
     if (snapshot === undefined) {
       await withLiveCluster(connection, io, (cluster) => showLive(cluster, wanted, page, io));
     } else {
@@ -56,22 +56,23 @@ Examples:
 /** Serves the web UI for a live cluster, and refreshes the plan until the command ends. */
 async function showLive(
   cluster: LiveCluster,
-  wanted: WantedPlan,
+  wanted: PlanOptions,
   page: PageValues,
   io: CommandIo,
 ): Promise<void> {
-  const over = new AbortController();
-  const first = await readLiveCluster(cluster, over.signal);
+  const lifetime = new AbortController();
+  const first = await readLiveCluster(cluster, lifetime.signal);
   const examinationsOf = examineInBackground(first);
-  const explain = (seen: SeenCluster) => explainForPage(seen, wanted, over.signal, examinationsOf(seen));
+  const explain = (seen: LoadedCluster) =>
+    explainForPage(seen, wanted, lifetime.signal, examinationsOf(seen));
   const feed = createPlanFeed(`Proxmox VE ${cluster.probe.version}`, await explain(first));
   const follow = async () => {
-    while (!over.signal.aborted) {
-      await io.clock.sleep(REFRESH_MS, over.signal);
+    while (!lifetime.signal.aborted) {
+      await io.clock.sleep(REFRESH_MS, lifetime.signal);
       try {
-        feed.show(await explain(await readLiveCluster(cluster, over.signal)));
+        feed.show(await explain(await readLiveCluster(cluster, lifetime.signal)));
       } catch (error) {
-        if (!over.signal.aborted) feed.fail(messageOf(error), io.clock.now());
+        if (!lifetime.signal.aborted) feed.fail(messageOf(error), io.clock.now());
       }
     }
   };
@@ -79,7 +80,7 @@ async function showLive(
   try {
     await showPage(feed, page, io);
   } finally {
-    over.abort();
+    lifetime.abort();
     await following;
   }
 }

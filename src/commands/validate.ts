@@ -30,15 +30,15 @@ Example:
   async run(args, io) {
     const { positionals: files } = parseOptions(args, {}, { allowPositionals: true });
     if (files.length === 0) throw usageError('validate needs at least one FILE, or - for standard input.');
-    const verdicts: Verdict[] = [];
+    const verdicts: DocumentResult[] = [];
     for (const file of files) {
-      for (const verdict of await judgeFile(file, io)) {
+      for (const verdict of await validateFile(file, io)) {
         verdicts.push(verdict);
-        if (verdict.approval !== undefined) io.stdout.write(`${verdict.approval}\n`);
-        for (const line of verdict.complaints) io.stderr.write(`${line}\n`);
+        if (verdict.successMessage !== undefined) io.stdout.write(`${verdict.successMessage}\n`);
+        for (const line of verdict.messages) io.stderr.write(`${line}\n`);
       }
     }
-    if (verdicts.some(({ approval }) => approval === undefined)) return 2;
+    if (verdicts.some(({ successMessage }) => successMessage === undefined)) return 2;
     if (verdicts.length === 0) {
       throw invalidInput(`${files.map(nameOf).join(', ')}: no ${KIND_NAMES.join(' or ')} found.`);
     }
@@ -47,40 +47,40 @@ Example:
 };
 
 /** The messages to print about one document. */
-interface Verdict {
+interface DocumentResult {
   /** The success message. If it is set, the document is valid and the other messages are warnings. */
-  readonly approval?: string;
-  readonly complaints: readonly string[];
+  readonly successMessage?: string;
+  readonly messages: readonly string[];
 }
 
-async function judgeFile(file: string, io: CommandIo): Promise<readonly Verdict[]> {
+async function validateFile(file: string, io: CommandIo): Promise<readonly DocumentResult[]> {
   try {
     const documents = await readManifestFile(file, io);
-    return documents.filter(({ value }) => isOurs(value)).map((document) => judge(file, document));
+    return documents.filter(({ value }) => isOurs(value)).map((document) => validateDocument(file, document));
   } catch (error) {
     // Continue with the other files.
     if (!isOperatorError(error, 'InvalidInput')) throw error;
-    return [{ complaints: [error.message] }];
+    return [{ messages: [error.message] }];
   }
 }
 
-function judge(file: string, { place, value }: ManifestDocument): Verdict {
+function validateDocument(file: string, { place, value }: ManifestDocument): DocumentResult {
   const prefix = `${nameOf(file)}: ${describe(value) ?? place}`;
   const validation = validateManifest(value);
   if (validation.kind === 'Invalid') {
-    return { complaints: validation.problems.map(({ path, message }) => `${prefix}: ${path} ${message}.`) };
+    return { messages: validation.problems.map(({ path, message }) => `${prefix}: ${path} ${message}.`) };
   }
   const { spec } = validation.object;
   const windows = 'windows' in spec ? spec.windows : [];
   // The API server accepts any well-formed time zone name, so an unknown zone is only a warning.
   const problem = windowProblem(windows.map(({ timeZone: _, ...window }) => window));
-  if (problem !== undefined) return { complaints: [`${prefix}: ${problem}`] };
-  const complaints = windows.flatMap(({ schedule, timeZone = 'UTC' }, index) =>
+  if (problem !== undefined) return { messages: [`${prefix}: ${problem}`] };
+  const messages = windows.flatMap(({ schedule, timeZone = 'UTC' }, index) =>
     present([timeZoneWarning(timeZone), scheduleWarning(schedule)]).map(
       (warning) => `${prefix}: WARNING: \`spec.windows[${index}]\`: ${warning}`,
     ),
   );
-  return { approval: `${prefix} is valid.`, complaints };
+  return { successMessage: `${prefix} is valid.`, messages };
 }
 
 /**

@@ -23,7 +23,7 @@ export type ConditionUpdate =
     };
 
 /** The maximum length of a condition's message in the CRDs. */
-export const LONGEST_MESSAGE = 1024;
+export const MAX_CONDITION_MESSAGE_LENGTH = 1024;
 
 /**
  * Applies the updates to the conditions. `lastTransitionTime` changes only if the status does. Other
@@ -48,7 +48,7 @@ export function withConditions(
       type: update.type,
       status: update.status,
       reason: update.reason,
-      message: shorten(oneLine(update.message), LONGEST_MESSAGE),
+      message: shorten(oneLine(update.message), MAX_CONDITION_MESSAGE_LENGTH),
       observedGeneration,
       lastTransitionTime: before?.status === update.status ? before.lastTransitionTime : formatTime(now),
     });
@@ -61,22 +61,22 @@ export function withConditions(
  *
  * @param extraTypes The kind's condition types in addition to `Ready`, `Reconciling` and `Stalled`.
  */
-export function unseenConditions(
+export function initialConditions(
   message: string,
-  findings: readonly ConditionType[],
+  extraTypes: readonly ConditionType[],
 ): readonly ConditionUpdate[] {
   const unknown = { status: 'Unknown', reason: 'Progressing', message } as const;
   return [
     { type: 'Ready', ...unknown },
     { type: 'Reconciling', status: 'True', reason: 'Progressing', message },
-    ...findings.map((type) => ({ type, ...unknown })),
+    ...extraTypes.map((type) => ({ type, ...unknown })),
   ];
 }
 
 /** Returns the conditions after a failed reconcile. All `extraTypes` become Unknown. */
 export function failedConditions(
   { reason, message, stalled }: ErrorOutcome,
-  findings: readonly ConditionType[],
+  extraTypes: readonly ConditionType[],
 ): readonly ConditionUpdate[] {
   return [
     { type: 'Ready', status: 'False', reason, message },
@@ -84,7 +84,7 @@ export function failedConditions(
       ? { type: 'Reconciling', status: 'Absent' }
       : { type: 'Reconciling', status: 'True', reason: 'ProgressingWithRetry', message },
     stalled ? { type: 'Stalled', status: 'True', reason, message } : { type: 'Stalled', status: 'Absent' },
-    ...findings.map((type) => ({ type, status: 'Unknown', reason, message }) as const),
+    ...extraTypes.map((type) => ({ type, status: 'Unknown', reason, message }) as const),
   ];
 }
 

@@ -27,7 +27,7 @@ const REPORTS: Readonly<Record<ErrorAction, Report>> = {
  * The log levels of errors that get no Event, because they concern the operator or the API server rather than
  * the object.
  */
-const UNTOLD: Readonly<Partial<Record<ErrorCode, ErrorOutcome['level']>>> = {
+const LOG_ONLY_ERRORS: Readonly<Partial<Record<ErrorCode, ErrorOutcome['level']>>> = {
   MemoryShort: 'warn',
   Conflict: 'debug',
   ObjectGone: 'debug',
@@ -72,7 +72,7 @@ export function outcomeOfError(error: unknown): ErrorOutcome {
   if (!isOperatorError(error)) {
     return { reason: 'ProgressingWithRetry', stalled: false, event: false, level: 'error', message };
   }
-  const level = UNTOLD[error.code];
+  const level = LOG_ONLY_ERRORS[error.code];
   const report = REPORTS[error.action];
   return { reason: REASONS[error.code], ...report, ...(level && { event: false, level }), message };
 }

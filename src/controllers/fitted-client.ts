@@ -1,5 +1,5 @@
 import type { Condition } from '../api/generated/condition.ts';
-import { fitted } from '../api/validation/fit.ts';
+import { fitToSchema } from '../api/validation/fit.ts';
 import type { ApiClient } from '../kubernetes/api-client.ts';
 import { ApiError } from '../kubernetes/api-error.ts';
 import type { KubernetesObject } from '../kubernetes/kubernetes-object.ts';
@@ -14,13 +14,13 @@ const NOTICE = `The CustomResourceDefinition is ${OLDER_CRD}. `;
  * The HTTP codes with which the API server rejects a status that violates its schema. Unknown fields cause a
  * 500.
  */
-const REFUSALS: ReadonlySet<number | undefined> = new Set([400, 422, 500]);
+const SCHEMA_REJECTION_CODES: ReadonlySet<number | undefined> = new Set([400, 422, 500]);
 
 /**
  * The status fields of each kind that must never be pruned. Without them, the next process would repeat a
  * migration or a reboot.
  */
-const RECORDS: Readonly<Record<string, readonly string[]>> = {
+const REQUIRED_STATUS_FIELDS: Readonly<Record<string, readonly string[]>> = {
   BalancePolicy: ['migrations'],
   NodeMaintenance: ['migrations', 'nodes', 'reboot'],
 };
@@ -30,23 +30,21 @@ const RECORDS: Readonly<Record<string, readonly string[]>> = {
  * served schema before it is written. The full status is kept in memory and restored on reads, so that the
  * controllers do not repeat finished work.
  */
-export function createFittedClient(client: ApiClient, schemas: ServedSchemas): ApiClient {
+export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchemas): ApiClient {
   /** The statuses that were pruned, by object UID. */
-  const cut = new Map<string, { readonly stored: object | undefined; readonly whole: object }>();
+  const prunedStatuses = new Map<string, { readonly stored: object | undefined; readonly full: object }>();
 
-  function whole<T extends KubernetesObject>(object: T): T {
-    const known = cut.get(object.metadata.uid);
-    return known && statusEquals(statusOf(object), known.stored)
-      ? { ...object, status: known.whole }
-      : object;
+  function withFullStatus<T extends KubernetesObject>(object: T): T {
+    const known = prunedStatuses.get(object.metadata.uid);
+    return known && statusEquals(statusOf(object), known.stored) ? { ...object, status: known.full } : object;
   }
 
   function storable({ kind }: ResourceKind, status: object): object {
     const schema = schemas.statusOf(kind);
-    const fit = schema ? fitted(schema, status) : status;
+    const fit = schema ? fitToSchema(schema, status) : status;
     const stored = fieldsOf(fit);
     const wanted: Fields = { ...status };
-    const lost = RECORDS[kind]?.find((name) => sizeOf(stored[name]) < sizeOf(wanted[name]));
+    const lost = REQUIRED_STATUS_FIELDS[kind]?.find((name) => sizeOf(stored[name]) < sizeOf(wanted[name]));
     if (lost !== undefined) {
       const message = `status.${lost} cannot be stored: the CustomResourceDefinition is ${OLDER_CRD}`;
       throw new OperatorError('ApiServerRefused', message);
@@ -58,16 +56,16 @@ export function createFittedClient(client: ApiClient, schemas: ServedSchemas): A
     ...client,
     async get<T extends KubernetesObject>(...call: Parameters<ApiClient['get']>) {
       const object = await client.get<T>(...call);
-      return object && whole(object);
+      return object && withFullStatus(object);
     },
     async list<T extends KubernetesObject>(...call: Parameters<ApiClient['list']>) {
       const page = await client.list<T>(...call);
-      return { ...page, items: page.items.map(whole) };
+      return { ...page, items: page.items.map(withFullStatus) };
     },
     async *watch<T extends KubernetesObject>(...call: Parameters<ApiClient['watch']>) {
       for await (const event of client.watch<T>(...call)) {
-        if (event.type === 'Deleted') cut.delete(event.object.metadata.uid);
-        yield event.type === 'Bookmark' ? event : { ...event, object: whole(event.object) };
+        if (event.type === 'Deleted') prunedStatuses.delete(event.object.metadata.uid);
+        yield event.type === 'Bookmark' ? event : { ...event, object: withFullStatus(event.object) };
       }
     },
     async applyStatus<T extends KubernetesObject>(...call: Parameters<ApiClient['applyStatus']>) {
@@ -76,16 +74,16 @@ export function createFittedClient(client: ApiClient, schemas: ServedSchemas): A
       const write = async () => {
         const status = storable(kind, object.status);
         const stored = await client.applyStatus<T>(kind, { ...object, status }, fieldManager, signal);
-        if (statusEquals(status, object.status)) cut.delete(uid);
-        else cut.set(uid, { stored: statusOf(stored), whole: object.status });
-        return whole(stored);
+        if (statusEquals(status, object.status)) prunedStatuses.delete(uid);
+        else prunedStatuses.set(uid, { stored: statusOf(stored), full: object.status });
+        return withFullStatus(stored);
       };
       try {
         return await write();
       } catch (error) {
         // The CRDs may have been rolled back a moment ago.
-        const isRefused = error instanceof ApiError && REFUSALS.has(error.status);
-        if (isRefused && (await schemas.refresh(signal))) return await write();
+        const isRejected = error instanceof ApiError && SCHEMA_REJECTION_CODES.has(error.status);
+        if (isRejected && (await schemas.refresh(signal))) return await write();
         throw error;
       }
     },

@@ -17,13 +17,13 @@ import { createMaintenanceMemories } from './node-maintenance/maintenance-memory
 import type { ProbedCluster } from './node-maintenance/orphaned-reboot.ts';
 import { createObjectMemories } from './object-memory.ts';
 import { createClusterDirectory } from './physical-cluster/cluster-directory.ts';
-import { createClusterHolds } from './physical-cluster/cluster-holds.ts';
+import { createClusterLocks } from './physical-cluster/cluster-holds.ts';
 import type { OpenProxmox } from './pve-cluster/connections.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { ControllerDependencies } from './surroundings.ts';
 import type { Caches, DependentCache } from './triggers.ts';
 
 export interface OperatorOptions
-  extends Pick<Surroundings, 'planner' | 'clock' | 'random' | 'graceSignal'>,
+  extends Pick<ControllerDependencies, 'planner' | 'clock' | 'random' | 'graceSignal'>,
     Pick<NodeAccessOptions, 'client' | 'openKubernetes' | 'nodeLabels' | 'evictsPodsFor' | 'ownPod'> {
   readonly openProxmox: OpenProxmox;
   /** The pod's name, which identifies this process in Events. */
@@ -86,7 +86,7 @@ export type Manager = ReturnType<typeof createManager>;
 export function createManager(options: OperatorOptions, caches: Caches) {
   const { client, clock, random, logger, graceSignal, instance, planner } = options;
   const maintenanceMemories = createMaintenanceMemories();
-  const dependencies: Surroundings = {
+  const dependencies: ControllerDependencies = {
     client,
     clock,
     random,
@@ -100,7 +100,7 @@ export function createManager(options: OperatorOptions, caches: Caches) {
       directory: createClusterDirectory(),
     },
     memories: createObjectMemories(),
-    holds: createClusterHolds(),
+    clusterLocks: createClusterLocks(),
     kubernetesNodes: new Map(),
     leadership: options.elector ?? SOLE_LEADERSHIP,
   };

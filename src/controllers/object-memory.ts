@@ -1,19 +1,19 @@
 import { createMigrationMemory } from '../migrations/migration-memory.ts';
 import type { PolicyMemory } from './balance-policy/evaluation-context.ts';
-import { createReportMemory, type ReportMemory } from './guest-report/report-writer.ts';
+import { createReportCache, type ReportCache } from './guest-report/report-writer.ts';
 
 /** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */
 export interface ObjectMemory extends PolicyMemory {
   /** The reason and message of the last failure reported in an Event. */
   announcedFailure: string | undefined;
-  readonly reports: ReportMemory;
+  readonly reports: ReportCache;
 }
 
 export function createObjectMemory(): ObjectMemory {
   return {
     ...createMigrationMemory(),
     announcedFailure: undefined,
-    reports: createReportMemory(),
+    reports: createReportCache(),
   };
 }
 

@@ -2,7 +2,7 @@ import { type KubernetesObject } from '../kubernetes/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/resource-kind.ts';
 import { orAborted, resolvesBeforeAbort } from '../lib/abort.ts';
 import { createPolicyController } from './balance-policy/controller.ts';
-import { createFittedClient } from './fitted-client.ts';
+import { createSchemaAwareClient } from './fitted-client.ts';
 import { createKubernetesNodesController } from './kubernetes-nodes/controller.ts';
 import { createManager, type OperatorOptions, runControllers } from './manager.ts';
 import { createMaintenanceController } from './node-maintenance/controller.ts';
@@ -39,7 +39,7 @@ export type Operator = ReturnType<typeof createOperator>;
 export function createOperator(options: OperatorOptions) {
   const { clock, random, logger, namespaces, elector } = options;
   const schemas = createServedSchemas(options);
-  const client = createFittedClient(options.client, schemas);
+  const client = createSchemaAwareClient(options.client, schemas);
   const lost = elector?.lost ?? new AbortController().signal;
   const signal = AbortSignal.any([options.signal, lost]);
   const graceSignal = AbortSignal.any([options.graceSignal, lost]);
@@ -87,9 +87,9 @@ export function createOperator(options: OperatorOptions) {
       logger.info({ namespaces: namespaces.length === 0 ? 'all' : namespaces }, 'Starting operator');
       const onStop = () => logger.info({}, 'Stopping operator');
       options.signal.addEventListener('abort', onStop, { once: true });
-      const following = schemas.follow(signal);
+      const schemaPolling = schemas.poll(signal);
       await orAborted(runUntilStopped(), lost);
-      await following;
+      await schemaPolling;
       // This is skipped after an error: work may still be running, so the Lease must expire by itself.
       await elector?.release();
       logger.info({}, 'Stopped operator');

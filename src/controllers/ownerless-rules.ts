@@ -21,12 +21,12 @@ export function ownerlessRules({ metadata, spec }: Fields): readonly OwnerlessRu
   const owned = ownedFields(metadata);
   if (owned.length === 0) return [];
   const lists = owned
-    .map((fields) => part(fields, 'f:placement', 'f:rules'))
+    .map((fields) => fieldsAt(fields, 'f:placement', 'f:rules'))
     .filter((list) => list !== undefined);
   // A field manager that owns the whole list owns every rule.
   if (lists.some((list) => Object.keys(list).length === 0)) return [];
   const names = new Set(lists.flatMap((list) => Object.keys(list)));
-  return listOf(part(spec, 'placement')?.rules).flatMap((rule, index) => {
+  return listOf(fieldsAt(spec, 'placement')?.rules).flatMap((rule, index) => {
     const name = String(fieldsOf(rule).name);
     return names.has(`k:${JSON.stringify({ name })}`) ? [] : [{ name, index }];
   });
@@ -35,11 +35,11 @@ export function ownerlessRules({ metadata, spec }: Fields): readonly OwnerlessRu
 /** Returns the spec fields that each field manager owns. */
 function ownedFields(metadata: unknown): readonly Fields[] {
   return listOf(fieldsOf(metadata).managedFields)
-    .map((entry) => part(entry, 'fieldsV1', 'f:spec'))
+    .map((entry) => fieldsAt(entry, 'fieldsV1', 'f:spec'))
     .filter((fields) => fields !== undefined);
 }
 
-function part(value: unknown, ...path: readonly string[]): Fields | undefined {
+function fieldsAt(value: unknown, ...path: readonly string[]): Fields | undefined {
   const found = path.reduce<unknown>((outer, name) => (isRecord(outer) ? outer[name] : undefined), value);
   return isRecord(found) ? found : undefined;
 }

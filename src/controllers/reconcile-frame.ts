@@ -8,21 +8,21 @@ import type { StoredMaintenance, StoredPolicy } from './resources.ts';
 import type { Status, StatusChangeOf, StatusRecord } from './status-record.ts';
 
 /** The kind-specific parts of a reconcile. */
-export interface ReconcileFrame {
+export interface ReconcileHandlers {
   /** The conditions to store before an object's first reconcile. */
-  readonly unseen: readonly ConditionUpdate[];
+  readonly initialConditions: readonly ConditionUpdate[];
   /**
    * Reconciles the object. Errors that concern the object are passed to `fail`.
    *
    * @param ended Aborted when the reconcile has ended and no longer needs the data that it read.
    */
-  takeSteps(ended: AbortSignal): Promise<ReconcileResult>;
+  reconcile(ended: AbortSignal): Promise<ReconcileResult>;
   /** Stores the error in the status and returns when to retry. */
   fail(error: unknown): Promise<ReconcileResult>;
 }
 
 /** Errors of the API server or the operator. They are rethrown so that the work queue retries. */
-const FOR_QUEUE = [
+const REQUEUED_ERRORS = [
   'Conflict',
   'ObjectGone',
   'ApiServerUnavailable',
@@ -31,24 +31,24 @@ const FOR_QUEUE = [
 ] as const;
 
 /** Runs a reconcile with the initial conditions and error handling that all kinds share. */
-export async function reconcileInFrame(
+export async function runReconcile(
   { signal, stopSignal }: Pick<ReconcileContext, 'signal' | 'stopSignal'>,
   { status, storeConditions }: Pick<StatusRecord<object, Status>, 'status' | 'storeConditions'>,
-  { unseen, takeSteps, fail }: ReconcileFrame,
+  { initialConditions, reconcile, fail }: ReconcileHandlers,
 ): Promise<ReconcileResult> {
   const ended = new AbortController();
   try {
-    if (status.conditions === undefined) await storeConditions(unseen);
-    return await takeSteps(ended.signal);
+    if (status.conditions === undefined) await storeConditions(initialConditions);
+    return await reconcile(ended.signal);
   } catch (error) {
-    if (stopSignal.aborted || isOperatorError(error, ...FOR_QUEUE)) throw error;
+    if (stopSignal.aborted || isOperatorError(error, ...REQUEUED_ERRORS)) throw error;
     return await fail(signal.aborted ? signal.reason : error);
   } finally {
     ended.abort();
   }
 }
 
-interface Failed<S> {
+interface FailureContext<S> {
   readonly record: Pick<StatusRecord<StoredPolicy | StoredMaintenance, S>, 'object' | 'storeConditions'>;
   readonly memory: { announcedFailure: string | undefined };
   readonly announce: { failed(failure: ErrorOutcome): void };
@@ -58,7 +58,7 @@ interface Failed<S> {
 
 interface FailureReport<S> {
   /** The log message, such as `Could not evaluate policy`. */
-  readonly what: string;
+  readonly logMessage: string;
   conditions(failure: ErrorOutcome): readonly ConditionUpdate[];
   change(failure: ErrorOutcome): StatusChangeOf<S>;
   /** The maximum delay before the retry. If undefined, only the queue's exponential backoff applies. */
@@ -70,20 +70,20 @@ interface FailureReport<S> {
  * unless the failure is a repeat. Requests a probe after a connection error.
  */
 export async function storeFailure<S>(
-  { record, memory, announce, clusters, logger }: Failed<S>,
+  { record, memory, announce, clusters, logger }: FailureContext<S>,
   error: unknown,
-  { what, conditions, change, withinMs }: FailureReport<S>,
+  { logMessage, conditions, change, withinMs }: FailureReport<S>,
 ): Promise<ReconcileResult> {
   const failure = outcomeOfError(error);
   const { reason, message, level, stalled } = failure;
   if (isOperatorError(error, 'Unreachable', 'CertificateUntrusted', 'Unauthorized'))
-    clusters.directory.doubt(clusterKeyOf(record.object));
+    clusters.directory.requestProbe(clusterKeyOf(record.object));
   await record.storeConditions(conditions(failure), change(failure));
   const announced = `${reason}: ${message}`;
   if (memory.announcedFailure !== announced) {
     memory.announcedFailure = announced;
     announce.failed(failure);
-    logger[level]({ reason, detail: message }, what);
+    logger[level]({ reason, detail: message }, logMessage);
     if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
   }
   return {

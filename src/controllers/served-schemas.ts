@@ -51,7 +51,7 @@ export function createServedSchemas({
       if (!signal.aborted) logger.debug({ error: messageOf(error) }, 'Could not read the served schemas');
       return false;
     }
-    missing = lackingFields(served);
+    missing = missingFieldsByKind(served);
     for (const [kind, fields] of missing)
       logger.warn({ kind, fields }, `The CustomResourceDefinition is ${OLDER_CRD}`);
     return true;
@@ -69,7 +69,7 @@ export function createServedSchemas({
     refresh,
 
     /** Reloads the schemas every minute while they are unknown or outdated, until the signal is aborted. */
-    async follow(signal: AbortSignal): Promise<void> {
+    async poll(signal: AbortSignal): Promise<void> {
       while (!signal.aborted) {
         await clock.sleep(REFRESH_MS, signal).catch(() => undefined);
         if (address === undefined || missing.size > 0) await refresh(signal);
@@ -90,7 +90,7 @@ function schemasIn(document: unknown): ReadonlyMap<unknown, StructuralSchema> {
   return new Map(byKind);
 }
 
-function lackingFields(
+function missingFieldsByKind(
   served: ReadonlyMap<unknown, StructuralSchema>,
 ): ReadonlyMap<string, readonly string[]> {
   const lacking = KINDS.flatMap(({ kind }) => {

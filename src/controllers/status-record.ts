@@ -6,7 +6,7 @@ import type { Clock } from '../lib/clock.ts';
 import { OperatorError } from '../lib/errors.ts';
 import { type ConditionUpdate, withConditions } from './conditions.ts';
 import { FIELD_MANAGER, type OwnKind } from './resources.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { ControllerDependencies } from './surroundings.ts';
 
 export type StatusChangeOf<S> = (status: S) => S;
 
@@ -31,19 +31,19 @@ export interface StatusRecord<T, S> {
    * Retries until the change is written. Use it for data that must not be lost, such as a UPID or an outcome.
    * Throws ObjectGone.
    */
-  storeSurely(change: StatusChangeOf<S>): Promise<void>;
+  storeWithRetry(change: StatusChangeOf<S>): Promise<void>;
   readonly status: S;
   /** Like `store`, but also updates conditions for the current generation. */
   storeConditions(conditions: readonly ConditionUpdate[], change?: StatusChangeOf<S>): Promise<void>;
 }
 
 /** The storage behind a `StatusRecord`. */
-type StatusKeeper<T, S> = Pick<StatusRecord<T, S>, 'object' | 'store' | 'storeSurely'>;
+type StatusStore<T, S> = Pick<StatusRecord<T, S>, 'object' | 'store' | 'storeWithRetry'>;
 
 /** A record that can also change the object's finalizers. */
-export interface KeepingRecord<T, S> extends StatusRecord<T, S> {
+export interface FinalizerRecord<T, S> extends StatusRecord<T, S> {
   /** Adds or removes a finalizer. Throws Conflict if the object has changed since it was read. */
-  keep(finalizer: string, isKept: boolean): Promise<void>;
+  setFinalizer(finalizer: string, isPresent: boolean): Promise<void>;
 }
 
 /** An object may have no status yet, and every field of a status is optional. */
@@ -52,52 +52,52 @@ function statusOf<S>({ status }: ObjectWithStatus<S>): S {
 }
 
 export function recordOf<T extends ObjectWithStatus<S>, S extends Status>(
-  keeper: StatusKeeper<T, S>,
+  backend: StatusStore<T, S>,
   clock: Pick<Clock, 'now'>,
 ): StatusRecord<T, S> {
   return {
     get object() {
-      return keeper.object;
+      return backend.object;
     },
     get status() {
-      return statusOf(keeper.object);
+      return statusOf(backend.object);
     },
-    store: keeper.store,
-    storeSurely: keeper.storeSurely,
+    store: backend.store,
+    storeWithRetry: backend.storeWithRetry,
     storeConditions: (updates, change = (status) => status) =>
-      keeper.store((status) => {
-        const { generation = 0 } = keeper.object.metadata;
+      backend.store((status) => {
+        const { generation = 0 } = backend.object.metadata;
         const conditions = withConditions(status.conditions, updates, generation, clock.now());
         return { ...change(status), conditions };
       }),
   };
 }
 
-export type RecordSurroundings = Pick<Surroundings, 'client' | 'clock' | 'random' | 'graceSignal'> &
+export type RecordDependencies = Pick<ControllerDependencies, 'client' | 'clock' | 'random' | 'graceSignal'> &
   Pick<ReconcileContext, 'logger' | 'signal'>;
 
 /** An in-memory copy of status fields, used to restore them if a user removes them. */
 export interface StatusMemory<S> {
   /** Returns the status with the removed fields restored. */
-  complete(status: S): S;
+  restore(status: S): S;
   remember(status: S): void;
 }
 
 export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Status>(
-  options: RecordSurroundings & {
+  options: RecordDependencies & {
     readonly kind: OwnKind;
     readonly object: T;
     readonly memory?: StatusMemory<S>;
     /** A final change that is applied to the status before every write. */
-    readonly finish?: StatusChangeOf<S>;
+    readonly beforeWrite?: StatusChangeOf<S>;
   },
-): KeepingRecord<T, S> {
+): FinalizerRecord<T, S> {
   const { client, kind, clock, random, logger, signal, graceSignal } = options;
-  const { memory = { complete: (status) => status, remember: () => undefined } } = options;
-  const finished = (status: S) => withinLargest(options.finish?.(status) ?? status);
+  const { memory = { restore: (status) => status, remember: () => undefined } } = options;
+  const prepareForWrite = (status: S) => trimToMaxSize(options.beforeWrite?.(status) ?? status);
   // This excludes the restored fields, so that the next write sees a difference and stores them.
   let written = statusOf(options.object);
-  let object: T = { ...options.object, status: memory.complete(written) };
+  let object: T = { ...options.object, status: memory.restore(written) };
   memory.remember(statusOf(object));
 
   function remembered(stored: T): T {
@@ -106,24 +106,24 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
     return stored;
   }
 
-  const keeper: StatusKeeper<T, S> = {
+  const backend: StatusStore<T, S> = {
     get object() {
       return object;
     },
     async store(change) {
-      const status = finished(change(statusOf(object)));
+      const status = prepareForWrite(change(statusOf(object)));
       if (statusEquals(status, written)) return;
       object = remembered(
         await writeStatus({ client, kind, object, status, fieldManager: FIELD_MANAGER, signal }),
       );
     },
-    async storeSurely(change) {
+    async storeWithRetry(change) {
       const stored = await persistStatusChange({
         client,
         kind,
         object,
         change: (current: T) => {
-          const status = finished(change(memory.complete(statusOf(current))));
+          const status = prepareForWrite(change(memory.restore(statusOf(current))));
           return statusEquals(status, current.status) ? undefined : status;
         },
         fieldManager: FIELD_MANAGER,
@@ -139,12 +139,12 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
       object = remembered(stored);
     },
   };
-  return Object.assign(recordOf(keeper, clock), {
-    async keep(finalizer: string, isKept: boolean) {
+  return Object.assign(recordOf(backend, clock), {
+    async setFinalizer(finalizer: string, isPresent: boolean) {
       const { finalizers = [], resourceVersion } = object.metadata;
-      if (finalizers.includes(finalizer) === isKept) return;
+      if (finalizers.includes(finalizer) === isPresent) return;
       const others = finalizers.filter((each) => each !== finalizer);
-      const metadata = { resourceVersion, finalizers: isKept ? [...others, finalizer] : others };
+      const metadata = { resourceVersion, finalizers: isPresent ? [...others, finalizer] : others };
       const patched = await client.patch<T>(kind, object.metadata, { metadata }, signal);
       object = { ...patched, status: statusOf(object) };
     },
@@ -152,15 +152,15 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
 }
 
 /** The maximum status size. Even with the largest spec, an object stays below half of etcd's size limit. */
-export const LARGEST_STATUS_BYTES = 480 * 1024;
+export const MAX_STATUS_BYTES = 480 * 1024;
 
 /**
  * Drops the oldest history entries until the status fits `MAX_STATUS_BYTES`. The other lists fit even if all
  * are full.
  */
-export function withinLargest<S extends object>(status: S): S {
+export function trimToMaxSize<S extends object>(status: S): S {
   if (!('history' in status) || !Array.isArray(status.history)) return status;
-  let excess = bytesOf(status) - LARGEST_STATUS_BYTES;
+  let excess = bytesOf(status) - MAX_STATUS_BYTES;
   if (excess <= 0) return status;
   let kept = status.history.length;
   while (kept > 0 && excess > 0) {

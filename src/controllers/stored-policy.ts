@@ -1,13 +1,13 @@
 import { APPROVE, REQUESTED_AT, RETRY_NODES } from '../api/resource.ts';
 import type { Policy } from './balance-policy/policy.ts';
-import { requestIn } from './request-annotation.ts';
+import { requestAnnotation } from './request-annotation.ts';
 import type { StoredPolicy } from './resources.ts';
 
 /** Converts a BalancePolicy object into the input of an evaluation. Its annotations become the requests. */
 export function policyOf({ metadata, spec, status = {} }: StoredPolicy): Policy {
   const requests = {
-    evaluation: requestIn(metadata, REQUESTED_AT),
-    retry: requestIn(metadata, RETRY_NODES),
+    evaluation: requestAnnotation(metadata, REQUESTED_AT),
+    retry: requestAnnotation(metadata, RETRY_NODES),
     approval: metadata.annotations?.[APPROVE],
   };
   return { uid: metadata.uid, generation: metadata.generation ?? 0, spec, status, requests };

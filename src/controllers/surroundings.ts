@@ -5,11 +5,11 @@ import type { Planner } from '../planning/planner.ts';
 import type { ControllerClient } from './controller-client.ts';
 import type { KnownNodes } from './kubernetes-nodes/find-nodes.ts';
 import type { ObjectMemories } from './object-memory.ts';
-import type { ClusterHolds } from './physical-cluster/cluster-holds.ts';
+import type { ClusterLocks } from './physical-cluster/cluster-holds.ts';
 import type { ClusterSource } from './physical-cluster/find-cluster.ts';
 
 /** The dependencies shared by the controllers that migrate guests. */
-export interface Surroundings {
+export interface ControllerDependencies {
   readonly client: ControllerClient;
   readonly events: EventRecorder;
   readonly clock: Clock;
@@ -17,7 +17,7 @@ export interface Surroundings {
   readonly random: () => number;
   readonly clusters: ClusterSource;
   readonly memories: ObjectMemories;
-  readonly holds: ClusterHolds;
+  readonly clusterLocks: ClusterLocks;
   readonly kubernetesNodes: KnownNodes;
   readonly leadership: Leadership;
   readonly planner: Planner;

@@ -45,10 +45,10 @@ export function watchClusters(
     return state?.kind === 'NotReady' && state.reason === 'DuplicateCluster';
   };
   clusters.onChange((change) => {
-    if (isTrigger(change)) addAnew(queue, objectKey(change.object));
+    if (isTrigger(change)) enqueueWithoutBackoff(queue, objectKey(change.object));
     if (change.kind === 'Deleted') clusters.list().map(objectKey).filter(isDuplicate).forEach(queue.add);
   });
-  directory.onDoubt(queue.add);
+  directory.onProbeRequested(queue.add);
 }
 
 /** Enqueues an object if it changes, or if its PveCluster is created, is deleted or changes its state. */
@@ -60,11 +60,11 @@ export function watchDependents(
 ): void {
   const enqueueOn = (clusterKey: string) => {
     for (const object of objects.list()) {
-      if (clusterKeyOf(object) === clusterKey) addAnew(queue, objectKey(object));
+      if (clusterKeyOf(object) === clusterKey) enqueueWithoutBackoff(queue, objectKey(object));
     }
   };
   objects.onChange((change) => {
-    if (isTrigger(change)) addAnew(queue, objectKey(change.object));
+    if (isTrigger(change)) enqueueWithoutBackoff(queue, objectKey(change.object));
   });
   clusters.onChange((change) => {
     if (change.kind !== 'Updated') enqueueOn(objectKey(change.object));
@@ -73,7 +73,7 @@ export function watchDependents(
 }
 
 /** Enqueues a key and resets its backoff, because a change may have fixed the failure. */
-function addAnew(queue: WorkQueue, key: string): void {
+function enqueueWithoutBackoff(queue: WorkQueue, key: string): void {
   queue.forget(key);
   queue.add(key);
 }

@@ -3,7 +3,7 @@ import type { Run } from '../migrations/migration-memory.ts';
 import { windowState } from './windows.ts';
 
 /** The fields of a BalancePolicy or NodeMaintenance that can stop a run. */
-interface Steered {
+interface RunOwner {
   readonly metadata?: { readonly deletionTimestamp?: string };
   readonly spec: { readonly suspend: boolean; readonly windows: readonly MigrationWindow[] };
   readonly status?: { readonly lastEvaluationTime?: string };
@@ -14,16 +14,16 @@ interface Steered {
  *
  * @param current The owner's current cluster identity and spec digest.
  */
-export function whyStopped(
-  { metadata, spec, status }: Steered,
+export function runStopReason(
+  { metadata, spec, status }: RunOwner,
   run: Run,
-  wanted: Pick<Run, 'identity' | 'specDigest'>,
+  current: Pick<Run, 'identity' | 'specDigest'>,
   now: number,
 ): string | undefined {
   if (metadata?.deletionTimestamp !== undefined) return 'the object is being deleted';
   if (spec.suspend) return 'spec.suspend is set';
-  if (run.specDigest !== wanted.specDigest) return 'the spec was changed';
-  if (run.identity !== wanted.identity) return 'the PveCluster is another physical cluster now';
+  if (run.specDigest !== current.specDigest) return 'the spec was changed';
+  if (run.identity !== current.identity) return 'the PveCluster is another physical cluster now';
   if (windowState(spec.windows, now).kind === 'Closed') return 'the window has closed';
   // Planning always sets `lastEvaluationTime`. If it is missing, the status was wiped, including the
   // in-flight entries that enforce the concurrency limits.

@@ -10,7 +10,7 @@ export type WindowState =
   | { readonly kind: 'Closed'; readonly opens: number };
 
 // Searching backwards from this long after now includes a start that is due exactly now.
-const INSTANT_MS = 1_000;
+const SEARCH_OFFSET_MS = 1_000;
 
 /**
  * Returns whether any window is open. A window's duration is elapsed time, even across a daylight saving
@@ -37,20 +37,20 @@ interface Starts {
 }
 
 /** The cached result for each schedule, valid between its two starts. */
-const startsFound = new WeakMap<Cron, Starts>();
+const startsCache = new WeakMap<Cron, Starts>();
 
 /** Returns the most recent start and the next one. The search is slow, so the result is cached. */
 function startsAround(cron: Cron, now: number): Starts {
-  const before = startsFound.get(cron);
+  const before = startsCache.get(cron);
   if (before && before.last <= now && now < before.next) return before;
-  const runs = cron.previousRuns(2, new Date(now + INSTANT_MS)).map((run) => run.getTime());
+  const runs = cron.previousRuns(2, new Date(now + SEARCH_OFFSET_MS)).map((run) => run.getTime());
   const starts = { last: runs.find((run) => run <= now) ?? 0, next: nextStart(cron, now) };
-  startsFound.set(cron, starts);
+  startsCache.set(cron, starts);
   return starts;
 }
 
 /** How many past starts are searched. Only an always-open schedule has this many windows without a gap. */
-const MOST_STARTS = 50;
+const MAX_STARTS = 50;
 
 /**
  * Returns when the current or most recent window opened, if any. Windows without a gap between them count as
@@ -59,7 +59,7 @@ const MOST_STARTS = 50;
 export function lastOpening(windows: readonly MigrationWindow[], now: number): number | undefined {
   const starts = windows
     .map(parseWindow)
-    .flatMap(({ cron }) => cron.previousRuns(MOST_STARTS, new Date(now + INSTANT_MS)))
+    .flatMap(({ cron }) => cron.previousRuns(MAX_STARTS, new Date(now + SEARCH_OFFSET_MS)))
     .map((start) => start.getTime())
     .filter((start) => start <= now)
     .sort((one, other) => other - one);
@@ -89,14 +89,14 @@ function parseWindow(window: MigrationWindow, index: number) {
  * is the main cost.
  */
 const crons = new Map<string, Cron>();
-const MOST_CRONS = 1_000;
+const MAX_CACHED_CRONS = 1_000;
 
 function cronOf({ schedule, timeZone = 'UTC' }: MigrationWindow, index: number): Cron {
   const key = `${timeZone} ${schedule}`;
   const known = crons.get(key);
   if (known) return known;
   const cron = parseCron(schedule, timeZone, index);
-  if (crons.size >= MOST_CRONS) crons.clear();
+  if (crons.size >= MAX_CACHED_CRONS) crons.clear();
   crons.set(key, cron);
   return cron;
 }

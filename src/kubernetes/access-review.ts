@@ -1,7 +1,7 @@
-import type { ApiExchange } from './api-exchange.ts';
+import type { ApiTransport } from './api-exchange.ts';
 import type { ResourceKind } from './resource-kind.ts';
 
-export interface Right {
+export interface Permission {
   readonly verb: 'get' | 'list' | 'create' | 'patch';
   readonly kind: ResourceKind;
   /** Undefined for all namespaces. */
@@ -9,9 +9,9 @@ export interface Right {
 }
 
 /** Whether the user has an RBAC permission. The review has no side effects, and any user may request it. */
-export async function hasRight(
-  exchange: ApiExchange,
-  { verb, kind, namespace = '' }: Right,
+export async function hasPermission(
+  exchange: ApiTransport,
+  { verb, kind, namespace = '' }: Permission,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { apiVersion, plural: resource } = kind;
@@ -22,6 +22,6 @@ export async function hasRight(
     spec: { resourceAttributes: { verb, group, resource, namespace } },
   };
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
-  const { text } = await exchange.answer({ method: 'POST', path, body }, signal);
+  const { text } = await exchange.send({ method: 'POST', path, body }, signal);
   return JSON.parse(text).status.allowed === true;
 }

@@ -7,7 +7,7 @@ import {
   type WatchEvent,
 } from './api-answer.ts';
 import { ApiError } from './api-error.ts';
-import { type ApiAnswer, type ApiClientOptions, createApiExchange } from './api-exchange.ts';
+import { type ApiClientOptions, type ApiResponse, createApiTransport } from './api-exchange.ts';
 import { applyStatus } from './apply-status.ts';
 import type { KubernetesObject, NamespacedName, NewKubernetesObject } from './kubernetes-object.ts';
 import { type ResourceKind, resourcePath } from './resource-kind.ts';
@@ -52,11 +52,11 @@ export const PODS: ResourceKind = { apiVersion: 'v1', plural: 'pods', kind: 'Pod
 export type ApiClient = ReturnType<typeof createApiClient>;
 
 export function createApiClient(options: ApiClientOptions) {
-  const exchange = createApiExchange(options);
+  const exchange = createApiTransport(options);
 
-  async function find(path: string, signal: AbortSignal): Promise<ApiAnswer | undefined> {
+  async function find(path: string, signal: AbortSignal): Promise<ApiResponse | undefined> {
     try {
-      return await exchange.answer({ method: 'GET', path }, signal);
+      return await exchange.send({ method: 'GET', path }, signal);
     } catch (error) {
       if (error instanceof ApiError && error.status === 404) return undefined;
       throw error;
@@ -71,14 +71,14 @@ export function createApiClient(options: ApiClientOptions) {
       name: string,
       signal: AbortSignal,
     ): Promise<T | undefined> {
-      const answer = await find(resourcePath(kind, namespace, name), signal);
-      return answer && toObject<T>(kind, answer);
+      const response = await find(resourcePath(kind, namespace, name), signal);
+      return response && toObject<T>(kind, response);
     },
 
     /** Returns a discovery or OpenAPI document, or undefined if it does not exist. */
     async getDocument(path: string, signal: AbortSignal): Promise<unknown> {
-      const answer = await find(path, signal);
-      return answer && toDocument(answer);
+      const response = await find(path, signal);
+      return response && toDocument(response);
     },
 
     /** Reads one page. */
@@ -89,7 +89,7 @@ export function createApiClient(options: ApiClientOptions) {
     ): Promise<ObjectList<T>> {
       const accept = metadataOnly ? { accept: METADATA_LIST } : {};
       const path = resourcePath(kind, namespace);
-      return toList<T>(kind, await exchange.answer({ method: 'GET', path, query, ...accept }, signal));
+      return toList<T>(kind, await exchange.send({ method: 'GET', path, query, ...accept }, signal));
     },
 
     /**
@@ -103,7 +103,11 @@ export function createApiClient(options: ApiClientOptions) {
     ): AsyncGenerator<WatchEvent<T>, void, void> {
       const query = { watch: 'true', allowWatchBookmarks: 'true', resourceVersion, timeoutSeconds };
       const request = { method: 'GET', path: resourcePath(kind, namespace), query } as const;
-      for await (const line of exchange.lines(request, (timeoutSeconds + GRACE_SECONDS) * 1_000, signal)) {
+      for await (const line of exchange.streamLines(
+        request,
+        (timeoutSeconds + GRACE_SECONDS) * 1_000,
+        signal,
+      )) {
         const event = toWatchEvent<T>(kind, line);
         if (event) yield event;
       }
@@ -128,13 +132,13 @@ export function createApiClient(options: ApiClientOptions) {
       signal: AbortSignal,
     ): Promise<T & KubernetesObject> {
       const path = resourcePath(kind, object.metadata.namespace);
-      return toObject(kind, await exchange.answer({ method: 'POST', path, body: object }, signal));
+      return toObject(kind, await exchange.send({ method: 'POST', path, body: object }, signal));
     },
 
     /** Replaces an object. Fails with `Conflict` when its `metadata.resourceVersion` is no longer current. */
     async update<T extends KubernetesObject>(kind: ResourceKind, object: T, signal: AbortSignal): Promise<T> {
       const path = pathOf(kind, object.metadata);
-      return toObject(kind, await exchange.answer({ method: 'PUT', path, body: object }, signal));
+      return toObject(kind, await exchange.send({ method: 'PUT', path, body: object }, signal));
     },
 
     /** A JSON merge patch. It can fail with `Conflict` only if it contains `metadata.resourceVersion`. */
@@ -146,12 +150,12 @@ export function createApiClient(options: ApiClientOptions) {
     ): Promise<T> {
       const contentType = 'application/merge-patch+json';
       const request = { method: 'PATCH', path: pathOf(kind, object), contentType, body } as const;
-      return toObject<T>(kind, await exchange.answer(request, signal));
+      return toObject<T>(kind, await exchange.send(request, signal));
     },
 
     /** Deletes an object. Fails with `ObjectGone` if it does not exist. */
     async delete(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void> {
-      await exchange.answer({ method: 'DELETE', path: pathOf(kind, object) }, signal);
+      await exchange.send({ method: 'DELETE', path: pathOf(kind, object) }, signal);
     },
 
     /** Evicts a pod. Fails with status 429 while a PodDisruptionBudget forbids the eviction. */
@@ -170,7 +174,7 @@ export function createApiClient(options: ApiClientOptions) {
         deleteOptions,
       };
       const path = `${resourcePath(PODS, namespace, name)}/eviction`;
-      await exchange.answer({ method: 'POST', path, body }, signal);
+      await exchange.send({ method: 'POST', path, body }, signal);
     },
   };
 }

@@ -1,5 +1,5 @@
 import { type ErrorCode, messageOf, OperatorError } from '../lib/errors.ts';
-import { fieldsIn } from '../lib/fields.ts';
+import { parseFields } from '../lib/fields.ts';
 
 /** The API server refused a request or could not be reached. */
 export class ApiError extends OperatorError {
@@ -28,13 +28,13 @@ export interface RequestSummary {
   readonly path: string;
 }
 
-const LONGEST_MESSAGE = 2_000;
+const MAX_MESSAGE_LENGTH = 2_000;
 
 /**
  * The error for a response that is not 2xx. Quotes the message in the server's `Status` object, or else the
  * whole text.
  */
-export function errorOfAnswer(request: RequestSummary, status: number, body: string): ApiError {
+export function statusError(request: RequestSummary, status: number, body: string): ApiError {
   const isWrite = request.method !== 'GET';
   // `ApiClient.get` does not report the 404 of a missing object, so here the kind is missing.
   const hint = status === 404 && !isWrite ? '; is its CustomResourceDefinition installed?' : '';
@@ -46,16 +46,16 @@ export function errorOfAnswer(request: RequestSummary, status: number, body: str
 }
 
 /** The error for a request that got no response, or only part of one. */
-export function errorOfFault(request: RequestSummary, fault: unknown): ApiError {
-  const cause = rootCause(fault);
+export function transportError(request: RequestSummary, error: unknown): ApiError {
+  const cause = rootCause(error);
   return new ApiError('ApiServerUnavailable', `${describe(request)} got no response: ${messageOf(cause)}`, {
     mayHaveTakenEffect: request.method !== 'GET' && !neverConnected(cause),
-    cause: fault,
+    cause: error,
   });
 }
 
 /** The error for a 2xx response with the wrong content, such as a proxy's login page. */
-export function errorOfContent(
+export function contentError(
   { request, status }: { readonly request: RequestSummary; readonly status: number },
   what: string,
 ): ApiError {
@@ -77,15 +77,15 @@ function describe({ method, path }: RequestSummary): string {
 }
 
 function statusMessage(body: string): string {
-  const { message } = fieldsIn(body);
+  const { message } = parseFields(body);
   const text = typeof message === 'string' ? message : body.trim();
   if (text === '') return 'no message';
-  return text.length > LONGEST_MESSAGE ? `${text.slice(0, LONGEST_MESSAGE)}…` : text;
+  return text.length > MAX_MESSAGE_LENGTH ? `${text.slice(0, MAX_MESSAGE_LENGTH)}…` : text;
 }
 
 // fetch hides the real error inside a TypeError 'fetch failed' or 'terminated'.
-function rootCause(fault: unknown): unknown {
-  let cause = fault;
+function rootCause(error: unknown): unknown {
+  let cause = error;
   while (cause instanceof Error && cause.cause !== undefined) cause = cause.cause;
   return cause;
 }

@@ -1,9 +1,9 @@
 import { type Dispatcher, request as send } from 'undici';
-import { orAborted, whenAborted, withTimeLimit } from '../lib/abort.ts';
+import { orAborted, whenAborted, withTimeout } from '../lib/abort.ts';
 import type { Clock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
-import { ApiError, errorOfAnswer, errorOfFault, type RequestSummary } from './api-error.ts';
+import { ApiError, type RequestSummary, statusError, transportError } from './api-error.ts';
 import type { KubeConnection } from './kubeconfig/kube-connection.ts';
 
 const JSON_TYPE = 'application/json';
@@ -16,7 +16,7 @@ export interface ApiRequest extends RequestSummary {
   readonly body?: object;
 }
 
-export interface ApiAnswer {
+export interface ApiResponse {
   readonly request: ApiRequest;
   readonly status: number;
   readonly text: string;
@@ -46,20 +46,22 @@ export interface ApiClientOptions {
   readonly readBody?: (body: AsyncIterable<Uint8Array>) => Promise<string>;
 }
 
-type Prepared = Awaited<ReturnType<KubeConnection['prepare']>>;
+type ConnectionParameters = Awaited<ReturnType<KubeConnection['prepare']>>;
 
 /** Sends requests to the API server. Throws an `ApiError`, or the signal's reason once it is aborted. */
-export type ApiExchange = ReturnType<typeof createApiExchange>;
+export type ApiTransport = ReturnType<typeof createApiTransport>;
 
-export function createApiExchange(options: ApiClientOptions) {
+export function createApiTransport(options: ApiClientOptions) {
   const { kubeConfig, userAgent, requestTimeoutMs, clock, logger, observer } = options;
   const { credentialsTimeoutMs = requestTimeoutMs, retries = 0 } = options;
 
-  async function prepare(signal: AbortSignal): Promise<Prepared> {
+  async function prepare(signal: AbortSignal): Promise<ConnectionParameters> {
     signal.throwIfAborted();
-    const limit = { clock, milliseconds: credentialsTimeoutMs };
+    const timeout = { clock, milliseconds: credentialsTimeoutMs };
     try {
-      return await withTimeLimit(limit, signal, (until) => orAborted(kubeConfig.prepare(), until));
+      return await withTimeout(timeout, signal, (timeoutSignal) =>
+        orAborted(kubeConfig.prepare(), timeoutSignal),
+      );
     } catch (error) {
       signal.throwIfAborted();
       const message = `The credentials for ${kubeConfig.server} cannot be read: ${messageOf(error)}`;
@@ -67,9 +69,9 @@ export function createApiExchange(options: ApiClientOptions) {
     }
   }
 
-  async function respond(
+  async function sendOnce(
     request: ApiRequest,
-    { headers, dispatcher }: Prepared,
+    { headers, dispatcher }: ConnectionParameters,
     signal: AbortSignal,
   ): Promise<Dispatcher.ResponseData> {
     const { method, path, query = {}, accept = JSON_TYPE, contentType = JSON_TYPE, body } = request;
@@ -112,31 +114,31 @@ export function createApiExchange(options: ApiClientOptions) {
     const prepared = await prepare(signal);
     const startedAt = clock.monotonic();
     try {
-      return await withTimeLimit({ clock, milliseconds: requestTimeoutMs }, signal, async (until) =>
-        read(await respond(request, prepared, until), startedAt),
+      return await withTimeout({ clock, milliseconds: requestTimeoutMs }, signal, async (timeoutSignal) =>
+        read(await sendOnce(request, prepared, timeoutSignal), startedAt),
       );
     } catch (error) {
-      throw translate(request, error, signal);
+      throw toApiError(request, error, signal);
     }
   }
 
   return {
     /** Sends a request and returns the whole response. Throws unless the status is 2xx. */
-    async answer(request: ApiRequest, signal: AbortSignal): Promise<ApiAnswer> {
+    async send(request: ApiRequest, signal: AbortSignal): Promise<ApiResponse> {
       for (let attempt = 0; ; attempt += 1) {
         const { status, text, retryAfter } = await exchange(request, signal, async (response, startedAt) => {
           const { statusCode, body } = response;
-          const answer = { status: statusCode, text: await (options.readBody?.(body) ?? body.text()) };
+          const result = { status: statusCode, text: await (options.readBody?.(body) ?? body.text()) };
           const milliseconds = Math.round(clock.monotonic() - startedAt);
           const { method, path } = request;
-          logger.debug({ method, path, status: answer.status, milliseconds }, 'Called the Kubernetes API');
-          return { ...answer, retryAfter: response.headers['retry-after'] };
+          logger.debug({ method, path, status: result.status, milliseconds }, 'Called the Kubernetes API');
+          return { ...result, retryAfter: response.headers['retry-after'] };
         });
         if (status >= 200 && status <= 299) return { request, status, text };
-        const pauseMs = Number(retryAfter) * 1_000;
-        const isAskedLater = (status === 429 || status >= 500) && pauseMs >= 0;
-        if (!isAskedLater || attempt >= retries) throw errorOfAnswer(request, status, text);
-        await clock.sleep(pauseMs, signal);
+        const delayMs = Number(retryAfter) * 1_000;
+        const isRetryable = (status === 429 || status >= 500) && delayMs >= 0;
+        if (!isRetryable || attempt >= retries) throw statusError(request, status, text);
+        await clock.sleep(delayMs, signal);
       }
     },
 
@@ -144,17 +146,21 @@ export function createApiExchange(options: ApiClientOptions) {
      * Yields the response line by line. Ends after `timeoutMs`, because a dead connection cannot be
      * distinguished from a quiet watch.
      */
-    async *lines(request: ApiRequest, limitMs: number, signal: AbortSignal): AsyncGenerator<ApiAnswer> {
+    async *streamLines(
+      request: ApiRequest,
+      timeoutMs: number,
+      signal: AbortSignal,
+    ): AsyncGenerator<ApiResponse> {
       const stream = await exchange(request, signal, async ({ statusCode: status, body }) => {
-        if (status !== 200) throw errorOfAnswer(request, status, await body.text());
+        if (status !== 200) throw statusError(request, status, await body.text());
         return body;
       });
       const removeListener = whenAborted(signal, () => stream.destroy());
       const ended = new AbortController();
-      let isLate = false;
-      clock.sleep(limitMs, ended.signal).then(
+      let timedOut = false;
+      clock.sleep(timeoutMs, ended.signal).then(
         () => {
-          isLate = true;
+          timedOut = true;
           stream.destroy();
         },
         () => undefined,
@@ -162,7 +168,7 @@ export function createApiExchange(options: ApiClientOptions) {
       try {
         for await (const text of readLines(stream)) yield { request, status: 200, text };
       } catch (error) {
-        if (!isLate) throw translate(request, error, signal);
+        if (!timedOut) throw toApiError(request, error, signal);
       } finally {
         ended.abort();
         removeListener();
@@ -171,9 +177,9 @@ export function createApiExchange(options: ApiClientOptions) {
   };
 }
 
-function translate(request: ApiRequest, error: unknown, signal: AbortSignal): unknown {
+function toApiError(request: ApiRequest, error: unknown, signal: AbortSignal): unknown {
   if (error instanceof ApiError) return error;
-  return signal.aborted ? signal.reason : errorOfFault(request, error);
+  return signal.aborted ? signal.reason : transportError(request, error);
 }
 
 /** The lines of a stream without the empty ones. A last line without a line break counts too. */

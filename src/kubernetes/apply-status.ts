@@ -3,7 +3,7 @@ import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
 import { isRecord } from '../lib/is-record.ts';
 import { toObject } from './api-answer.ts';
 import { ApiError } from './api-error.ts';
-import type { ApiExchange } from './api-exchange.ts';
+import type { ApiTransport } from './api-exchange.ts';
 import type { KubernetesObject } from './kubernetes-object.ts';
 import { type ResourceKind, resourcePath } from './resource-kind.ts';
 
@@ -15,7 +15,7 @@ import { type ResourceKind, resourcePath } from './resource-kind.ts';
  * patch then removes them.
  */
 export async function applyStatus<T extends KubernetesObject>(
-  exchange: ApiExchange,
+  exchange: ApiTransport,
   kind: ResourceKind,
   object: KubernetesObject & { readonly status: object },
   fieldManager: string,
@@ -26,7 +26,7 @@ export async function applyStatus<T extends KubernetesObject>(
   async function patch(contentType: string, body: object, query: Readonly<Record<string, string>>) {
     const path = `${objectPath}/status`;
     const request = { method: 'PATCH', path, query: { fieldManager, ...query }, contentType, body } as const;
-    return toObject<T>(kind, await exchange.answer(request, signal));
+    return toObject<T>(kind, await exchange.send(request, signal));
   }
 
   /** Returns undefined if the stored status has nothing to remove. */
@@ -42,7 +42,7 @@ export async function applyStatus<T extends KubernetesObject>(
     applied = await patch('application/apply-patch+yaml', object, { force: 'true' });
   } catch (error) {
     if (!kind.conditionTypes || !(error instanceof ApiError) || error.status !== 422) throw error;
-    const stored = toObject<T>(kind, await exchange.answer({ method: 'GET', path: objectPath }, signal));
+    const stored = toObject<T>(kind, await exchange.send({ method: 'GET', path: objectPath }, signal));
     const cleaned = await removeLeftovers(stored, object.metadata.resourceVersion);
     if (!cleaned) throw error;
     return cleaned;

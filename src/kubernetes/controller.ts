@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { whenAborted, withTimeLimit } from '../lib/abort.ts';
+import { whenAborted, withTimeout } from '../lib/abort.ts';
 import type { Clock } from '../lib/clock.ts';
 import { isOperatorError, messageOf, OperatorError } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
@@ -46,7 +46,7 @@ export interface EndedReconcile {
   readonly failure: ReconcileFailure | undefined;
   readonly milliseconds: number;
   /** Whether the reconcile exceeded its deadline. */
-  readonly isLate: boolean;
+  readonly timedOut: boolean;
 }
 
 export interface Deadline {
@@ -115,18 +115,18 @@ async function reconcileOnce(options: ControllerOptions, key: string): Promise<R
   const startedAt = clock.monotonic();
   observer?.reconcileStarted({ controller: name, key });
   const reason = new OperatorError('DeadlineExceeded', deadline.message);
-  const limit = { clock, milliseconds: deadline.milliseconds, reason };
-  const { result, isLate } = await withTimeLimit(limit, stopSignal, async (signal) => {
+  const timeout = { clock, milliseconds: deadline.milliseconds, reason };
+  const { result, timedOut } = await withTimeout(timeout, stopSignal, async (signal) => {
     const context = { logger, signal, stopSignal };
     const result = await options
       .reconcile(key, context)
       .catch((error: unknown): ReconcileResult => ({ kind: 'Retry', error }));
-    return { result, isLate: signal.reason === reason };
+    return { result, timedOut: signal.reason === reason };
   });
   const failure = failureOf(result, logger, queue.retries(key), stopSignal);
   const milliseconds = clock.monotonic() - startedAt;
-  if (isLate) logger.warn({ milliseconds: Math.round(milliseconds) }, 'Reconcile timed out');
-  observer?.reconcileEnded({ controller: name, key, result: result.kind, failure, milliseconds, isLate });
+  if (timedOut) logger.warn({ milliseconds: Math.round(milliseconds) }, 'Reconcile timed out');
+  observer?.reconcileEnded({ controller: name, key, result: result.kind, failure, milliseconds, timedOut });
   return result;
 }
 

@@ -1,5 +1,5 @@
 import type { V1ObjectMeta } from '@kubernetes/client-node';
-import type { ApiExchange } from './api-exchange.ts';
+import type { ApiTransport } from './api-exchange.ts';
 import type { NamespacedName } from './kubernetes-object.ts';
 import { type ResourceKind, resourcePath } from './resource-kind.ts';
 
@@ -8,14 +8,14 @@ import { type ResourceKind, resourcePath } from './resource-kind.ts';
  * apply the object, such as Helm 4, can then take them over without a conflict.
  */
 export async function disownFields(
-  exchange: ApiExchange,
+  exchange: ApiTransport,
   kind: ResourceKind,
   { namespace, name }: NamespacedName,
   manager: string,
   signal: AbortSignal,
 ): Promise<void> {
   const path = resourcePath(kind, namespace, name);
-  const { text } = await exchange.answer({ method: 'GET', path }, signal);
+  const { text } = await exchange.send({ method: 'GET', path }, signal);
   const { managedFields = [] }: V1ObjectMeta = JSON.parse(text).metadata;
   const index = managedFields.findIndex((entry) => entry.manager === manager && entry.operation === 'Update');
   if (index < 0) return;
@@ -26,5 +26,5 @@ export async function disownFields(
     { op: 'remove', path: entry },
   ];
   const contentType = 'application/json-patch+json';
-  await exchange.answer({ method: 'PATCH', path, contentType, body }, signal);
+  await exchange.send({ method: 'PATCH', path, contentType, body }, signal);
 }

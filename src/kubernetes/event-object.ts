@@ -29,38 +29,38 @@ export interface Series {
   count: number;
 }
 
-const LONGEST_NAME = 253;
-const LONGEST_INSTANCE = 128;
-const LONGEST_NOTE_BYTES = 1024;
+const MAX_NAME_LENGTH = 253;
+const MAX_INSTANCE_LENGTH = 128;
+const MAX_NOTE_BYTES = 1024;
 
 export function eventObject(series: Series, component: string, instance: string): EventObject {
   const { object, event, suffix } = series;
   const { apiVersion, kind, metadata } = object;
   const { namespace, uid, resourceVersion } = metadata;
-  const name = `${metadata.name.slice(0, LONGEST_NAME - suffix.length - 1)}.${suffix}`;
+  const name = `${metadata.name.slice(0, MAX_NAME_LENGTH - suffix.length - 1)}.${suffix}`;
   return {
     apiVersion: EVENT_KIND.apiVersion,
     kind: EVENT_KIND.kind,
     metadata: { name, namespace },
     eventTime: microTime(series.firstSeen),
     reportingController: component,
-    reportingInstance: instance.slice(0, LONGEST_INSTANCE),
+    reportingInstance: instance.slice(0, MAX_INSTANCE_LENGTH),
     type: event.type,
     reason: event.reason,
     action: event.action,
-    note: cutToBytes(oneLine(event.message), LONGEST_NOTE_BYTES),
+    note: truncateToBytes(oneLine(event.message), MAX_NOTE_BYTES),
     regarding: { apiVersion, kind, namespace, name: metadata.name, uid, resourceVersion },
-    ...(series.count > 1 && { series: counted(series) }),
+    ...(series.count > 1 && { series: toEventSeries(series) }),
   };
 }
 
 /** Returns an Event's `series` field. The count must be at least 2. */
-export function counted({ count, lastSeen }: Series): Json<EventsV1EventSeries> {
+export function toEventSeries({ count, lastSeen }: Series): Json<EventsV1EventSeries> {
   return { count, lastObservedTime: microTime(lastSeen) };
 }
 
 /** Truncates text at a character boundary. The API server's limit is in bytes, not characters. */
-function cutToBytes(text: string, bytes: number): string {
+function truncateToBytes(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text;
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(bytes - Buffer.byteLength('…')));
   return `${text.slice(0, read)}…`;

@@ -4,7 +4,7 @@ import type { Clock } from '../lib/clock.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
 import type { ApiClient } from './api-client.ts';
-import { counted, EVENT_KIND, eventObject, type ObjectEvent, type Series } from './event-object.ts';
+import { EVENT_KIND, eventObject, type ObjectEvent, type Series, toEventSeries } from './event-object.ts';
 import type { KubernetesObject } from './kubernetes-object.ts';
 
 export type { ObjectEvent } from './event-object.ts';
@@ -28,9 +28,9 @@ const SERIES_WINDOW_MS = 600_000;
 const BURST_PER_OBJECT = 25;
 const REFILL_MS = 5_000;
 // These two limits bound memory use while the API server is unavailable.
-const LONGEST_QUEUE = 500;
-const MOST_SERIES = 1_000;
-const ATTEMPTS = 10;
+const MAX_QUEUE_LENGTH = 500;
+const MAX_SERIES = 1_000;
+const MAX_ATTEMPTS = 10;
 const BACKOFF_MS = { base: 1_000, cap: 30_000 } as const;
 
 /**
@@ -41,7 +41,7 @@ export type EventRecorder = ReturnType<typeof createEventRecorder>;
 
 export function createEventRecorder({ client, component, instance, clock, logger }: EventRecorderOptions) {
   const nextSuffix = createSuffixes(clock);
-  const takeFromBudget = createBudgets(clock);
+  const takeToken = createRateLimiter(clock);
   // Keyed by what makes events identical. The most recently seen series is last.
   const known = new Map<string, SentSeries>();
   const queue = new Set<SentSeries>();
@@ -53,19 +53,19 @@ export function createEventRecorder({ client, component, instance, clock, logger
   /** Counts an event and returns its series. Starts a new series if there was no recent identical event. */
   function seriesOf(object: KubernetesObject, event: ObjectEvent): SentSeries {
     const key = JSON.stringify([object.metadata.uid, event.type, event.reason, event.action, event.message]);
-    const present = clock.now();
+    const now = clock.now();
     const last = known.get(key);
-    const continues = last && Math.abs(present - last.lastSeen) <= SERIES_WINDOW_MS;
-    const times = { firstSeen: present, lastSeen: present };
+    const continues = last && Math.abs(now - last.lastSeen) <= SERIES_WINDOW_MS;
+    const times = { firstSeen: now, lastSeen: now };
     const series = continues
       ? last
       : { object, event, suffix: nextSuffix(), ...times, count: 0, isStored: false };
     series.count += 1;
-    series.lastSeen = present;
+    series.lastSeen = now;
     known.delete(key);
     known.set(key, series);
     for (const oldest of known.keys()) {
-      if (known.size <= MOST_SERIES) break;
+      if (known.size <= MAX_SERIES) break;
       known.delete(oldest);
     }
     return series;
@@ -78,7 +78,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
         await sendUntilStored(series);
       } catch (error) {
         if (stopping.signal.aborted) break;
-        logger.warn({ ...fieldsOf(series), error: messageOf(error) }, 'Event was not stored');
+        logger.warn({ ...logFields(series), error: messageOf(error) }, 'Event was not stored');
       }
     }
     // Nothing was awaited since the queue became empty, so no event is missed. The next one starts a new
@@ -87,7 +87,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
   }
 
   async function sendUntilStored(series: SentSeries): Promise<void> {
-    for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
       try {
         await send(series);
         return;
@@ -108,14 +108,14 @@ export function createEventRecorder({ client, component, instance, clock, logger
       }
       await clock.sleep(exponentialBackoff(attempt, BACKOFF_MS.base, BACKOFF_MS.cap), stopping.signal);
     }
-    throw new Error(`still not stored after ${ATTEMPTS} attempts`);
+    throw new Error(`still not stored after ${MAX_ATTEMPTS} attempts`);
   }
 
   /** Creates the Event, or updates the count of the stored one. */
   async function send(series: SentSeries): Promise<void> {
     const body = eventObject(series, component, instance);
     if (series.isStored) {
-      await client.patch(EVENT_KIND, body.metadata, { series: counted(series) }, stopping.signal);
+      await client.patch(EVENT_KIND, body.metadata, { series: toEventSeries(series) }, stopping.signal);
     } else {
       await client.create(EVENT_KIND, body, stopping.signal);
       series.isStored = true;
@@ -128,8 +128,8 @@ export function createEventRecorder({ client, component, instance, clock, logger
       if (stopped) return;
       const series = seriesOf(object, event);
       if (queue.has(series)) return;
-      if (queue.size >= LONGEST_QUEUE || !takeFromBudget(object.metadata.uid)) {
-        logger.debug(fieldsOf(series), 'Dropped an event, there are too many');
+      if (queue.size >= MAX_QUEUE_LENGTH || !takeToken(object.metadata.uid)) {
+        logger.debug(logFields(series), 'Dropped an event, there are too many');
         return;
       }
       queue.add(series);
@@ -149,15 +149,15 @@ export function createEventRecorder({ client, component, instance, clock, logger
 }
 
 /** Creates a token bucket per object UID. The returned function takes a token, or returns false. */
-function createBudgets(clock: Clock): (uid: string) => boolean {
+function createRateLimiter(clock: Clock): (uid: string) => boolean {
   // The time at which each bucket will be full again. Full buckets are not stored.
   const refilled = new Map<string, number>();
 
   return (uid) => {
-    const present = clock.monotonic();
-    for (const [other, fullAt] of refilled) if (fullAt <= present) refilled.delete(other);
-    const fullAt = (refilled.get(uid) ?? present) + REFILL_MS;
-    if (fullAt - present > BURST_PER_OBJECT * REFILL_MS) return false;
+    const now = clock.monotonic();
+    for (const [other, fullAt] of refilled) if (fullAt <= now) refilled.delete(other);
+    const fullAt = (refilled.get(uid) ?? now) + REFILL_MS;
+    if (fullAt - now > BURST_PER_OBJECT * REFILL_MS) return false;
     refilled.set(uid, fullAt);
     return true;
   };
@@ -173,6 +173,6 @@ function createSuffixes(clock: Clock): () => string {
   };
 }
 
-function fieldsOf({ object, event }: Series) {
+function logFields({ object, event }: Series) {
   return { kind: object.kind, object: object.metadata.name, reason: event.reason };
 }

@@ -7,13 +7,13 @@ export interface Fairness {
 }
 
 /** One queue for all keys. */
-export const NO_SHARES: Fairness = { workers: Number.POSITIVE_INFINITY, reserve: 0, ownersOf: () => [] };
+export const NO_FAIRNESS: Fairness = { workers: Number.POSITIVE_INFINITY, reserve: 0, ownersOf: () => [] };
 
 interface Owner {
   busy: number;
   readonly keys: string[];
   /** The child owners that have waiting or active keys, in round-robin order. */
-  readonly parts: Map<string, Owner>;
+  readonly children: Map<string, Owner>;
 }
 
 /**
@@ -35,9 +35,9 @@ export function createFairBacklog({ workers, reserve, ownersOf }: Fairness) {
   function ownerAt(path: readonly string[]): Owner {
     let owner = root;
     for (const name of path) {
-      const part = owner.parts.get(name) ?? newOwner();
-      owner.parts.set(name, part);
-      owner = part;
+      const child = owner.children.get(name) ?? newOwner();
+      owner.children.set(name, child);
+      owner = child;
     }
     return owner;
   }
@@ -71,7 +71,7 @@ export function createFairBacklog({ workers, reserve, ownersOf }: Fairness) {
 }
 
 function newOwner(): Owner {
-  return { busy: 0, keys: [], parts: new Map() };
+  return { busy: 0, keys: [], children: new Map() };
 }
 
 /** Takes the next key of `owner` or its children. `free` is the number of workers available to them. */
@@ -82,13 +82,13 @@ function takeFrom(owner: Owner, free: number): string | undefined {
     return key;
   }
   for (let busy = 0; busy < free; busy += 1) {
-    for (const [name, part] of owner.parts) {
-      const found = part.busy === busy ? takeFrom(part, free - busy) : undefined;
+    for (const [name, child] of owner.children) {
+      const found = child.busy === busy ? takeFrom(child, free - busy) : undefined;
       if (found === undefined) continue;
       owner.busy += 1;
       // Move the child to the back of the round-robin order.
-      owner.parts.delete(name);
-      owner.parts.set(name, part);
+      owner.children.delete(name);
+      owner.children.set(name, child);
       return found;
     }
     if (busy >= owner.busy) return undefined;
@@ -98,8 +98,8 @@ function takeFrom(owner: Owner, free: number): string | undefined {
 
 function release(owner: Owner, [name, ...rest]: readonly string[]): void {
   owner.busy -= 1;
-  const part = name === undefined ? undefined : owner.parts.get(name);
-  if (name === undefined || !part) return;
-  release(part, rest);
-  if (part.busy === 0 && part.keys.length === 0 && part.parts.size === 0) owner.parts.delete(name);
+  const child = name === undefined ? undefined : owner.children.get(name);
+  if (name === undefined || !child) return;
+  release(child, rest);
+  if (child.busy === 0 && child.keys.length === 0 && child.children.size === 0) owner.children.delete(name);
 }

@@ -1,4 +1,4 @@
-import { withTimeLimit } from '../lib/abort.ts';
+import { withTimeout } from '../lib/abort.ts';
 import { messageOf, OperatorError } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
 import { objectKey } from './kubernetes-object.ts';
@@ -6,7 +6,7 @@ import { type Attempt, createLeaseRecord, type LeaseOptions, type Moment } from 
 import { checkLeaseTiming, RETRY_JITTER } from './lease-timing.ts';
 
 export interface LeaderObserver {
-  leadershipChanged(leads: boolean): void;
+  leadershipChanged(isLeader: boolean): void;
 }
 
 /** The identity must be unique to this process. */
@@ -17,7 +17,7 @@ export interface LeaderElectorOptions extends LeaseOptions {
   readonly observer?: LeaderObserver;
 }
 
-const RELEASE_MS = 3_000;
+const RELEASE_TIMEOUT_MS = 3_000;
 
 /**
  * Elects one leader among several processes with a Lease, like client-go. It provides no fencing: a paused
@@ -41,19 +41,19 @@ export function createLeaderElector(options: LeaderElectorOptions) {
   let renewedAt: Moment | undefined;
   let renewing: Promise<void> | undefined;
 
-  function lead(since: Moment | undefined): void {
+  function setRenewedAt(since: Moment | undefined): void {
     const hasChanged = (since === undefined) !== (renewedAt === undefined);
     renewedAt = since;
     if (hasChanged) observer?.leadershipChanged(since !== undefined);
   }
 
   /** Makes one attempt to acquire or renew the lease. Returns undefined on an error or a conflict. */
-  async function tryOnce(keepOnly: boolean, signal: AbortSignal): Promise<Attempt | undefined> {
+  async function tryOnce(renewOnly: boolean, signal: AbortSignal): Promise<Attempt | undefined> {
     try {
-      return await record.attempt(keepOnly, signal);
+      return await record.attempt(renewOnly, signal);
     } catch (error) {
       signal.throwIfAborted();
-      const message = keepOnly ? 'Could not renew the lease' : 'Could not acquire the lease';
+      const message = renewOnly ? 'Could not renew the lease' : 'Could not acquire the lease';
       logger.warn({ error: messageOf(error) }, message);
       return undefined;
     }
@@ -65,7 +65,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
       const attempt = await tryOnce(true, signal);
       if (attempt?.kind === 'HeldByOther') return `it is held by ${attempt.holder ?? 'nobody'}`;
       if (attempt) {
-        lead(attempt.writtenAt);
+        setRenewedAt(attempt.writtenAt);
         return undefined;
       }
       await clock.sleep(retryPeriodMs, signal);
@@ -74,17 +74,17 @@ export function createLeaderElector(options: LeaderElectorOptions) {
 
   async function keepRenewing(): Promise<void> {
     const reason = new Error(`it could not be renewed within ${renewDeadlineMs / 1_000} s`);
-    const limit = { clock, milliseconds: renewDeadlineMs, reason };
-    let why: string | undefined;
-    while (why === undefined) {
+    const timeout = { clock, milliseconds: renewDeadlineMs, reason };
+    let lossReason: string | undefined;
+    while (lossReason === undefined) {
       await clock.sleep(retryPeriodMs, stopping.signal);
-      why = await withTimeLimit(limit, stopping.signal, renew).catch((error: unknown) => {
+      lossReason = await withTimeout(timeout, stopping.signal, renew).catch((error: unknown) => {
         if (error === reason) return reason.message;
         throw error;
       });
     }
-    lead(undefined);
-    const message = `Lost the lease ${key}: ${why}. Another operator may lead now, so this one must exit.`;
+    setRenewedAt(undefined);
+    const message = `Lost the lease ${key}: ${lossReason}. Another operator may lead now, so this one must exit.`;
     lost.abort(new OperatorError('LeadershipLost', message));
   }
 
@@ -106,7 +106,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
       for (;;) {
         const attempt = await tryOnce(false, signal);
         if (attempt?.kind === 'Held') {
-          lead(attempt.writtenAt);
+          setRenewedAt(attempt.writtenAt);
           break;
         }
         if (attempt && attempt.holder !== holder) {
@@ -142,12 +142,12 @@ export function createLeaderElector(options: LeaderElectorOptions) {
       const wasLost = lost.signal.aborted;
       stopping.abort(new Error('the lease is being released'));
       await renewing;
-      lead(undefined);
+      setRenewedAt(undefined);
       // Even an aborted attempt to acquire the lease may have succeeded on the API server.
       if (!tried || wasLost) return;
       try {
-        const limit = { clock, milliseconds: RELEASE_MS };
-        await withTimeLimit(limit, new AbortController().signal, record.release);
+        const timeout = { clock, milliseconds: RELEASE_TIMEOUT_MS };
+        await withTimeout(timeout, new AbortController().signal, record.release);
         logger.info({}, 'Released the lease');
       } catch (error) {
         logger.warn({ error: messageOf(error) }, 'Could not release the lease');

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { V1LeaseSpec } from '@kubernetes/client-node';
-import { withTimeLimit } from '../lib/abort.ts';
+import { withTimeout } from '../lib/abort.ts';
 import type { Clock } from '../lib/clock.ts';
 import { isOperatorError } from '../lib/errors.ts';
 import type { ApiClient } from './api-client.ts';
@@ -52,7 +52,7 @@ export interface LeaseOptions {
 export function createLeaseRecord({ client, lease: metadata, identity, timing, clock }: LeaseOptions) {
   const { leaseDurationMs, renewDeadlineMs } = timing;
   // Half the deadline, so that there is time for a second request when the first gets no response.
-  const limit = { clock, milliseconds: Math.max(1_000, renewDeadlineMs / 2) };
+  const timeout = { clock, milliseconds: Math.max(1_000, renewDeadlineMs / 2) };
   let seen: Lease | undefined;
   let changedAt = 0;
 
@@ -65,7 +65,9 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
   async function read(signal: AbortSignal): Promise<Lease | undefined> {
     const { namespace, name } = metadata;
     observe(
-      await withTimeLimit(limit, signal, (until) => client.get<Lease>(LEASE_KIND, namespace, name, until)),
+      await withTimeout(timeout, signal, (timeoutSignal) =>
+        client.get<Lease>(LEASE_KIND, namespace, name, timeoutSignal),
+      ),
     );
     return seen;
   }
@@ -84,10 +86,10 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
     };
     const { apiVersion, kind } = LEASE_KIND;
     try {
-      const stored = await withTimeLimit(limit, signal, (until) =>
+      const stored = await withTimeout(timeout, signal, (timeoutSignal) =>
         lease === undefined
-          ? client.create(LEASE_KIND, { apiVersion, kind, metadata, spec }, until)
-          : client.update<Lease>(LEASE_KIND, { ...lease, spec }, until),
+          ? client.create(LEASE_KIND, { apiVersion, kind, metadata, spec }, timeoutSignal)
+          : client.update<Lease>(LEASE_KIND, { ...lease, spec }, timeoutSignal),
       );
       observe(stored);
       return { kind: 'Held', writtenAt };
@@ -104,15 +106,15 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
      * never taken over, but a deleted one is recreated. Returns undefined on a conflict. The lease may have
      * been written even if this call throws.
      */
-    async attempt(keepOnly: boolean, signal: AbortSignal): Promise<Attempt | undefined> {
+    async attempt(renewOnly: boolean, signal: AbortSignal): Promise<Attempt | undefined> {
       // A renewal needs no read, because the write fails if another client has changed the lease.
-      const kept = holderOf(seen) === identity ? await hold(seen, signal) : undefined;
-      if (kept) return kept;
+      const renewed = holderOf(seen) === identity ? await hold(seen, signal) : undefined;
+      if (renewed) return renewed;
       const lease = await read(signal);
       const holder = holderOf(lease);
       const declaredMs = (lease?.spec?.leaseDurationSeconds ?? 0) * 1_000;
       const isExpired = clock.monotonic() - changedAt >= (declaredMs > 0 ? declaredMs : leaseDurationMs);
-      const isTaken = keepOnly ? lease !== undefined : holder !== undefined && !isExpired;
+      const isTaken = renewOnly ? lease !== undefined : holder !== undefined && !isExpired;
       if (holder !== identity && isTaken) return { kind: 'HeldByOther', holder };
       return await hold(lease, signal);
     },
@@ -122,9 +124,16 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
       const lease = await read(signal);
       if (!lease || holderOf(lease) !== identity) return;
       const time = microTime(clock.now());
-      const given = { holderIdentity: '', leaseDurationSeconds: 1, acquireTime: time, renewTime: time };
-      const released = { ...lease, spec: { ...lease.spec, ...given } };
-      await withTimeLimit(limit, signal, (until) => client.update<Lease>(LEASE_KIND, released, until));
+      const releasedFields = {
+        holderIdentity: '',
+        leaseDurationSeconds: 1,
+        acquireTime: time,
+        renewTime: time,
+      };
+      const released = { ...lease, spec: { ...lease.spec, ...releasedFields } };
+      await withTimeout(timeout, signal, (timeoutSignal) =>
+        client.update<Lease>(LEASE_KIND, released, timeoutSignal),
+      );
     },
   };
 }

@@ -26,7 +26,7 @@ export interface ReflectorOptions {
 
 /** Pages are small, because an object can be a megabyte in size and a whole page is held in memory. */
 const PAGE_SIZE = 20;
-const WATCH_SECONDS = { least: 300, most: 600 } as const;
+const WATCH_SECONDS = { min: 300, max: 600 } as const;
 const BACKOFF_MS = { base: 800, cap: 30_000 } as const;
 // A watch that lasted this long was healthy and resets the backoff.
 const HEALTHY_MS = 10_000;
@@ -79,9 +79,9 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
   }
 
   async function watch(from: string, signal: AbortSignal): Promise<void> {
-    const { least, most } = WATCH_SECONDS;
+    const { min, max } = WATCH_SECONDS;
     // Random, so that the watches of many clients do not all restart at the same moment.
-    const timeoutSeconds = Math.round(least + random() * (most - least));
+    const timeoutSeconds = Math.round(min + random() * (max - min));
     const watchOptions = { ...scope, resourceVersion: from, timeoutSeconds };
     for await (const event of client.watch<T>(kind, watchOptions, signal)) {
       signal.throwIfAborted();
@@ -125,8 +125,8 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
       if (clock.monotonic() - startedAt >= HEALTHY_MS) failures = 0;
       // Several watches that end in quick succession count as failures, too.
       if (hasFailed || failures > 0) {
-        const pause = exponentialBackoff(failures, BACKOFF_MS.base, BACKOFF_MS.cap);
-        await clock.sleep(withJitter(pause, 0.2, random), signal);
+        const delayMs = exponentialBackoff(failures, BACKOFF_MS.base, BACKOFF_MS.cap);
+        await clock.sleep(withJitter(delayMs, 0.2, random), signal);
       }
       failures += 1;
     }

@@ -89,14 +89,14 @@ export async function persistStatusChange<T extends KubernetesObject>(
       return await tryStatusChange(options);
     } catch (error) {
       signal.throwIfAborted();
-      if (!mayPass(error)) throw error;
+      if (!isRetryable(error)) throw error;
       logger?.warn(
         { kind: kind.kind, object: objectKey(object), error: messageOf(error) },
         'Status not stored yet',
       );
     }
-    const pause = exponentialBackoff(failures, BACKOFF_MS.base, BACKOFF_MS.cap);
-    await clock.sleep(withJitter(pause, 0.2, random), signal);
+    const delayMs = exponentialBackoff(failures, BACKOFF_MS.base, BACKOFF_MS.cap);
+    await clock.sleep(withJitter(delayMs, 0.2, random), signal);
   }
 }
 
@@ -111,7 +111,7 @@ async function tryStatusChange<T extends KubernetesObject>(options: StatusChange
 }
 
 /** Whether it makes sense to try again. */
-function mayPass(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   if (isOperatorError(error, 'Conflict', 'ObjectGone', 'ApiServerUnavailable')) return true;
   // Permissions and tokens may come back, and an API server that just started may not know them yet.
   return error instanceof ApiError && (error.status === 401 || error.status === 403);

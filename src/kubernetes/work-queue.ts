@@ -1,7 +1,7 @@
 import { whenAborted } from '../lib/abort.ts';
 import { exponentialBackoff, withJitter } from '../lib/backoff.ts';
 import type { Clock } from '../lib/clock.ts';
-import { createFairBacklog, type Fairness, NO_SHARES } from './fair-backlog.ts';
+import { createFairBacklog, type Fairness, NO_FAIRNESS } from './fair-backlog.ts';
 
 /** Observes the queue for metrics. */
 export interface WorkQueueObserver {
@@ -23,12 +23,12 @@ export interface WorkQueueOptions {
 }
 
 /** The retry backoff. The cap bounds how long it takes to notice that the cause of a failure is gone. */
-const PAUSE_MS = { base: 1_000, cap: 60_000 } as const;
+const BACKOFF_MS = { base: 1_000, cap: 60_000 } as const;
 
 /** Keys of objects that need work. Behaves like client-go's rate limiting work queue. */
 export type WorkQueue = ReturnType<typeof createWorkQueue>;
 
-export function createWorkQueue({ clock, random, observer, fairness = NO_SHARES }: WorkQueueOptions) {
+export function createWorkQueue({ clock, random, observer, fairness = NO_FAIRNESS }: WorkQueueOptions) {
   // Keys that need work. Invariant: `ready` holds exactly the keys of `dirty` that are not in `processing`,
   // each once. So two workers never have the same key, and a key that is added while a worker has it is
   // worked on once more.
@@ -61,9 +61,9 @@ export function createWorkQueue({ clock, random, observer, fairness = NO_SHARES 
       return;
     }
     const due = clock.monotonic() + milliseconds;
-    const present = timers.get(key);
-    if (present && present.due <= due) return;
-    present?.controller.abort();
+    const existing = timers.get(key);
+    if (existing && existing.due <= due) return;
+    existing?.controller.abort();
     const controller = new AbortController();
     timers.set(key, { due, controller });
     clock.sleep(milliseconds, controller.signal).then(
@@ -107,7 +107,7 @@ export function createWorkQueue({ clock, random, observer, fairness = NO_SHARES 
       failures.set(key, count + 1);
       observer?.retried(key);
       // Add jitter, so that keys that failed for the same reason are not all retried at the same time.
-      addAfter(key, withJitter(exponentialBackoff(count, PAUSE_MS.base, PAUSE_MS.cap), 0.1, random));
+      addAfter(key, withJitter(exponentialBackoff(count, BACKOFF_MS.base, BACKOFF_MS.cap), 0.1, random));
     },
 
     /** Resets the key's backoff. Does not remove the key from the queue. */

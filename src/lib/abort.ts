@@ -26,7 +26,7 @@ export async function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Pr
 /** One error serves all timers, because a new one for each request would capture a stack trace. */
 const WORK_ENDED = new Error('The work has ended.');
 
-export interface TimeLimit {
+export interface Timeout {
   readonly clock: Pick<Clock, 'sleep'>;
   readonly milliseconds: number;
   /** The abort reason on a timeout. */
@@ -37,8 +37,8 @@ export interface TimeLimit {
  * Runs `work` with a signal that is aborted on a timeout or when `signal` is aborted. `work` must honour that
  * signal, which no longer fires once `work` has settled.
  */
-export async function withTimeLimit<T>(
-  { clock, milliseconds, reason }: TimeLimit,
+export async function withTimeout<T>(
+  { clock, milliseconds, reason }: Timeout,
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {

@@ -11,7 +11,7 @@ export interface Clock {
 }
 
 // Node fires a timer immediately if it is set for longer than this, so longer sleeps are split.
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   now: () => Date.now(),
@@ -20,7 +20,7 @@ export const systemClock: Clock = {
     let remaining = Math.max(0, milliseconds);
     try {
       do {
-        const piece = Math.min(remaining, LONGEST_TIMER_MS);
+        const piece = Math.min(remaining, MAX_TIMER_MS);
         await wait(piece, undefined, signal && { signal });
         remaining -= piece;
       } while (remaining > 0);

@@ -10,7 +10,7 @@ export function fieldsOf(value: unknown): Fields {
 }
 
 /** Parses a JSON object. Returns an empty object for any other text. */
-export function fieldsIn(json: string): Fields {
+export function parseFields(json: string): Fields {
   try {
     return fieldsOf(JSON.parse(json));
   } catch {

@@ -8,7 +8,7 @@ const UNPRINTABLE = /[\p{Cc}\u2028\u2029\u202A-\u202E\u2066-\u2069]+/gu;
 const UNPRINTABLE_IN_JSON = /\\[bfnrtu]|[\u007F-\u009F\u2028\u2029\u202A-\u202E\u2066-\u2069]/;
 const WHITESPACE_ESCAPES = 'bfnrt';
 const BACKSLASH = 0x5c;
-const BLANK = 0x20;
+const SPACE = 0x20;
 
 export function oneLine(text: string): string {
   return text.replace(UNPRINTABLE, ' ');
@@ -30,7 +30,7 @@ export function printableJson(json: string): string {
       length += 1;
       index += 1;
     }
-    codes[length] = width === 0 ? json.charCodeAt(index) : BLANK;
+    codes[length] = width === 0 ? json.charCodeAt(index) : SPACE;
     index += Math.max(1, width);
   }
   return Buffer.from(codes.buffer, 0, 2 * length).toString('utf16le');

@@ -1,7 +1,7 @@
 import { isOperatorError, type OperatorError } from './errors.ts';
 
 /** Whether an error concerns only one node or guest. Any other error concerns the whole cluster. */
-export function isLocalFault(error: unknown): error is OperatorError {
+export function isLocalError(error: unknown): error is OperatorError {
   return isOperatorError(
     error,
     'NodeUnreachable',
@@ -13,11 +13,11 @@ export function isLocalFault(error: unknown): error is OperatorError {
 }
 
 /** Returns a node's response, or undefined after an error that affects only one node or guest. */
-export async function ifNodeAnswers<T>(answer: Promise<T>): Promise<T | undefined> {
+export async function ifNodeResponds<T>(response: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
-    if (!isLocalFault(error)) throw error;
+    if (!isLocalError(error)) throw error;
     return undefined;
   }
 }
@@ -25,6 +25,6 @@ export async function ifNodeAnswers<T>(answer: Promise<T>): Promise<T | undefine
 /**
  * Whether an error rules out only one guest as a migration candidate: a local error, or missing privileges.
  */
-export function makesNoCandidate(error: unknown): error is OperatorError {
-  return isLocalFault(error) || isOperatorError(error, 'Forbidden');
+export function isLocalOrForbidden(error: unknown): error is OperatorError {
+  return isLocalError(error) || isOperatorError(error, 'Forbidden');
 }

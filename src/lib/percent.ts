@@ -1,8 +1,8 @@
-const LONGEST_FIGURE = 16;
+const MAX_NUMBER_LENGTH = 16;
 
 /** Formats a fraction as a percentage with one decimal: `23.4%` for 0.234. */
-export function formatPercent(share: number | undefined, unknown = 'unknown'): string {
-  return share === undefined ? unknown : `${oneDecimal(share * 100)}%`;
+export function formatPercent(fraction: number | undefined, unknown = 'unknown'): string {
+  return fraction === undefined ? unknown : `${oneDecimal(fraction * 100)}%`;
 }
 
 /**
@@ -11,5 +11,5 @@ export function formatPercent(share: number | undefined, unknown = 'unknown'): s
  */
 export function oneDecimal(number: number): string {
   const text = number.toFixed(1);
-  return text.length < LONGEST_FIGURE ? text : number.toExponential(1);
+  return text.length < MAX_NUMBER_LENGTH ? text : number.toExponential(1);
 }

@@ -6,7 +6,7 @@ export function similarName(wanted: string, names: readonly string[]): string | 
   const { letters, digits } = partsOf(wanted);
   return names.find((name) => {
     const other = partsOf(name);
-    return digits === other.digits && isNearly(letters, other.letters);
+    return digits === other.digits && isWithinOneEdit(letters, other.letters);
   });
 }
 
@@ -25,7 +25,7 @@ function partsOf(name: string): { readonly letters: string; readonly digits: str
  * Whether two names differ by at most one wrong, missing, extra or swapped letter. Short names must be equal,
  * because too many of them are one edit apart.
  */
-function isNearly(left: string, right: string): boolean {
+function isWithinOneEdit(left: string, right: string): boolean {
   if (left === right) return true;
   if (Math.min(left.length, right.length) < 4) return false;
   let start = 0;

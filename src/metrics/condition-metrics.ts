@@ -10,11 +10,11 @@ const MAINTENANCE_CONDITIONS = [Ready, Reconciling, Stalled, Complete];
 const VALUES = { True: 1, False: 0, Unknown: -1 } as const;
 
 /** Returns the gauges for the conditions of each PveCluster. */
-export const clusterGauges = (amount?: 'Detailed'): StatusGauges<PveClusterStatus> => ({
+export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatus> => ({
   pve_cslb_cluster_condition: {
     help: 'The status of a condition of the PveCluster: 1 is True, 0 is False, -1 is Unknown. Absent while the PveCluster does not have the condition.',
-    labels: amount ? ['condition', 'status'] : ['condition'],
-    read: ({ conditions }) => conditionSamples(CLUSTER_CONDITIONS, conditions, amount),
+    labels: detail ? ['condition', 'status'] : ['condition'],
+    read: ({ conditions }) => conditionSamples(CLUSTER_CONDITIONS, conditions, detail),
   },
 });
 
@@ -34,7 +34,7 @@ export const MAINTENANCE_GAUGES: StatusGauges<NodeMaintenanceStatus> = {
 export function conditionSamples(
   types: readonly ConditionType[],
   conditions: readonly Condition[] = [],
-  amount?: 'Detailed',
+  detail?: 'Detailed',
 ): readonly Sample[] {
   return types.flatMap((condition): readonly Sample[] => {
     const present = conditions.find(({ type }) => type === condition)?.status;
@@ -42,6 +42,6 @@ export function conditionSamples(
       labels: { condition, status },
       value: Number(status === present),
     }));
-    return [{ labels: { condition }, value: present && VALUES[present] }, ...(amount ? byStatus : [])];
+    return [{ labels: { condition }, value: present && VALUES[present] }, ...(detail ? byStatus : [])];
   });
 }

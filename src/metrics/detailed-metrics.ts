@@ -10,7 +10,7 @@ import { registerProxmoxClientMetrics } from './proxmox-client-metrics.ts';
 import { registerStatusGauges, type StatusGauges } from './read-gauge.ts';
 
 /** Block reasons that are no longer produced, but that existing alerts may refer to. */
-const PAST_REASONS = ['OlderVersion'];
+const RETIRED_REASONS = ['OlderVersion'];
 const STATES: readonly MigrationState[] = ['Pending', 'Running', 'Queued', 'Overdue'];
 
 /**
@@ -19,7 +19,7 @@ const STATES: readonly MigrationState[] = ['Pending', 'Running', 'Queued', 'Over
  * (docs/development/decisions/detailed-metrics.md).
  */
 export function createDetailedMetrics(
-  small: Registry,
+  base: Registry,
   policies: () => readonly StoredPolicy[],
   clusters: () => readonly StoredCluster[],
   clock: Clock,
@@ -29,8 +29,8 @@ export function createDetailedMetrics(
   registerStatusGauges(registry, 'cluster', clusters, clock, clusterGauges('Detailed'));
   const migrations = registerMigrationMetrics(registry, policies, 'FromStart');
   const proxmoxClient = registerProxmoxClientMetrics(registry, 'ByEndpoint');
-  for (const { name } of small.getMetricsAsArray()) {
-    const metric = small.getSingleMetric(name);
+  for (const { name } of base.getMetricsAsArray()) {
+    const metric = base.getSingleMetric(name);
     if (metric && !registry.getSingleMetric(name)) registry.registerMetric(metric);
   }
   return { registry, migrations, proxmoxClient };
@@ -47,7 +47,7 @@ const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
     labels: ['reason'],
     read: ({ plan }) =>
       plan &&
-      [...Object.keys(BLOCK_REASONS), ...PAST_REASONS].map((reason) => ({
+      [...Object.keys(BLOCK_REASONS), ...RETIRED_REASONS].map((reason) => ({
         labels: { reason },
         value: plan.blocked?.find((entry) => entry.reason === reason)?.count ?? 0,
       })),

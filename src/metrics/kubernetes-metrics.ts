@@ -40,7 +40,8 @@ export function registerLeaderMetrics(registry: Registry, lease: string | undefi
     labelNames: ['name'],
     registers: [registry],
   });
-  const show = (leads: boolean) => lease !== undefined && status.set({ name: lease }, Number(leads));
-  show(false);
-  return { leadershipChanged: show };
+  const setLeader = (isLeader: boolean) =>
+    lease !== undefined && status.set({ name: lease }, Number(isLeader));
+  setLeader(false);
+  return { leadershipChanged: setLeader };
 }

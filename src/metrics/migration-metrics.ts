@@ -5,7 +5,7 @@ import { type NamespacedName, objectKey } from '../kubernetes/kubernetes-object.
 import { OUTCOMES } from '../migrations/record/migration-record.ts';
 
 /** Duration buckets, in seconds. A small VM migrates in seconds; a large one with local disks takes hours. */
-const BUCKETS = [5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400];
+const DURATION_BUCKETS_SECONDS = [5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400];
 /** A VM pauses for a fraction of a second; a container's restart can take minutes. */
 const DOWNTIME_BUCKETS_SECONDS = [0.1, 0.3, 1, 3, 10, 30, 120];
 const GUEST_TYPES = ['qemu', 'lxc'] as const;
@@ -29,7 +29,7 @@ export function registerMigrationMetrics(
    * Initializes the policy's missing series. Histograms have many series, so they are created only once a
    * migration is in flight, which is still before their first observation.
    */
-  function begin({ namespace, name }: NamespacedName, isMigrating: boolean): PolicyLabels {
+  function initializeSeries({ namespace, name }: NamespacedName, isMigrating: boolean): PolicyLabels {
     const key = objectKey({ metadata: { namespace, name } });
     const labels = { namespace, policy: name };
     if (!counted.has(key)) {
@@ -60,7 +60,7 @@ export function registerMigrationMetrics(
     }
     for (const { metadata, spec, status } of present) {
       const isMigrating = start === 'FromStart' || (status?.migrations ?? []).length > 0;
-      if (isMigrating || spec.mode !== 'DryRun') begin(metadata, isMigrating);
+      if (isMigrating || spec.mode !== 'DryRun') initializeSeries(metadata, isMigrating);
     }
   }
 
@@ -82,7 +82,7 @@ export function registerMigrationMetrics(
     name: 'pve_cslb_migration_duration_seconds',
     help: 'How long the migration tasks of the policy took, in seconds of Proxmox time, including failed ones. Absent before the first migration.',
     labelNames: ['namespace', 'policy'],
-    buckets: BUCKETS,
+    buckets: DURATION_BUCKETS_SECONDS,
     registers: [registry],
     collect: synchronize,
   });
@@ -97,7 +97,7 @@ export function registerMigrationMetrics(
 
   return {
     migrationEnded({ namespace, policy, outcome, memoryBytes, milliseconds, downtime }) {
-      const labels = begin({ namespace, name: policy }, (milliseconds ?? downtime) !== undefined);
+      const labels = initializeSeries({ namespace, name: policy }, (milliseconds ?? downtime) !== undefined);
       migrations.inc({ ...labels, outcome });
       if (outcome === 'Succeeded') bytes.inc(labels, memoryBytes ?? 0);
       if (milliseconds !== undefined) duration.observe(labels, Math.max(0, milliseconds) / 1_000);

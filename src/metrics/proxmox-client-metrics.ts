@@ -41,12 +41,13 @@ export function registerProxmoxClientMetrics(
     buckets: BUCKETS,
     registers: [registry],
   });
-  const timed = (endpoint: string, method: string) => (isByEndpoint ? { endpoint, method } : { method });
+  const durationLabels = (endpoint: string, method: string) =>
+    isByEndpoint ? { endpoint, method } : { method };
   if (!isByEndpoint) for (const method of METHODS) duration.zero({ method });
   // Endpoints are reference-counted, because two PveClusters may share one.
-  const users = new Map<string, number>();
+  const referenceCounts = new Map<string, number>();
 
-  function begin(endpoint: string): void {
+  function initializeSeries(endpoint: string): void {
     for (const method of METHODS) {
       requests.inc({ endpoint, method }, 0);
       duration.zero({ endpoint, method });
@@ -54,7 +55,7 @@ export function registerProxmoxClientMetrics(
     for (const failure of REQUEST_FAILURES) failures.inc({ endpoint, class: failure }, 0);
   }
 
-  function end(endpoint: string): void {
+  function removeSeries(endpoint: string): void {
     for (const method of METHODS) {
       requests.remove({ endpoint, method });
       if (isByEndpoint) duration.remove({ endpoint, method });
@@ -66,24 +67,24 @@ export function registerProxmoxClientMetrics(
   return {
     opened(endpoints) {
       for (const endpoint of endpoints) {
-        const before = users.get(endpoint) ?? 0;
-        users.set(endpoint, before + 1);
-        if (isByEndpoint && before === 0) begin(endpoint);
+        const before = referenceCounts.get(endpoint) ?? 0;
+        referenceCounts.set(endpoint, before + 1);
+        if (isByEndpoint && before === 0) initializeSeries(endpoint);
       }
     },
     requestEnded({ endpoint, method, failure, milliseconds }) {
       // Responses may still arrive after `closed`.
-      if (!users.has(endpoint)) return;
+      if (!referenceCounts.has(endpoint)) return;
       requests.inc({ endpoint, method });
       seconds.inc({ endpoint }, milliseconds / 1_000);
-      duration.observe(timed(endpoint, method), milliseconds / 1_000);
+      duration.observe(durationLabels(endpoint, method), milliseconds / 1_000);
       if (failure) failures.inc({ endpoint, class: failure });
     },
     closed(endpoints) {
       for (const endpoint of endpoints) {
-        const left = (users.get(endpoint) ?? 0) - 1;
-        if (left > 0) users.set(endpoint, left);
-        else if (users.delete(endpoint)) end(endpoint);
+        const left = (referenceCounts.get(endpoint) ?? 0) - 1;
+        if (left > 0) referenceCounts.set(endpoint, left);
+        else if (referenceCounts.delete(endpoint)) removeSeries(endpoint);
       }
     },
   };

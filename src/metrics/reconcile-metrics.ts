@@ -26,7 +26,7 @@ const FAILURES: Readonly<
   ],
   controller_runtime_reconcile_timeouts_total: [
     'How many reconciles the operator has aborted because they took too long, for example on a very slow cluster.',
-    ({ isLate }) => isLate,
+    ({ timedOut }) => timedOut,
   ],
 };
 
@@ -52,7 +52,7 @@ export function registerReconcileMetrics(
     name: 'controller_runtime_active_workers',
     help: 'How many reconciles are running.',
   });
-  const most = new Gauge({
+  const maxConcurrent = new Gauge({
     ...common,
     name: 'controller_runtime_max_concurrent_reconciles',
     help: 'How many reconciles may run concurrently.',
@@ -67,7 +67,7 @@ export function registerReconcileMetrics(
     for (const result of RESULTS) total.inc({ controller, result }, 0);
     for (const { counter } of failures) counter.inc({ controller }, 0);
     active.set({ controller }, 0);
-    most.set({ controller }, workers);
+    maxConcurrent.set({ controller }, workers);
     duration.zero({ controller });
   }
 

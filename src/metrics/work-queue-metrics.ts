@@ -49,10 +49,10 @@ export function registerWorkQueueMetrics(
   }
   const secondsSince = (time = clock.monotonic()) => (clock.monotonic() - time) / 1_000;
   /** Returns a gauge reader that aggregates the ages of the running reconciles. */
-  const running = (figure: (ages: readonly number[]) => number) => () =>
+  const running = (aggregate: (ages: readonly number[]) => number) => () =>
     [...queues.values()].map(({ labels, taken }) => ({
       labels,
-      value: figure([...taken.values()].map((since) => secondsSince(since))),
+      value: aggregate([...taken.values()].map((since) => secondsSince(since))),
     }));
   registerGauges(registry, {
     workqueue_depth: {

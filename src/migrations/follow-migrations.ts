@@ -2,7 +2,7 @@ import type { OperatorError } from '../lib/errors.ts';
 import type { MigrationContext } from './migration-context.ts';
 import { settleMigrations } from './outcome/settle-migrations.ts';
 import { watchContainers } from './outcome/watch-containers.ts';
-import { carryOnRun } from './run/carry-on-run.ts';
+import { continueRun } from './run/carry-on-run.ts';
 import { endRunIfStopped, isBusy } from './run/run.ts';
 
 /**
@@ -19,9 +19,9 @@ export async function followMigrations(
 ): Promise<number | undefined> {
   await settleMigrations(context);
   if (notReady) throw notReady;
-  const untilWatch = await watchContainers(context);
+  const nextPollMs = await watchContainers(context);
   endRunIfStopped(context);
-  await carryOnRun(context);
+  await continueRun(context);
   if (!isBusy(context)) context.memory.run = undefined;
-  return untilWatch;
+  return nextPollMs;
 }

@@ -5,7 +5,7 @@ import type { ClusterIdentity } from '../proxmox/access/identity.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import type { ProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import type { MigrationMemory, Run } from './migration-memory.ts';
-import type { MigrationEnd, MigrationRecord, Past } from './record/migration-record.ts';
+import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './record/migration-record.ts';
 import type { ConcurrencyLimits } from './record/under-way.ts';
 
 /**
@@ -20,7 +20,7 @@ export interface MigrationContext extends ClusterIdentity {
    * @param until As for `ProxmoxCluster.readInventory`.
    */
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
-  readonly record: RecordKeeper;
+  readonly record: RecordStore;
   readonly memory: MigrationMemory;
   readonly announce: MigrationAnnouncer;
   /** Returns the owner's current limits. */
@@ -28,7 +28,7 @@ export interface MigrationContext extends ClusterIdentity {
   /** Returns the migrations of all other owners on the same physical cluster. */
   others(): OtherMigrations;
   /** Returns why the run may start no more migrations, or undefined if it may continue. */
-  whyStopped(run: Run): string | undefined;
+  stopReason(run: Run): string | undefined;
   readonly leadership: Leadership;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -59,7 +59,7 @@ export const SOLE_LEADERSHIP: Leadership = { isCertain: () => true };
 export type RecordChange = <S extends MigrationRecord>(status: S) => S;
 
 /** Persists the migration record in an object's status or in a file. */
-export interface RecordKeeper {
+export interface RecordStore {
   /** The record as it was last read or written. */
   readonly status: MigrationRecord;
   /**
@@ -71,7 +71,7 @@ export interface RecordKeeper {
    * Retries until the change is written. Use it for data that must not be lost, such as a UPID or an outcome.
    * Throws ObjectGone.
    */
-  storeSurely(change: RecordChange): Promise<void>;
+  storeWithRetry(change: RecordChange): Promise<void>;
 }
 
 export interface MigrationLimits {
@@ -86,19 +86,19 @@ export interface MigrationLimits {
   readonly historyLimit: number;
 }
 
-export interface OtherMigrations extends Past, Pick<MigrationRecord, 'hardToMigrate'> {
+export interface OtherMigrations extends MigrationRestrictions, Pick<MigrationRecord, 'hardToMigrate'> {
   /** The migrations in flight. */
   readonly entries: readonly MigrationEntry[];
   /** The end times of finished migrations, in Proxmox time. */
-  readonly ends: readonly number[];
+  readonly endTimes: readonly number[];
 }
 
-export const NO_OTHERS: OtherMigrations = {
+export const NO_OTHER_MIGRATIONS: OtherMigrations = {
   entries: [],
   failingTargets: [],
   cooldowns: [],
   departures: [],
-  ends: [],
+  endTimes: [],
 };
 
 /** Reports migration events to the user. */
@@ -113,5 +113,5 @@ export interface MigrationAnnouncer {
   /** Reports a container that was shut down for a migration and is still stopped. */
   containerStopped(entry: HistoryEntry): void;
   /** Reports planned migrations that will not be started. */
-  dropped(count: number, why: string): void;
+  dropped(count: number, reason: string): void;
 }

@@ -10,7 +10,7 @@ import type { GuestMove } from './record/companions.ts';
 export interface MigrationMemory {
   run: Run | undefined;
   /** The in-flight entries last seen in the status, kept in case a user removes the status. */
-  underWay: readonly MigrationEntry[];
+  inFlight: readonly MigrationEntry[];
   /** The state of each in-flight migration, by entry ID. Read it with `entryMemory`. */
   readonly entries: Map<string, EntryMemory>;
   /**
@@ -29,7 +29,7 @@ export interface MigrationMemory {
 /** The in-memory state of one in-flight migration. Times are Proxmox time unless marked as monotonic. */
 export interface EntryMemory {
   /** When this process started to track the migration (monotonic). */
-  followedSince?: number;
+  trackedSince?: number;
   /** True if the request was certainly not sent, although the intent may have been stored. */
   neverSent?: boolean;
   /** The Proxmox user that sent the request. The credentials may be replaced during the migration. */
@@ -46,7 +46,7 @@ export interface EntryMemory {
    * Set while the migration cannot be polled. Holds the last logged error code, and the monotonic time of the
    * next check for whether to give up.
    */
-  fault?: { readonly code: string; readonly lookTime: number } | undefined;
+  pollError?: { readonly code: string; readonly nextCheckTime: number } | undefined;
 }
 
 /** A plan that is being executed. */
@@ -67,7 +67,7 @@ export interface Run {
    * A message fragment that names a waiting migration and the reason. Concurrency limits are not reported
    * here.
    */
-  readonly holdUp?: string | undefined;
+  readonly waitReason?: string | undefined;
   /** When to poll again while other migrations block the run (monotonic). */
   readonly waitsUntil?: number;
 }
@@ -81,7 +81,7 @@ export interface EndedMove extends GuestMove {
 export function createMigrationMemory(): MigrationMemory {
   return {
     run: undefined,
-    underWay: [],
+    inFlight: [],
     entries: new Map(),
     watched: new Map(),
     ended: new Set(),

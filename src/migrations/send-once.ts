@@ -1,19 +1,19 @@
-import { withTimeLimit } from '../lib/abort.ts';
+import { withTimeout } from '../lib/abort.ts';
 import { OperatorError } from '../lib/errors.ts';
-import type { RequestAnswer, SentAnswer } from '../proxmox/client/client.ts';
+import type { SentWriteResult, WriteResult } from '../proxmox/client/client.ts';
 import type { MigrationContext } from './migration-context.ts';
 
-export interface OneRequest<T extends object> {
+export interface SendOnceRequest<T extends object> {
   /** How long to wait for the response. After a timeout, the result must be read from the cluster's state. */
-  readonly longestMs: number;
+  readonly timeoutMs: number;
   /** Stores the intent, so that the next leader knows about the request. */
   storeIntent(): Promise<void>;
   /** A final check after the intent is stored. Returning false cancels the request. */
-  lastLook?(): Promise<boolean>;
+  preflight?(): Promise<boolean>;
   /** Sends the request if `maySend` returns true immediately beforehand. Never throws. */
-  send(signal: AbortSignal, maySend: () => boolean): Promise<RequestAnswer<T>>;
+  send(signal: AbortSignal, maySend: () => boolean): Promise<WriteResult<T>>;
   /** Called if the intent was stored but the request was certainly not sent. */
-  notSent?(): Promise<void> | void;
+  onNotSent?(): Promise<void> | void;
 }
 
 /**
@@ -23,20 +23,20 @@ export interface OneRequest<T extends object> {
  */
 export async function sendOnce<T extends object>(
   { leadership, clock, graceSignal }: Pick<MigrationContext, 'leadership' | 'clock' | 'graceSignal'>,
-  { longestMs, storeIntent, lastLook, send, notSent }: OneRequest<T>,
-): Promise<SentAnswer<T> | { readonly kind: 'Dropped' }> {
+  { timeoutMs, storeIntent, preflight, send, onNotSent }: SendOnceRequest<T>,
+): Promise<SentWriteResult<T> | { readonly kind: 'Dropped' }> {
   if (!leadership.isCertain()) throw leadershipUncertain();
   await storeIntent();
   let isSent = false;
   try {
-    if (lastLook && !(await lastLook())) return { kind: 'Dropped' };
-    const limit = { clock, milliseconds: longestMs, reason: new Error('no response in time') };
-    const answer = await withTimeLimit(limit, graceSignal, (signal) => send(signal, leadership.isCertain));
-    if (answer.kind === 'NotSent') throw leadershipUncertain();
+    if (preflight && !(await preflight())) return { kind: 'Dropped' };
+    const limit = { clock, milliseconds: timeoutMs, reason: new Error('no response in time') };
+    const response = await withTimeout(limit, graceSignal, (signal) => send(signal, leadership.isCertain));
+    if (response.kind === 'NotSent') throw leadershipUncertain();
     isSent = true;
-    return answer;
+    return response;
   } finally {
-    if (!isSent) await notSent?.();
+    if (!isSent) await onNotSent?.();
   }
 }
 

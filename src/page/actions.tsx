@@ -37,10 +37,10 @@ const CONNECTION_LOST =
 /** Returns the actions, which are undefined if the UI is read-only, and the notices that show their state. */
 export function useActions(source: Source, page: PageState | undefined) {
   const [notices, setNotices] = useState<readonly Notice[]>([]);
-  const rights = page?.rights;
+  const permissions = page?.rights;
   const isPending = (action: PageAction) =>
     notices.some((each) => each.state === 'pending' && keyOf(each.action) === keyOf(action));
-  const denial = (action: PageAction) => denialOf(action, rights ?? {});
+  const denial = (action: PageAction) => denialOf(action, permissions ?? {});
 
   async function execute(action: PageAction): Promise<Notice> {
     const denied = denial(action);
@@ -59,7 +59,7 @@ export function useActions(source: Source, page: PageState | undefined) {
     setNotices((all) => all.map((each) => (each === pending ? result : each)));
   }
 
-  const actions: Actions | undefined = rights && { scope: page.source, run, isPending, denial };
+  const actions: Actions | undefined = permissions && { scope: page.source, run, isPending, denial };
   return {
     actions,
     notices: (
@@ -80,15 +80,16 @@ function keyOf(action: PageAction): string {
   return JSON.stringify(action);
 }
 
-function denialOf(action: PageAction, rights: NonNullable<PageState['rights']>): string | undefined {
+function denialOf(action: PageAction, permissions: NonNullable<PageState['rights']>): string | undefined {
   if (action.kind === 'StopEverything') {
     // One permission is enough, because the stop applies to whatever the user may change.
-    const denials = Object.values(rights);
+    const denials = Object.values(permissions);
     return denials.includes(null) ? undefined : (denials[0] ?? undefined);
   }
   const isMaintenance = action.kind === 'SuspendMaintenance' || action.kind === 'ResumeMaintenance';
   return (
-    rights[permissionKey(isMaintenance ? 'NodeMaintenance' : 'BalancePolicy', action.namespace)] ?? undefined
+    permissions[permissionKey(isMaintenance ? 'NodeMaintenance' : 'BalancePolicy', action.namespace)] ??
+    undefined
   );
 }
 

@@ -6,7 +6,7 @@ import { ClusterPage } from './cluster-page.tsx';
 import { StopEverything } from './controls.tsx';
 import { Overview, overviewHeadline } from './overview.tsx';
 import { asLastKnown, StaleBanner } from './problems.tsx';
-import { SignIcon } from './sign-icon.tsx';
+import { StatusIcon } from './sign-icon.tsx';
 import type { Source } from './source.ts';
 
 export function App({ source }: { readonly source: Source }) {
@@ -71,14 +71,14 @@ export function App({ source }: { readonly source: Source }) {
 /** The maximum number of clusters that get a tab each. The overview lists all clusters. */
 const MAX_TABS = 6;
 
-interface TabProps extends Pick<ClusterView, 'id' | 'name'>, Partial<Pick<ClusterView, 'sign'>> {
+interface TabProps extends Pick<ClusterView, 'id' | 'name'>, Partial<Pick<ClusterView, 'indicator'>> {
   readonly isCurrent: boolean;
 }
 
-function Tab({ id, name, sign, isCurrent }: TabProps) {
+function Tab({ id, name, indicator, isCurrent }: TabProps) {
   return (
     <a href={`#${encodeURIComponent(id)}`} aria-current={isCurrent ? 'page' : undefined}>
-      {sign && <SignIcon sign={sign} />}
+      {indicator && <StatusIcon indicator={indicator} />}
       {name}
     </a>
   );

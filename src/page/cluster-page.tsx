@@ -8,7 +8,7 @@ import { History } from './history.tsx';
 import { Maintenances } from './maintenances.tsx';
 import { Plan } from './plan.tsx';
 import { Problems } from './problems.tsx';
-import { SignIcon } from './sign-icon.tsx';
+import { StatusIcon } from './sign-icon.tsx';
 import type { Source } from './source.ts';
 import { Countdown } from './times.tsx';
 
@@ -21,7 +21,7 @@ interface ClusterPageProps {
 
 /** Shows one cluster: first its state, then what happens next, then the details. */
 export function ClusterPage({ cluster, source, actions, isStale }: ClusterPageProps) {
-  const { sign, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
+  const { indicator, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
     cluster;
   const showsFailover = !problems.some(
     ({ kind, message }) => kind === 'NoFailover' || message === failover?.message,
@@ -29,7 +29,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
   return (
     <>
       <div class="headline">
-        <SignIcon sign={sign} />
+        <StatusIcon indicator={indicator} />
         <h1>{headline}</h1>
       </div>
       <Problems problems={problems} />

@@ -12,16 +12,16 @@ interface FirstItemsProps<T> {
 /** Shows the first items of a list, and a button that reveals the rest. */
 export function FirstItems<T>({ items, most, unknown = 0, children }: FirstItemsProps<T>) {
   const [wantsAll, setWantsAll] = useState(false);
-  const isWhole = wantsAll || items.length <= most;
+  const showsAll = wantsAll || items.length <= most;
   return (
     <>
-      <ol>{(isWhole ? items : items.slice(0, most)).map(children)}</ol>
-      {!isWhole && (
+      <ol>{(showsAll ? items : items.slice(0, most)).map(children)}</ol>
+      {!showsAll && (
         <button type="button" class="more" onClick={() => setWantsAll(true)}>
           Show all {items.length}
         </button>
       )}
-      {isWhole && unknown > 0 && <p class="said">and {unknown} more</p>}
+      {showsAll && unknown > 0 && <p class="said">and {unknown} more</p>}
     </>
   );
 }

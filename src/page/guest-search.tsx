@@ -1,14 +1,14 @@
 import { useMemo, useState } from 'preact/hooks';
-import { countOf, someOf } from '../lib/listing.ts';
+import { abbreviateList, countOf } from '../lib/listing.ts';
 import type { ClusterView } from '../presentation/cluster-view.ts';
 import { migrationSinceReport } from '../presentation/guest-in-policy.ts';
 import {
-  answerFor,
   type ExplainedGuest,
-  type GuestAnswer,
+  explainGuest,
+  type GuestExplanation,
   meaningOf,
 } from '../presentation/guest-reasons.ts';
-import { LongList } from './long-list.tsx';
+import { VirtualList } from './long-list.tsx';
 import type { Source } from './source.ts';
 import { useGuests } from './use-guests.ts';
 
@@ -64,20 +64,20 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
         </p>
       )}
       {guest === undefined && matching.length > 0 && (
-        <LongList items={matching} label="Guests" height={46}>
+        <VirtualList items={matching} label="Guests" height={46}>
           {(each) => (
             <button type="button" key={each.vmid} onClick={() => setChosen(each.vmid)}>
               <b>{each.name ?? 'unknown'}</b> {each.vmid} <small>on {each.node}</small>
             </button>
           )}
-        </LongList>
+        </VirtualList>
       )}
       {migration && (
         <p class="answer said" role="status">
           {migration}
         </p>
       )}
-      {guest && !migration && <Answer {...answerFor(guest, nodes)} />}
+      {guest && !migration && <Answer {...explainGuest(guest, nodes)} />}
       {guest && chosen !== undefined && matching.length > 1 && (
         <button type="button" class="more" onClick={() => setChosen(undefined)}>
           Back to {matching.length.toLocaleString('en')} guests
@@ -93,7 +93,7 @@ function wordsOf({ vmid, name = '', tags, kubernetesNode = '' }: ExplainedGuest)
 }
 
 /** Shows why a guest stays and where it could go. */
-export function Answer({ why, rules, possible, uncertainty, obstacles }: GuestAnswer) {
+export function Answer({ why, rules, possible, uncertainty, obstacles }: GuestExplanation) {
   return (
     <div class="answer" role="status">
       <p class="said">{why}</p>
@@ -106,12 +106,12 @@ export function Answer({ why, rules, possible, uncertainty, obstacles }: GuestAn
         <p>{uncertainty ?? 'It could go to no other node.'}</p>
       ) : (
         <p>
-          With room for its memory, it could go to <b>{someOf(possible)}</b>.
+          With room for its memory, it could go to <b>{abbreviateList(possible)}</b>.
         </p>
       )}
       {obstacles.length > 0 && (
         <details>
-          <summary>Why not to {someOf(obstacles.flatMap(({ nodes }) => nodes))}</summary>
+          <summary>Why not to {abbreviateList(obstacles.flatMap(({ nodes }) => nodes))}</summary>
           <ul>
             {obstacles.map(({ why: obstacle }) => (
               <li key={obstacle}>{obstacle}</li>

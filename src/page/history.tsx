@@ -6,7 +6,7 @@ import { Reason } from './reason.tsx';
 import { shortTime } from './times.tsx';
 
 /** Lists the recorded migrations. */
-export function History({ entries, forgotten }: HistoryView) {
+export function History({ entries, droppedCount }: HistoryView) {
   const oldest = entries.at(-1);
   if (oldest === undefined) {
     return (
@@ -27,19 +27,19 @@ export function History({ entries, forgotten }: HistoryView) {
         </small>
       </h2>
       <FirstItems items={entries} most={5}>
-        {(entry) => <Past key={entry.id} {...entry} />}
+        {(entry) => <HistoryItem key={entry.id} {...entry} />}
       </FirstItems>
       <p class="quiet">
         The record begins {shortTime(oldest.endTime)}.
-        {forgotten > 0 && ` ${forgotten} earlier migrations are no longer in it.`}
+        {droppedCount > 0 && ` ${droppedCount} earlier migrations are no longer in it.`}
       </p>
     </section>
   );
 }
 
-function Past(entry: PastMigration) {
+function HistoryItem(entry: PastMigration) {
   const { name, vmid, source, target, outcome, message, reason, endTime, undo } = entry;
-  const worked = outcome === 'Succeeded';
+  const hasSucceeded = outcome === 'Succeeded';
   return (
     <li>
       <details>
@@ -53,13 +53,13 @@ function Past(entry: PastMigration) {
           <span class="way">
             {source} → <b>{target}</b>
           </span>
-          <span class={worked ? 'state' : 'state failed'}>
-            {worked ? durationOf(entry) || 'done' : `✕ ${outcome}`}
+          <span class={hasSucceeded ? 'state' : 'state failed'}>
+            {hasSucceeded ? durationOf(entry) || 'done' : `✕ ${outcome}`}
           </span>
         </summary>
         <div class="more-of-it">
           {reason && <Reason text={reason} />}
-          {!worked && message && <p>{message}</p>}
+          {!hasSucceeded && message && <p>{message}</p>}
           {entry.downtime && <p>Downtime: {entry.downtime}</p>}
           {undo && (
             <>

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-interface LongListProps<T> {
+interface VirtualListProps<T> {
   readonly items: readonly T[];
   readonly label: string;
   /** The height of each item, in pixels. */
@@ -10,18 +10,21 @@ interface LongListProps<T> {
 }
 
 /** The number of items that are visible without scrolling. */
-const VISIBLE = 7;
-const AHEAD = 6;
+const VISIBLE_ITEMS = 7;
+const OVERSCAN_ITEMS = 6;
 
 /** A virtualized list, which renders only the items near the visible range. */
-export function LongList<T>({ items, label, height, children }: LongListProps<T>) {
+export function VirtualList<T>({ items, label, height, children }: VirtualListProps<T>) {
   const [top, setTop] = useState(0);
-  const first = Math.max(0, Math.min(items.length - VISIBLE, Math.floor(top / height)) - AHEAD);
-  const shown = items.slice(first, first + VISIBLE + 2 * AHEAD);
+  const first = Math.max(
+    0,
+    Math.min(items.length - VISIBLE_ITEMS, Math.floor(top / height)) - OVERSCAN_ITEMS,
+  );
+  const shown = items.slice(first, first + VISIBLE_ITEMS + 2 * OVERSCAN_ITEMS);
   return (
     <div
       class="long-list"
-      style={{ maxHeight: `${VISIBLE * height}px` }}
+      style={{ maxHeight: `${VISIBLE_ITEMS * height}px` }}
       onScroll={({ currentTarget }) => setTop(currentTarget.scrollTop)}
     >
       <ul

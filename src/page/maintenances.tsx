@@ -1,6 +1,6 @@
 import type { MaintainedNodeView, MaintenanceView } from '../presentation/cluster-view.ts';
 import { FirstItems } from './first-items.tsx';
-import { SignIcon } from './sign-icon.tsx';
+import { StatusIcon } from './sign-icon.tsx';
 import { Ago } from './times.tsx';
 
 const MAX_NODES = 8;
@@ -10,10 +10,10 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
   return (
     <section aria-labelledby="maintenances">
       <h2 id="maintenances">Maintenance</h2>
-      {maintenances.map(({ namespace, name, sign, purpose, suspended, message, nodes }) => (
+      {maintenances.map(({ namespace, name, indicator, purpose, suspended, message, nodes }) => (
         <div class="maintenance" key={`${namespace}/${name}`}>
           <p class="said">
-            <SignIcon sign={sign} /> <b>{name}</b>, {purpose}
+            <StatusIcon indicator={indicator} /> <b>{name}</b>, {purpose}
             {suspended && ', suspended'}
           </p>
           <p class="quiet">{message}</p>

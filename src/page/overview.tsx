@@ -1,15 +1,17 @@
-import type { ClusterView, Sign } from '../presentation/cluster-view.ts';
+import type { ClusterView, Indicator } from '../presentation/cluster-view.ts';
 import { ProblemMessage } from './problems.tsx';
-import { SignIcon } from './sign-icon.tsx';
+import { StatusIcon } from './sign-icon.tsx';
 
-const URGENCY: readonly Sign[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];
+const URGENCY: readonly Indicator[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];
 
 /** Counts the clusters that need the user. It gives the all-clear only if every cluster's state is known. */
 export function overviewHeadline(clusters: readonly ClusterView[]): string {
   const total = `of ${clusters.length} clusters`;
-  const urgent = clusters.filter(({ sign, problems }) => problems.length > 0 || sign === 'Asking').length;
+  const urgent = clusters.filter(
+    ({ indicator, problems }) => problems.length > 0 || indicator === 'Asking',
+  ).length;
   if (urgent > 0) return `${urgent} ${total} ${urgent === 1 ? 'needs' : 'need'} you.`;
-  const unknown = clusters.filter(({ sign }) => sign === 'Unknown').length;
+  const unknown = clusters.filter(({ indicator }) => indicator === 'Unknown').length;
   return unknown > 0 ? `The state of ${unknown} ${total} is unknown.` : `None ${total} needs you.`;
 }
 
@@ -37,7 +39,7 @@ export function Overview({ clusters }: { readonly clusters: readonly ClusterView
       </div>
     );
   }
-  const sorted = clusters.toSorted((a, b) => URGENCY.indexOf(a.sign) - URGENCY.indexOf(b.sign));
+  const sorted = clusters.toSorted((a, b) => URGENCY.indexOf(a.indicator) - URGENCY.indexOf(b.indicator));
   return (
     <>
       <h1>{overviewHeadline(clusters)}</h1>
@@ -45,7 +47,7 @@ export function Overview({ clusters }: { readonly clusters: readonly ClusterView
         {sorted.map((cluster) => (
           <li key={cluster.id}>
             <a href={`#${encodeURIComponent(cluster.id)}`}>
-              <SignIcon sign={cluster.sign} />
+              <StatusIcon indicator={cluster.indicator} />
               <span>
                 <b>{cluster.headline}</b>
                 <Details {...cluster} />

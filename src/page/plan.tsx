@@ -24,7 +24,7 @@ export function Plan({ steps, count, summary, maintenance, isStale }: PlanView &
 }
 
 /** The label of each state. Migrations are listed in this order. */
-const WORDS: Readonly<Record<StepView['state'], string>> = {
+const STATE_LABELS: Readonly<Record<StepView['state'], string>> = {
   Overdue: 'overdue',
   Running: 'migrating',
   Queued: 'with Proxmox HA',
@@ -34,7 +34,7 @@ const WORDS: Readonly<Record<StepView['state'], string>> = {
   Superseded: 'superseded',
   Succeeded: '✓ done',
 };
-const ORDER = Object.keys(WORDS);
+const ORDER = Object.keys(STATE_LABELS);
 const CLASSES: Readonly<Partial<Record<StepView['state'], string>>> = {
   Overdue: 'failed',
   Failed: 'failed',
@@ -47,7 +47,7 @@ function Step(step: StepView & Freshness) {
   const percentage = Number.parseInt(progress, 10);
   const isUnknown = step.isStale && isInFlight(step);
   const isMeasured = percentage >= 0 && !isUnknown;
-  const label = isMeasured && state !== 'Overdue' ? progress : WORDS[state];
+  const label = isMeasured && state !== 'Overdue' ? progress : STATE_LABELS[state];
   return (
     <li class="step">
       <span>

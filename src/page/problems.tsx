@@ -1,6 +1,6 @@
-import { type ClusterView, type Problem, SEVERITY_SIGNS } from '../presentation/cluster-view.ts';
-import type { Trouble } from '../presentation/page-data.ts';
-import { SignIcon } from './sign-icon.tsx';
+import { type ClusterView, type Problem, SEVERITY_INDICATORS } from '../presentation/cluster-view.ts';
+import type { ConnectionProblem } from '../presentation/page-data.ts';
+import { StatusIcon } from './sign-icon.tsx';
 import { shortTime } from './times.tsx';
 
 /** Explains the first problem, whose title is the headline, and lists the others. */
@@ -15,7 +15,7 @@ export function Problems({ problems: [worst, ...others] }: Pick<ClusterView, 'pr
         <ul class="problems" aria-label="More problems">
           {others.map((problem) => (
             <li key={problem.title + problem.message}>
-              <SignIcon sign={SEVERITY_SIGNS[problem.severity]} />
+              <StatusIcon indicator={SEVERITY_INDICATORS[problem.severity]} />
               <span>
                 <b>{problem.title}.</b> <ProblemMessage {...problem} />
               </span>
@@ -40,10 +40,10 @@ export function ProblemMessage({ kind, message, since }: Problem) {
 }
 
 /** Warns that the web UI itself receives no updates. */
-export function StaleBanner({ since, message }: Trouble) {
+export function StaleBanner({ since, message }: ConnectionProblem) {
   return (
     <p class="trouble" role="alert">
-      <SignIcon sign="Wrong" />
+      <StatusIcon indicator="Wrong" />
       <span>
         <b>Stale data since {shortTime(since)}.</b> {message}
       </span>
@@ -53,10 +53,10 @@ export function StaleBanner({ since, message }: Trouble) {
 
 /** Marks a view that can no longer be refreshed, so that it shows neither health nor progress. */
 export function asLastKnown(cluster: ClusterView): ClusterView {
-  const { problems, sign, headline } = cluster;
+  const { problems, indicator, headline } = cluster;
   return {
     ...withoutPositiveVerdicts(cluster),
-    sign: problems.length > 0 ? sign : 'Unknown',
+    indicator: problems.length > 0 ? indicator : 'Unknown',
     headline: `Last known: ${headline}`,
     next: undefined,
   };

@@ -1,7 +1,7 @@
-import type { Sign } from '../presentation/cluster-view.ts';
+import type { Indicator } from '../presentation/cluster-view.ts';
 
 /** The icon of each sign. The shapes differ, so that the icons do not rely on colour. */
-const LOOKS: Readonly<Record<Sign, Readonly<Record<'path' | 'colour' | 'label', string>>>> = {
+const ICONS: Readonly<Record<Indicator, Readonly<Record<'path' | 'colour' | 'label', string>>>> = {
   Good: {
     path: 'M8 1a7 7 0 1 0 0 14A7 7 0 0 0 8 1Zm3.6 5.3-4.2 4.6a.8.8 0 0 1-1.2 0L4.4 9l1.1-1.1 1.3 1.3 3.7-4Z',
     colour: 'var(--after)',
@@ -39,8 +39,8 @@ const LOOKS: Readonly<Record<Sign, Readonly<Record<'path' | 'colour' | 'label', 
   },
 };
 
-export function SignIcon({ sign }: { readonly sign: Sign }) {
-  const { path, colour, label } = LOOKS[sign];
+export function StatusIcon({ indicator }: { readonly indicator: Indicator }) {
+  const { path, colour, label } = ICONS[indicator];
   return (
     <svg class="sign" fill={colour} viewBox="0 0 16 16" width="16" height="16" role="img" aria-label={label}>
       <path d={path} fill-rule="evenodd" />

@@ -5,7 +5,7 @@ import type { Clock } from '../lib/clock.ts';
 import { cpuTimeLimit } from './planning-time.ts';
 
 /** Above this number of nodes times guests, even the preparations take too long for the main thread: 25 ms. */
-const MAX_PLACES = 50_000;
+const MAX_PROBLEM_SIZE = 50_000;
 /** The CPU time that every plan gets. */
 const MIN_CPU_MS = 50;
 
@@ -13,7 +13,7 @@ const MIN_CPU_MS = 50;
  * Up to this number of nodes times guests, a whole search usually ends within `MAX_BLOCKING_MS`. That is clock
  * time, so that the lease is renewed in time however little CPU the pod gets.
  */
-const MAX_SEARCH_PLACES = 2_500;
+const MAX_SEARCH_SIZE = 2_500;
 const MAX_BLOCKING_MS = 1_000;
 /** A token bucket limits all such searches together to a fraction of the time, after an initial burst. */
 const MAX_DUTY_CYCLE = 0.1;
@@ -27,15 +27,15 @@ export function createInlinePlanner(clock: Pick<Clock, 'monotonic'>, minCpuMs = 
   let budgetMs = MAX_BURST_MS;
   let lastEnd = clock.monotonic();
   return (cluster, settings) => {
-    const places = cluster.nodes.length * cluster.guests.length;
-    if (places > MAX_PLACES) return undefined;
+    const size = cluster.nodes.length * cluster.guests.length;
+    if (size > MAX_PROBLEM_SIZE) return undefined;
     const start = clock.monotonic();
     budgetMs = Math.min(MAX_BURST_MS, budgetMs + MAX_DUTY_CYCLE * (start - lastEnd));
-    const timeoutMs = places <= MAX_SEARCH_PLACES && budgetMs >= MAX_BLOCKING_MS ? MAX_BLOCKING_MS : 0;
+    const timeoutMs = size <= MAX_SEARCH_SIZE && budgetMs >= MAX_BLOCKING_MS ? MAX_BLOCKING_MS : 0;
     const isCpuUsedUp = cpuTimeLimit(minCpuMs);
     let hasStopped = false;
-    const shouldStop = (share = 1) => {
-      hasStopped ||= clock.monotonic() - start >= share * timeoutMs && isCpuUsedUp(share);
+    const shouldStop = (fraction = 1) => {
+      hasStopped ||= clock.monotonic() - start >= fraction * timeoutMs && isCpuUsedUp(fraction);
       return hasStopped;
     };
     const plan = makePlan(cluster, settings, { shouldStop });

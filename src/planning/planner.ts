@@ -20,7 +20,7 @@ export interface PlanRequest {
  * Plans in the caller's thread, which does nothing else in the meantime. For commands, which only wait for their
  * plan.
  */
-export const plannerInThisThread: Planner = {
+export const blockingPlanner: Planner = {
   async makePlan(cluster, settings, { signal }) {
     signal.throwIfAborted();
     return makePlan(cluster, settings, { shouldStop: cpuTimeLimit(PLANNING_CPU_MS) });

@@ -22,22 +22,22 @@ export async function startPlanningThread(heapMib: number = THREAD_HEAP_MIB) {
   });
   // The worker must not keep the process alive.
   worker.unref();
-  let answer = Promise.withResolvers<ThreadMessage>();
-  worker.on('message', (message: ThreadMessage) => answer.resolve(message));
-  worker.on('error', (error) => answer.reject(explained(error, heapMib)));
+  let response = Promise.withResolvers<ThreadMessage>();
+  worker.on('message', (message: ThreadMessage) => response.resolve(message));
+  worker.on('error', (error) => response.reject(explainError(error, heapMib)));
   let hasEnded = false;
   worker.on('exit', () => {
     hasEnded = true;
-    answer.reject(ended());
+    response.reject(threadExitedError());
   });
-  await answer.promise;
+  await response.promise;
   return {
     /** Makes one plan at a time. Throws `PlanningFailed` if the thread runs out of memory or exits. */
     async makePlan(task: Task): Promise<Plan> {
-      if (hasEnded) throw ended();
-      answer = Promise.withResolvers();
+      if (hasEnded) throw threadExitedError();
+      response = Promise.withResolvers();
       worker.postMessage(task);
-      const message = await answer.promise;
+      const message = await response.promise;
       if (message.kind === 'Planned') return message.plan;
       throw message.kind === 'Failed' ? message.error : new Error(`The thread said ${message.kind} twice.`);
     },
@@ -45,14 +45,14 @@ export async function startPlanningThread(heapMib: number = THREAD_HEAP_MIB) {
   };
 }
 
-function ended(): OperatorError {
+function threadExitedError(): OperatorError {
   return new OperatorError(
     'PlanningFailed',
     'The planning thread exited unexpectedly; planning will be retried.',
   );
 }
 
-function explained(error: unknown, heapMib: number): unknown {
+function explainError(error: unknown, heapMib: number): unknown {
   const isMemory = error instanceof Error && 'code' in error && error.code === 'ERR_WORKER_OUT_OF_MEMORY';
   if (!isMemory) return error;
   const message = `The plan for this cluster takes more than ${heapMib} MiB of memory: raise the memory limit of the operator's container.`;

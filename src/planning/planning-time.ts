@@ -10,8 +10,8 @@ export const PLANNING_CPU_MS = 5_000;
 export function cpuTimeLimit(limit: number): TimeCheck {
   const startedAt = performance.now();
   const before = process.threadCpuUsage();
-  return (share = 1) => {
-    const milliseconds = limit * share;
+  return (fraction = 1) => {
+    const milliseconds = limit * fraction;
     // Check the elapsed time first: it is ten times cheaper to read, and CPU time cannot exceed it.
     if (performance.now() - startedAt < milliseconds) return false;
     const { user, system } = process.threadCpuUsage(before);

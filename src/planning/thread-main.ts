@@ -23,14 +23,14 @@ export const THREAD_MAIN = import.meta.url;
 if (parentPort) serve(parentPort);
 
 function serve(port: NonNullable<typeof parentPort>): void {
-  const say = (message: ThreadMessage) => port.postMessage(message);
+  const send = (message: ThreadMessage) => port.postMessage(message);
   port.on('message', ({ cluster, settings }: Task) => {
     try {
       const shouldStop = cpuTimeLimit(PLANNING_CPU_MS);
-      say({ kind: 'Planned', plan: makePlan(cluster, settings, { shouldStop }) });
+      send({ kind: 'Planned', plan: makePlan(cluster, settings, { shouldStop }) });
     } catch (error) {
-      say({ kind: 'Failed', error });
+      send({ kind: 'Failed', error });
     }
   });
-  say({ kind: 'Started' });
+  send({ kind: 'Started' });
 }

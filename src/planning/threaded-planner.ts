@@ -5,9 +5,9 @@ import type { Clock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
 import { createInlinePlanner, type InlinePlanner } from './inline-planner.ts';
-import { type Planner, plannerInThisThread } from './planner.ts';
+import { blockingPlanner, type Planner } from './planner.ts';
 import { type PlanningThread, startPlanningThread } from './planning-thread.ts';
-import { createTurns } from './turns.ts';
+import { createRoundRobinQueue } from './turns.ts';
 
 export interface ThreadedPlannerOptions {
   readonly clock: Pick<Clock, 'sleep' | 'monotonic'>;
@@ -34,7 +34,7 @@ export function createThreadedPlanner(options: ThreadedPlannerOptions): Planner 
     startThread = startPlanningThread,
     planInline = createInlinePlanner(clock),
   } = options;
-  const turns = createTurns();
+  const queue = createRoundRobinQueue();
   let thread: PlanningThread | undefined;
   let idle = new AbortController();
 
@@ -63,7 +63,7 @@ export function createThreadedPlanner(options: ThreadedPlannerOptions): Planner 
   ): Promise<Plan> {
     idle.abort();
     const started = await ensureThread();
-    if (!started) return await plannerInThisThread.makePlan(cluster, settings, { tenant: '', signal });
+    if (!started) return await blockingPlanner.makePlan(cluster, settings, { tenant: '', signal });
     const removeListener = whenAborted(signal, endThread);
     try {
       return await started.makePlan({ cluster, settings });
@@ -82,7 +82,7 @@ export function createThreadedPlanner(options: ThreadedPlannerOptions): Planner 
       signal.throwIfAborted();
       return (
         planInline(cluster, settings) ??
-        (await turns.take(tenant, signal, () => planInThread(cluster, settings, signal)))
+        (await queue.enqueue(tenant, signal, () => planInThread(cluster, settings, signal)))
       );
     },
   };

@@ -1,9 +1,9 @@
 import { orAborted } from '../lib/abort.ts';
 
 /** A queue that runs one job at a time, round-robin between owners. */
-export type Turns = ReturnType<typeof createTurns>;
+export type RoundRobinQueue = ReturnType<typeof createRoundRobinQueue>;
 
-export function createTurns() {
+export function createRoundRobinQueue() {
   /** The waiting work, by owner. The first owner is next. */
   const waiting = new Map<string, readonly (() => void)[]>();
   let isBusy = false;
@@ -12,18 +12,18 @@ export function createTurns() {
     const [first] = waiting;
     isBusy = first !== undefined;
     if (!first) return;
-    const [owner, [begin, ...others]] = first;
+    const [owner, [start, ...others]] = first;
     waiting.delete(owner);
     // Move the owner to the back of the queue.
     if (others.length > 0) waiting.set(owner, others);
-    begin?.();
+    start?.();
   }
 
   return {
     /**
      * Queues `work` and returns its result. Rejects with the signal's reason if the signal is aborted first.
      */
-    async take<T>(owner: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    async enqueue<T>(owner: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
       const turn = Promise.withResolvers<void>();
       waiting.set(owner, [...(waiting.get(owner) ?? []), turn.resolve]);
       if (!isBusy) next();

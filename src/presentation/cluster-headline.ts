@@ -1,11 +1,11 @@
 import { findCondition } from '../controllers/conditions.ts';
 import { countOf } from '../lib/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
-import { type ClusterView, type Problem, SEVERITY_SIGNS, type Sign } from './cluster-view.ts';
+import { type ClusterView, type Indicator, type Problem, SEVERITY_INDICATORS } from './cluster-view.ts';
 import { findProblems } from './problems/find-problems.ts';
 import { readyMessage, readyOf } from './readiness.ts';
 
-type Headline = Pick<ClusterView, 'sign' | 'headline' | 'why'>;
+type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
 
 /** With these problems, the policy's last reported activity is outdated or only repeats the problem. */
 const HIDES_ACTIVITY: readonly Problem['kind'][] = [
@@ -24,7 +24,12 @@ export function summarizeCluster(facts: ClusterFacts, now: number): Headline & P
   const why = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind))
     ? ''
     : withoutRepeats(activity.why, problems);
-  return { sign: SEVERITY_SIGNS[worst.severity], headline: `${facts.name}: ${worst.title}.`, why, problems };
+  return {
+    indicator: SEVERITY_INDICATORS[worst.severity],
+    headline: `${facts.name}: ${worst.title}.`,
+    why,
+    problems,
+  };
 }
 
 /** Removes the sentences that a problem's message already contains. */
@@ -41,11 +46,11 @@ function describeActivity({ name, policy, maintenances, lease }: ClusterFacts): 
   const maintenance = maintenances.find(({ status }) => status?.node !== undefined);
   if (maintenance && !policy?.status?.migrations?.length) {
     const headline = `${maintenance.status?.node} of ${name} is in maintenance.`;
-    return { sign: 'Working', headline, why: readyOf(maintenance).message + caveat };
+    return { indicator: 'Working', headline, why: readyOf(maintenance).message + caveat };
   }
   if (policy) return describePolicy(name, policy);
   return {
-    sign: 'Unknown',
+    indicator: 'Unknown',
     headline: `Nothing balances ${name}.`,
     why: `There is no BalancePolicy for this PveCluster. Create one, starting with the mode DryRun.${caveat}`,
   };
@@ -53,8 +58,8 @@ function describeActivity({ name, policy, maintenances, lease }: ClusterFacts): 
 
 function describePolicy(name: string, policy: PolicyFacts): Headline {
   const { metadata, spec, status = {} } = policy;
-  const state = (sign: Sign, text: string): Headline => ({
-    sign,
+  const state = (indicator: Indicator, text: string): Headline => ({
+    indicator,
     headline: `${name} ${text}.`,
     why: readyMessage(policy),
   });

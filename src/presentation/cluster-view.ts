@@ -10,7 +10,7 @@ export interface ClusterView extends NodesView {
   /** A unique, stable ID. */
   readonly id: string;
   readonly name: string;
-  readonly sign: Sign;
+  readonly indicator: Indicator;
   /** The cluster's state in one sentence. */
   readonly headline: string;
   /** Everything that is wrong, worst first. The headline names the first problem. */
@@ -49,12 +49,15 @@ export interface ClusterView extends NodesView {
  * - `Warning` and `Wrong`: the worst problem is a warning, or is critical.
  * - `Unknown`: there is no current data.
  */
-export type Sign = 'Good' | 'Working' | 'Paused' | 'Asking' | 'Warning' | 'Wrong' | 'Unknown';
+export type Indicator = 'Good' | 'Working' | 'Paused' | 'Asking' | 'Warning' | 'Wrong' | 'Unknown';
 
 /** `Critical`: something is down or has stopped. `Warning`: the cluster is at risk or not as specified. */
 export type Severity = 'Critical' | 'Warning';
 
-export const SEVERITY_SIGNS: Readonly<Record<Severity, Sign>> = { Critical: 'Wrong', Warning: 'Warning' };
+export const SEVERITY_INDICATORS: Readonly<Record<Severity, Indicator>> = {
+  Critical: 'Wrong',
+  Warning: 'Warning',
+};
 
 /** The kinds of problems, most urgent first. `kubectl cslb status` prints them as JSON. */
 export const PROBLEM_KINDS = [
@@ -118,7 +121,7 @@ export interface HistoryView {
   /** Finished migrations, newest first. */
   readonly entries: readonly PastMigration[];
   /** The number of older migrations that were dropped from the history. */
-  readonly forgotten: number;
+  readonly droppedCount: number;
 }
 
 export interface PastMigration extends HistoryEntry {
@@ -137,7 +140,7 @@ export interface MaintenanceView {
   /** The action in words, such as `reboots nodes`. */
   readonly purpose: string;
   readonly suspended: boolean;
-  readonly sign: Sign;
+  readonly indicator: Indicator;
   /** What the maintenance is doing or waiting for. */
   readonly message: string;
   readonly nodes: readonly MaintainedNodeView[];

@@ -10,7 +10,7 @@ export function guestLabel({ vmid, name }: { readonly vmid: number; readonly nam
 }
 
 /** Whether a migration moves the guest, either directly or as an HA companion. */
-export function concerns(
+export function movesGuest(
   vmid: number,
   { vmid: moved, companions = [] }: Pick<HistoryEntry, 'vmid' | 'companions'>,
 ): boolean {
@@ -37,9 +37,9 @@ export function migrationSinceReport(
   { plan, history, evaluated = '' }: Pick<ClusterView, 'plan' | 'history' | 'evaluated'>,
 ): string | undefined {
   const label = guestLabel(guest);
-  const step = plan?.steps.find((each) => concerns(guest.vmid, each));
+  const step = plan?.steps.find((each) => movesGuest(guest.vmid, each));
   if (step && isInFlight(step)) return `${label} is migrating from ${step.source} to ${step.target}.`;
-  const last = history?.entries.find((each) => concerns(guest.vmid, each));
+  const last = history?.entries.find((each) => movesGuest(guest.vmid, each));
   if (last?.source !== guest.node || Date.parse(last.endTime) < Date.parse(evaluated)) return undefined;
   return last.outcome === 'Succeeded'
     ? `${label} has migrated from ${last.source} to ${last.target} since the last evaluation.`

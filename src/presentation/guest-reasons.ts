@@ -1,13 +1,13 @@
 import { meaningOf } from '../api/block-reasons.ts';
 import type { ExplainedGuest, ExplainedGuests } from '../balancing/explained-guests.ts';
-import { someOf } from '../lib/listing.ts';
+import { abbreviateList } from '../lib/listing.ts';
 
 export { meaningOf } from '../api/block-reasons.ts';
 export type { ExplainedGuest, ExplainedGuests } from '../balancing/explained-guests.ts';
 export { type ReportContents, readReports } from '../controllers/guest-report/report-contents.ts';
 
 /** A human-readable explanation of why a guest stays on its node. */
-export interface GuestAnswer {
+export interface GuestExplanation {
   /** The reason, in one or two sentences. */
   readonly why: string;
   /** The rules that apply to the guest, such as `rule 'db'` or `HA rule 'apart'`. */
@@ -24,11 +24,11 @@ export interface GuestAnswer {
  * Explains why a guest stays and where it could go.
  * @param maxNamed The maximum number of nodes to name per obstacle.
  */
-export function answerFor(
+export function explainGuest(
   guest: ExplainedGuest,
   nodes: ExplainedGuests['nodes'],
   maxNamed = nodes.length,
-): GuestAnswer {
+): GuestExplanation {
   const { rules, haRules } = guest;
   const isStranded = nodes.some(({ name, closed }) => name === guest.node && closed === 'is offline');
   const others = isStranded ? [] : nodes.filter(({ name }) => name !== guest.node);
@@ -38,11 +38,11 @@ export function answerFor(
   const open = found.flatMap(([detail, names]) => (detail === undefined ? names : []));
   const isUncertain = guest.unexamined === true && open.length > 0;
   return {
-    why: whyItStays(guest),
+    why: describeReason(guest),
     rules: [...rules.map((name) => `rule '${name}'`), ...haRules.map((name) => `HA rule '${name}'`)],
     possible: isUncertain ? [] : open,
     ...(isUncertain && {
-      uncertainty: `Its configuration has not been read yet, so it is unknown whether ${someOf(open)} can take it.`,
+      uncertainty: `Its configuration has not been read yet, so it is unknown whether ${abbreviateList(open)} can take it.`,
     }),
     ...(isStranded && { uncertainty: `It cannot migrate until ${guest.node} is back online.` }),
     obstacles: found.flatMap(([detail, names]) =>
@@ -51,7 +51,7 @@ export function answerFor(
   };
 }
 
-function whyItStays(explained: ExplainedGuest): string {
+function describeReason(explained: ExplainedGuest): string {
   const { vmid, name, node, reason, detail, target, kubernetesNode } = explained;
   const role = kubernetesNode === undefined ? '' : `, the Kubernetes node ${kubernetesNode}`;
   const guest = name === undefined ? `Guest ${vmid}` : `${name} (${vmid}${role})`;
@@ -79,5 +79,5 @@ function describeObstacle(detail: string, nodes: readonly string[], maxNamed: nu
   const [node = '', ...others] = nodes;
   return others.length === 0
     ? detail.replaceAll('this node', node)
-    : `${detail} (${someOf(nodes, maxNamed)})`;
+    : `${detail} (${abbreviateList(nodes, maxNamed)})`;
 }

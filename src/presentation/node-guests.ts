@@ -1,6 +1,6 @@
 import type { BlockReason } from '../api/block-reasons.ts';
 import { parseBytes } from '../lib/bytes.ts';
-import { answerFor, type ExplainedGuest, type ExplainedGuests } from './guest-reasons.ts';
+import { type ExplainedGuest, type ExplainedGuests, explainGuest } from './guest-reasons.ts';
 
 /** Whether a guest can leave its node. `Held` ends by itself, or only applies to migrations for balance. */
 export type Mobility = 'Blocked' | 'Held' | 'Unknown' | 'Planned' | 'Movable' | 'Stopped';
@@ -45,7 +45,7 @@ export function guestsOfNode(node: string, { guests, nodes }: ExplainedGuests): 
 function mobilityOf(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): Mobility {
   const mobility = MOBILITIES.get(guest.reason) ?? 'Blocked';
   if (mobility !== 'Movable' && mobility !== 'Held') return mobility;
-  const { possible, uncertainty } = answerFor(guest, nodes);
+  const { possible, uncertainty } = explainGuest(guest, nodes);
   if (uncertainty !== undefined) return mobility === 'Held' ? mobility : 'Unknown';
   return possible.length === 0 ? 'Blocked' : mobility;
 }

@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus, NodeEntry } from '../api/generated/balance-policy.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { matchesAnyGlob } from '../lib/glob.ts';
-import { isOfPlan } from '../migrations/record/migration-record.ts';
+import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './node-view.ts';
 import { type FailoverSources, viewNodeFailover } from './view-failover.ts';
 import { nodesInMaintenance } from './view-maintenance.ts';
@@ -138,7 +138,7 @@ function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus)
     .filter(({ source, target }) => source === node || target === node)
     .map(({ vmid, memory }) => ({
       bytes: Math.max(1, parseBytes(memory) ?? 0),
-      outcome: plan && history.find((entry) => entry.vmid === vmid && isOfPlan(entry, plan.id))?.outcome,
+      outcome: plan && history.find((entry) => entry.vmid === vmid && belongsToPlan(entry, plan.id))?.outcome,
     }));
   const bytesOf = (some: typeof migrations) => some.reduce((sum, { bytes }) => sum + bytes, 0);
   return {

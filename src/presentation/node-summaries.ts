@@ -1,4 +1,4 @@
-import { countOf, present, someOf } from '../lib/listing.ts';
+import { abbreviateList, countOf, present } from '../lib/listing.ts';
 import type { NodeView, Scale } from './node-view.ts';
 
 const MAX_NAMED = 3;
@@ -24,7 +24,7 @@ export function summarizeScale(scale: Scale, nodes: readonly NodeView[]): string
   const range = `${countOf(ranked.length, 'node')} ${from === to ? `at ${to}` : `from ${from} to ${to}`}`;
   const outliers = ranked.filter(({ isOut }) => isOut);
   const list = (some: typeof ranked) =>
-    someOf(
+    abbreviateList(
       some.map(({ name, now }) => `${name} (${formatLoad(scale, now)})`),
       MAX_NAMED,
     );

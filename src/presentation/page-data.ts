@@ -7,7 +7,7 @@ export interface PageState {
   readonly source: string;
   readonly clusters: readonly ClusterView[];
   /** Set while the data cannot be refreshed. Null clears it, because JSON has no undefined. */
-  readonly trouble: Trouble | null | undefined;
+  readonly trouble: ConnectionProblem | null | undefined;
   /**
    * For each `permissionKey`, why the user may not change those objects, or null if they may. Undefined if the
    * UI is read-only.
@@ -20,7 +20,7 @@ export type PageChanges = Partial<Omit<PageState, 'clusters'>> & {
   readonly clusters?: readonly (ClusterView | string)[];
 };
 
-export interface Trouble {
+export interface ConnectionProblem {
   readonly since: string;
   readonly message: string;
 }

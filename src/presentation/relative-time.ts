@@ -6,11 +6,13 @@ export const DAY_MS = 86_400_000;
 /** Formats an RFC 3339 time relative to now, such as `is in 4m30s` or `was due 3d ago`. */
 export function relativeTime(time: string, now: number, future: string, past: string): string {
   const distance = Date.parse(time) - now;
-  return distance > 0 ? `${future} in ${span(distance)}` : `${past} ${span(-distance)} ago`;
+  return distance > 0
+    ? `${future} in ${formatCoarseDuration(distance)}`
+    : `${past} ${formatCoarseDuration(-distance)} ago`;
 }
 
 /** Formats a duration, dropping the small units from long ones. */
-function span(milliseconds: number): string {
+function formatCoarseDuration(milliseconds: number): string {
   if (milliseconds >= 2 * DAY_MS) return `${Math.floor(milliseconds / DAY_MS)}d`;
   const unit = milliseconds >= 3_600_000 ? 60_000 : 1_000;
   return formatDuration(Math.floor(milliseconds / unit) * unit);

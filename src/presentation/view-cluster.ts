@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { frozenPlan } from '../controllers/balance-policy/evaluation/approval.ts';
+import { planAwaitingApproval } from '../controllers/balance-policy/evaluation/approval.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../controllers/resources.ts';
 import { policyOf } from '../controllers/stored-policy.ts';
 import { parseDuration } from '../lib/duration.ts';
@@ -67,7 +67,7 @@ function dueEvaluation({ status }: PolicyFacts): string | undefined {
 }
 
 function approvablePlan(policy: StoredPolicy, now: number): ClusterView['approvable'] {
-  const frozen = policy.spec.suspend ? undefined : frozenPlan(policyOf(policy), now);
+  const frozen = policy.spec.suspend ? undefined : planAwaitingApproval(policyOf(policy), now);
   return frozen && { id: frozen.plan.id, expires: formatTime(frozen.expires) };
 }
 

@@ -2,7 +2,12 @@ import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { findCondition } from '../controllers/conditions.ts';
 import type { StoredMaintenance } from '../controllers/resources.ts';
-import { type MaintainedNodeView, type MaintenanceView, SEVERITY_SIGNS, type Sign } from './cluster-view.ts';
+import {
+  type Indicator,
+  type MaintainedNodeView,
+  type MaintenanceView,
+  SEVERITY_INDICATORS,
+} from './cluster-view.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { isInProgress, readyOf } from './readiness.ts';
 
@@ -13,7 +18,7 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     name: metadata.name,
     purpose: rebootsNodes(spec.action) ? 'reboots nodes' : 'keeps a node empty',
     suspended: spec.suspend,
-    sign: signOf(maintenance),
+    indicator: indicatorOf(maintenance),
     message: readyOf(maintenance, 'this maintenance').message,
     nodes: (status.nodes ?? []).map((node) => viewNode(node, spec)),
   };
@@ -27,10 +32,10 @@ export function nodesInMaintenance(maintenances: readonly StoredMaintenance[]): 
     .map(({ name }) => name);
 }
 
-function signOf(maintenance: StoredMaintenance): Sign {
+function indicatorOf(maintenance: StoredMaintenance): Indicator {
   const { spec, status = {} } = maintenance;
   const [problem] = maintenanceProblems(maintenance);
-  if (problem) return SEVERITY_SIGNS[problem.severity];
+  if (problem) return SEVERITY_INDICATORS[problem.severity];
   if (status.node !== undefined) return 'Working';
   if (spec.suspend) return 'Paused';
   return findCondition(status.conditions, 'Complete')?.status === 'True' ? 'Good' : 'Paused';

@@ -1,10 +1,10 @@
 import type { BalancePolicyStatus, HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { StoredMaintenance } from '../controllers/resources.ts';
 import { countOf, present } from '../lib/listing.ts';
-import { isOfPlan } from '../migrations/record/migration-record.ts';
+import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { HistoryView, PastMigration, PlanView, StepView } from './cluster-view.ts';
-import { concerns, undoCommand } from './guest-in-policy.ts';
+import { movesGuest, undoCommand } from './guest-in-policy.ts';
 
 type Owners = Pick<ClusterFacts, 'policy' | 'maintenances'>;
 
@@ -38,7 +38,7 @@ export function viewPlan({ policy, maintenances }: Owners): PlanView | undefined
 
 function policyPlan({ plan, migrations = [], history = [], imbalance }: BalancePolicyStatus): PlanView {
   const planned = plan?.migrations ?? [];
-  const ended = plan === undefined ? [] : history.filter((entry) => isOfPlan(entry, plan.id));
+  const ended = plan === undefined ? [] : history.filter((entry) => belongsToPlan(entry, plan.id));
   // A migration in flight may belong to an earlier plan, or may have been adopted after its record was lost.
   const unplanned = migrations.filter((entry) => !planned.some(({ vmid }) => vmid === entry.vmid));
   const steps = [
@@ -72,7 +72,7 @@ function maintenancePlan({ metadata, status = {} }: StoredMaintenance): PlanView
   );
   const attempts = [...migrations, ...ended.map(finishedStep)];
   const steps = attempts.filter((step) => attempts.find(({ vmid }) => vmid === step.vmid) === step);
-  const listed = (node?.guests ?? []).filter(({ vmid }) => steps.some((step) => concerns(vmid, step)));
+  const listed = (node?.guests ?? []).filter(({ vmid }) => steps.some((step) => movesGuest(vmid, step)));
   const count =
     steps.length + Math.max(0, (node?.guestsLeft ?? 0) - Math.max(listed.length, migrations.length));
   return { count, steps, summary: summarize(steps, count), maintenance: metadata.name };
@@ -104,9 +104,9 @@ export function viewHistory(owners: Owners): HistoryView {
   const succeeded = history.filter(({ outcome }) => outcome === 'Succeeded');
   return {
     entries: history.map((entry) => {
-      const isLast = succeeded.find((other) => concerns(entry.vmid, other)) === entry;
+      const isLast = succeeded.find((other) => movesGuest(entry.vmid, other)) === entry;
       return isLast ? { ...entry, undo: undoCommand(entry, owners.policy) } : entry;
     }),
-    forgotten: Math.max(0, (totals?.succeeded ?? 0) + (totals?.failed ?? 0) - counted.length),
+    droppedCount: Math.max(0, (totals?.succeeded ?? 0) + (totals?.failed ?? 0) - counted.length),
   };
 }

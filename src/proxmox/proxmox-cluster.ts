@@ -5,7 +5,7 @@ import type { LoadSample } from '../balancing/load-history.ts';
 import { whenAborted } from '../lib/abort.ts';
 import { missingPowerPrivileges, permissions, seesAllGuests } from './access/missing-privileges.ts';
 import { type ClusterProbe, probe } from './access/probe.ts';
-import { groupAccounts, type OpenAccount, WHOLE_CLUSTER_BYTES } from './answers/answer-memory.ts';
+import { groupAccounts, MAX_CLUSTER_BYTES, type OpenAccount } from './answers/answer-memory.ts';
 import type { GuestOnNode } from './answers/guest-answers.ts';
 import { bind, type ProxmoxReader } from './answers/reader.ts';
 import type { Post, ProxmoxClient } from './client/client.ts';
@@ -13,23 +13,23 @@ import { type DownCause, readDownCause } from './guests/down-cause.ts';
 import { type CachedExamination, createExaminationCache } from './guests/examination-cache.ts';
 import { examineGuest } from './guests/examine-guest.ts';
 import { type GuestReading, type GuestToExamine, readGuest } from './guests/guest.ts';
-import { type MigrationRequest, type StartAnswer, startMigration } from './guests/migration.ts';
+import { type MigrationRequest, type StartResult, startMigration } from './guests/migration.ts';
 import { serialReader } from './guests/serial-reader.ts';
 import { createTargetChecks } from './guests/target-checks.ts';
 import { readVirtualMachines, type VirtualMachine } from './guests/virtual-machines.ts';
 import { createHostMemory } from './inventory/host-memory.ts';
 import { type Inventory, readInventory } from './inventory/inventory.ts';
 import { createUnusedFeatureCache } from './inventory/unused-features.ts';
-import { createLoadMemory } from './loads/load-memory.ts';
-import { withPasts } from './loads/node-history.ts';
+import { createLoadStore } from './loads/load-memory.ts';
+import { withNodeHistories } from './loads/node-history.ts';
 import { createQDeviceLookup } from './nodes/configured-qdevice.ts';
 import { cacheFailoverFacts } from './nodes/failover-facts.ts';
 import type { NodePower } from './nodes/node-power.ts';
 import { isShuttingDown, readInterfaces, readKernels, readUptime, rebootNode } from './nodes/reboot.ts';
 import { mayLockReboots, readRebootLock, releaseRebootLock, takeRebootLock } from './nodes/reboot-lock.ts';
-import { readRestarts, readSystemUuid, startGuests, startingWithNode } from './nodes/restart.ts';
-import { readStake } from './nodes/stake.ts';
-import { createTargetMemory } from './tasks/task-log.ts';
+import { readOnbootGuests, readRestarts, readSystemUuid, startGuests } from './nodes/restart.ts';
+import { readShutdownImpact } from './nodes/stake.ts';
+import { createTargetCache } from './tasks/task-log.ts';
 import {
   listMigrateTasks,
   type MigrateTasks,
@@ -39,7 +39,7 @@ import {
 } from './tasks/tasks.ts';
 
 /** How far apart the clocks of a cluster's nodes may be. */
-export const NODES_APART_MS = 120_000;
+export const MAX_NODE_CLOCK_SKEW_MS = 120_000;
 
 /**
  * The operator's interface to one Proxmox cluster. `proxmoxTime` in a result is the response's `Date` header,
@@ -89,7 +89,7 @@ export interface ProxmoxCluster extends NodePower {
     migration: MigrationRequest,
     signal: AbortSignal,
     maySend: () => boolean,
-  ): Promise<StartAnswer>;
+  ): Promise<StartResult>;
   readTask(upid: string, signal: AbortSignal): Promise<TaskReading>;
   /**
    * The guest's running and finished migrate tasks (qmigrate, vzmigrate, hamigrate) on its node, newest
@@ -131,25 +131,25 @@ export function createProxmoxCluster(
 ): ProxmoxCluster {
   const findStoppedQDevice = createQDeviceLookup();
   const failoverFacts = cacheFailoverFacts(findStoppedQDevice);
-  const targets = createTargetMemory();
-  const remembered = openCacheAccount && groupAccounts(openCacheAccount);
-  const targetChecks = createTargetChecks(client, remembered?.open);
-  const loads = createLoadMemory(client, remembered?.open);
+  const targets = createTargetCache();
+  const cacheAccounts = openCacheAccount && groupAccounts(openCacheAccount);
+  const targetChecks = createTargetChecks(client, cacheAccounts?.open);
+  const loads = createLoadStore(client, cacheAccounts?.open);
   const hostMemory = createHostMemory();
   const skipUnused = createUnusedFeatureCache();
   const closed = new AbortController();
   const background = serialReader(client);
   const cache = createExaminationCache(
     (guest) => examineGuest(background, guest, closed.signal, targetChecks),
-    remembered?.open,
+    cacheAccounts?.open,
   );
 
   /** Runs reads on one memory account, which stays open until they finish and `until` is aborted. */
-  async function together<T>(
+  async function withSharedAccount<T>(
     run: (reader: ProxmoxReader) => Promise<T>,
     until: AbortSignal = AbortSignal.abort(),
   ): Promise<T> {
-    const account = openAccount?.(WHOLE_CLUSTER_BYTES);
+    const account = openAccount?.(MAX_CLUSTER_BYTES);
     try {
       return await run({ get: (path, query, signal) => client.get(path, query, signal, account) });
     } finally {
@@ -167,19 +167,21 @@ export function createProxmoxCluster(
 
   return {
     async probe(signal) {
-      const { loads: observed, ...found } = await together((reader) => probe(reader, signal, hostMemory));
+      const { loads: observed, ...found } = await withSharedAccount((reader) =>
+        probe(reader, signal, hostMemory),
+      );
       await loads.observe(observed, found.proxmoxTime, signal);
       cache.resume(found.proxmoxTime);
       return found;
     },
     async readInventory(signal, until) {
-      const inventory = await together(
+      const inventory = await withSharedAccount(
         (reader) => readInventory(skipUnused(reader), signal, targets, hostMemory),
         until,
       );
       targetChecks.setCluster(inventory.cluster);
       cache.update(inventory.cluster, inventory.proxmoxTime);
-      return { ...inventory, cluster: withPasts(inventory.cluster, loads.pasts) };
+      return { ...inventory, cluster: withNodeHistories(inventory.cluster, loads.nodeHistories) };
     },
     seesAllGuests: async (signal) => seesAllGuests(await readPermissions(signal)),
     readFailoverFacts: (inventory, isFresh, signal) => failoverFacts(readerOf(signal), inventory, isFresh),
@@ -191,9 +193,9 @@ export function createProxmoxCluster(
     cachedExaminations: cache.examinations,
     refreshExaminations: () => (readsInBackground ? cache.refresh() : undefined),
     async startMigration(migration, signal, maySend) {
-      const answer = await startMigration(client, migration, signal, maySend);
-      if (answer.kind === 'Accepted') targets.remember(answer.upid, migration.target);
-      return answer;
+      const response = await startMigration(client, migration, signal, maySend);
+      if (response.kind === 'Accepted') targets.remember(response.upid, migration.target);
+      return response;
     },
     readTask: (upid, signal) => readTask(readerOf(signal), upid),
     listMigrateTasks: (guest, signal) => listMigrateTasks(readerOf(signal), guest),
@@ -208,7 +210,7 @@ export function createProxmoxCluster(
     },
     readTime: async (signal) => (await client.get('/version', {}, signal)).proxmoxTime,
     readKernels: (node, signal) => readKernels(readerOf(signal), node),
-    readStake: (node, signal) => readStake(readerOf(signal), node, findStoppedQDevice),
+    readShutdownImpact: (node, signal) => readShutdownImpact(readerOf(signal), node, findStoppedQDevice),
     readUptime: (node, signal) => readUptime(readerOf(signal), node),
     isShuttingDown: (node, since, signal) => isShuttingDown(readerOf(signal), node, since),
     readInterfaces: (node, signal) => readInterfaces(readerOf(signal), node),
@@ -222,7 +224,7 @@ export function createProxmoxCluster(
     releaseRebootLock: (id, signal) => releaseRebootLock(client, id, signal),
     readRestarts: (stopped, signal) => readRestarts(readerOf(signal), stopped),
     startGuests: (guests, signal, maySend) => startGuests(postOf(signal, maySend), guests),
-    startingWithNode: (guests, signal) => startingWithNode(readerOf(signal), guests),
+    startingWithNode: (guests, signal) => readOnbootGuests(readerOf(signal), guests),
     readSystemUuid: (vm, signal) => readSystemUuid(readerOf(signal), vm),
     missingPowerPrivileges: async (signal, startsGuests) =>
       missingPowerPrivileges(await readPermissions(signal), startsGuests),
@@ -237,7 +239,7 @@ export function createProxmoxCluster(
     async close() {
       closed.abort();
       await client.close();
-      remembered?.close();
+      cacheAccounts?.close();
     },
   };
 }

@@ -302,7 +302,7 @@ describe('kubectl cslb init', () => {
         const matches = (request: { method: string; path: string }) =>
           request.method === method && path.test(request.path);
         if (path.source.startsWith('access')) {
-          cluster.simulator.control.hangNextAnswer({ method, path });
+          cluster.simulator.control.hangNextResponse({ method, path });
           await waitFor('the write arrives', cluster.writes, (writes) =>
             writes.some((write) => matches(write) && write.user !== undefined),
           );

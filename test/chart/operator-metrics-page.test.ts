@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { chartFolder } from '../support/chart/helm.ts';
 import { objectOf, renderChart } from '../support/chart/render-chart.ts';
-import { answersFrom } from '../support/prometheus/evaluate.ts';
+import { queryResultsFrom } from '../support/prometheus/evaluate.ts';
 import { presentPages } from '../support/prometheus/released-page.ts';
 
 const CHART = 'pve-cslb-operator';
@@ -45,7 +45,7 @@ describe('the metrics endpoint that the operator chart scrapes', () => {
       .map(([, text = '']) => String(JSON.parse(text)))
       .filter((expression) => /_condition/.test(expression));
     expect(expressions).to.have.length(12);
-    const [answerSmall, answerDetailed] = [answersFrom(small), answersFrom(detailed)];
+    const [answerSmall, answerDetailed] = [queryResultsFrom(small), queryResultsFrom(detailed)];
     for (const expression of expressions) {
       expect(answerDetailed(expression), expression).to.deep.equal(answerSmall(expression));
     }

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { parse } from 'yaml';
 import { API_VERSION } from '../../src/api/resource.ts';
 import { validatePolicy } from '../../src/api/validation/validate-manifest.ts';
-import { withinLargest } from '../../src/controllers/status-record.ts';
+import { trimToMaxSize } from '../../src/controllers/status-record.ts';
 import { messageOf } from '../support/control-plane/admin-api.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
@@ -14,7 +14,7 @@ import { clusterManifest, policyManifest } from '../support/crds/manifests.ts';
 import { MANIFEST_CASES } from '../support/manifest-cases/manifest-cases.ts';
 
 /** Half of what etcd takes. */
-const LARGEST_OBJECT_BYTES = 768 * 1024;
+const MAX_OBJECT_BYTES = 768 * 1024;
 
 describe('the CRDs on an API server', () => {
   let controlPlane: ControlPlane;
@@ -213,13 +213,13 @@ describe('the CRDs on an API server', () => {
         ['apply', '--server-side', '--filename=-'],
         JSON.stringify({ ...head(kind, 'full'), spec: fullestSpec(schema) }),
       );
-      const full = withinLargest(Object(withinSums(status, fullest(status))));
+      const full = trimToMaxSize(Object(withinSums(status, fullest(status))));
       await applyStatus({ ...head(kind, 'full'), status: full });
       const stored = await run(['get', name, 'full', '--output=json', '--show-managed-fields']);
       const object = JSON.parse(stored);
       expect(object.status).to.deep.equal(full);
 
-      expect(Buffer.byteLength(JSON.stringify(object))).to.be.lessThan(LARGEST_OBJECT_BYTES);
+      expect(Buffer.byteLength(JSON.stringify(object))).to.be.lessThan(MAX_OBJECT_BYTES);
     });
   }
 });

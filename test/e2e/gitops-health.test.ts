@@ -20,8 +20,8 @@ import {
   stateOf,
 } from '../support/lab/lab-objects.ts';
 import { rebootCluster } from '../support/maintenance/reboot-cluster.ts';
-import { type ArgoCdHealth, argoCdJudgement } from '../support/third-party/argo-cd-health.ts';
-import { documentedExpressions, fluxJudgement } from '../support/third-party/flux-health.ts';
+import { type ArgoCdHealth, argoCdVerdict } from '../support/third-party/argo-cd-health.ts';
+import { documentedExpressions, fluxVerdict } from '../support/third-party/flux-health.ts';
 import { type KStatus, kstatus } from '../support/third-party/kstatus.ts';
 
 /** What kstatus, Argo CD and Flux with the documented expressions make of an object. */
@@ -39,8 +39,8 @@ const EXPRESSIONS = {
 };
 
 async function judge(object: StoredPolicy | StoredCluster | StoredMaintenance): Promise<Judgements> {
-  const { status } = await argoCdJudgement(object);
-  return [kstatus(object), status, fluxJudgement(object, EXPRESSIONS[object.kind])];
+  const { status } = await argoCdVerdict(object);
+  return [kstatus(object), status, fluxVerdict(object, EXPRESSIONS[object.kind])];
 }
 
 describe('a GitOps health check', () => {
@@ -221,7 +221,7 @@ describe('a GitOps health check', () => {
     );
     for (const object of [going, cluster]) {
       expect(kstatus(object)).to.equal('Terminating');
-      expect(await argoCdJudgement(object)).to.have.property('status', 'Progressing');
+      expect(await argoCdVerdict(object)).to.have.property('status', 'Progressing');
     }
     await lab.patch(BALANCE_POLICIES, 'going', { metadata: { finalizers: null } });
     await lab.patch(PVE_CLUSTERS, 'lacking', { metadata: { finalizers: null } });

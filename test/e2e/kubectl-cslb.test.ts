@@ -13,7 +13,7 @@ import { isAllowed } from '../support/control-plane/access-review.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { nodeMaintenance } from '../support/lab/lab-objects.ts';
-import { addPeople, type Person } from '../support/lab/people.ts';
+import { addUsers, type Person } from '../support/lab/people.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
 const PRINTED_COMMAND = /kubectl (?:cslb|get|annotate) [^\n]*/g;
@@ -47,7 +47,7 @@ describe('kubectl cslb, with an operator running,', () => {
 
   before(async () => {
     lab = await openLab('plugin');
-    for (const [person, kubeconfig] of Object.entries(await addPeople(lab))) {
+    for (const [person, kubeconfig] of Object.entries(await addUsers(lab))) {
       shells.set(person as Person, await openPluginShell(kubeconfig));
     }
     operator = lab.startOperator();

@@ -36,7 +36,7 @@ describe('a cluster and its policy are ready again long before the next probe is
       control.addFault({ matches: { path: /^/ }, times: Number.POSITIVE_INFINITY, effect });
       await lab.patch(asked, 'lab', { metadata: { annotations: { [REQUESTED_AT]: name } } });
       await bothAre('False');
-      control.forgetFaults();
+      control.clearFaults();
       await bothAre('True');
     });
   }

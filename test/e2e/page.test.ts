@@ -17,7 +17,7 @@ import { SKEWED } from '../support/commands/plan-folder.ts';
 import { runCslb } from '../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
-import { addPeople, type Person } from '../support/lab/people.ts';
+import { addUsers, type Person } from '../support/lab/people.ts';
 
 describe('the web UI, in a real browser,', () => {
   let browser: Browser;
@@ -138,7 +138,7 @@ describe('the web UI, in a real browser,', () => {
 
     before(async () => {
       lab = await openLab('page');
-      people = await addPeople(lab);
+      people = await addUsers(lab);
       lab.startOperator();
       await lab.addCluster('lab', skewedCluster('lab', { migrationBandwidth: '60Mi' }));
       await lab.addPolicy('lab', { mode: 'Approve' });

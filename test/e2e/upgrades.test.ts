@@ -71,15 +71,15 @@ for (const release of readReleases()) {
 
     it('follows a migration to its end, and records it in a full history', async () => {
       const before = await open('migrating', (situation) => withFullHistory(situation, release.crds));
-      const [underWay] = before.status?.migrations ?? [];
+      const [inFlight] = before.status?.migrations ?? [];
       const ended = () => tasks(world).every((task) => !task.endsWith('running'));
       await world.pass(10 * MINUTE, ended);
       await world.pass(MINUTE);
       const { status } = await read<StoredPolicy>(BALANCE_POLICIES);
 
-      expect(tasks(world)).to.deep.equal([`${underWay && moveOf(underWay)} OK`]);
+      expect(tasks(world)).to.deep.equal([`${inFlight && moveOf(inFlight)} OK`]);
       expect(status?.migrations ?? []).to.deep.equal([]);
-      expect(status?.history?.[0]).to.include({ vmid: underWay?.vmid, outcome: 'Succeeded' });
+      expect(status?.history?.[0]).to.include({ vmid: inFlight?.vmid, outcome: 'Succeeded' });
       await expectReadyAsBefore();
     });
 

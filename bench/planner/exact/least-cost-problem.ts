@@ -10,8 +10,8 @@ import {
 } from '../judge/additive-cluster.ts';
 import { whyItMustNotEnter } from '../judge/may-enter.ts';
 import { whyItMustStay } from '../judge/may-leave.ts';
-import { type JudgedRule, requiredRules, violationsOf } from '../judge/placement-rules.ts';
-import { fixedCostBytes, type JudgedMigration, localBytesOf } from '../judge/verdict.ts';
+import { type OracleRule, requiredRules, violationsOf } from '../judge/placement-rules.ts';
+import { fixedCostBytes, localBytesOf, type OracleMigration } from '../judge/verdict.ts';
 import { createProblem, type Problem } from './problem.ts';
 
 /** The problem of a case, and which of its variables says that a guest ends on a node. */
@@ -19,12 +19,12 @@ export interface LeastCostProblem {
   readonly problem: Problem;
   readonly choices: readonly Choice[];
   /** The variables that are 1 where a plan ends; the plan may move guests more than once. */
-  variablesOf(migrations: readonly JudgedMigration[]): readonly number[];
+  variablesOf(migrations: readonly OracleMigration[]): readonly number[];
 }
 
 type Term = [variable: number, factor: number];
 
-export interface Choice extends JudgedMigration {
+export interface Choice extends OracleMigration {
   readonly variable: number;
 }
 
@@ -79,7 +79,7 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
   for (const rule of rules) addRule(rule);
   return { problem: problem.data(), choices, variablesOf };
 
-  function variablesOf(migrations: readonly JudgedMigration[]): readonly number[] {
+  function variablesOf(migrations: readonly OracleMigration[]): readonly number[] {
     const ends = new Map(migrations.map(({ vmid, target }) => [vmid, target]));
     const chosen = choices.filter(({ vmid, target }) => ends.get(vmid) === target);
     const moved = new Set(chosen.map(({ vmid }) => vmid));
@@ -103,7 +103,7 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
     if (settings.weights.memory > 0) {
       addSpread(
         memoryTaken,
-        (node) => node.figures.memoryTotalBytes,
+        (node) => node.stats.memoryTotalBytes,
         (node) => state.load(node.name).memoryBytes,
       );
     }
@@ -145,12 +145,12 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
 
   function addRoom(): void {
     for (const node of counted) {
-      const { memoryTotalBytes } = node.figures;
+      const { memoryTotalBytes } = node.stats;
       const used = state.load(node.name).memoryBytes;
       const incoming = cluster.incoming
         .filter((each) => each.node === node.name)
         .reduce((sum, { bytes }) => sum + bytes, 0);
-      const limit = memoryTotalBytes * (1 - settings.placement.memoryReserveShare) - incoming;
+      const limit = memoryTotalBytes * (1 - settings.placement.memoryReserveFraction) - incoming;
       // A node that is too full from the start may stay so, as long as it receives nothing.
       const most = Math.max(limit, used) - used;
       problem.addRow(loadTerms(node, memoryTaken, GIB), Number.NEGATIVE_INFINITY, most / GIB);
@@ -166,7 +166,7 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
     return { now: at === node ? 1 : 0, terms };
   }
 
-  function addRule({ type, vmids }: JudgedRule): void {
+  function addRule({ type, vmids }: OracleRule): void {
     if (type === 'Pin') return;
     if (type === 'Spread') throw new Error('The exact solver knows no Spread.');
     const together = type === 'Affinity' ? counted.map(() => problem.addBinary(0)) : [];
@@ -193,7 +193,7 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
 }
 
 /** On a node where a rule does not want it. */
-function isMisplaced({ vmid, node }: Guest, rules: readonly JudgedRule[]): boolean {
+function isMisplaced({ vmid, node }: Guest, rules: readonly OracleRule[]): boolean {
   return rules.some(
     ({ type, vmids, nodes }) => type === 'Pin' && vmids.includes(vmid) && !nodes.includes(node),
   );

@@ -12,7 +12,7 @@ export interface Optimum {
   readonly name: string;
   /** Names the problem, so that an optimum is not taken for that of another case. */
   readonly problem: string;
-  readonly status: 'Optimal' | 'TimeLimit' | 'Infeasible';
+  readonly status: 'Optimal' | 'Timeout' | 'Infeasible';
   /** Proven: nothing costs less. */
   readonly bound: number;
   /** Of the best placement found; undefined when there was none. */

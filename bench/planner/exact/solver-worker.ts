@@ -12,8 +12,8 @@ export interface SolverTask {
   readonly start: readonly number[] | undefined;
 }
 
-export interface SolverAnswer {
-  readonly status: 'Optimal' | 'TimeLimit' | 'Infeasible';
+export interface SolverResponse {
+  readonly status: 'Optimal' | 'Timeout' | 'Infeasible';
   /** No solution costs less. */
   readonly bound: number;
   /** Of the best solution found. */
@@ -68,7 +68,7 @@ function modelData({ costs, lower, upper, integer, rows }: Problem, infinity: nu
   };
 }
 
-function solve(highs: Highs, task: SolverTask): SolverAnswer {
+function solve(highs: Highs, task: SolverTask): SolverResponse {
   const { problem, timeLimitSeconds, relativeGap } = task;
   return highs.withModel(modelData(problem, highs.infinity), (model) => {
     model.options.set({
@@ -93,7 +93,7 @@ function solve(highs: Highs, task: SolverTask): SolverAnswer {
     const found = model.info.get('primal_solution_status') === 2;
     const values = found ? Array.from(model.getSolution().colValue) : [];
     return {
-      status: status === modelStatus.optimal ? 'Optimal' : 'TimeLimit',
+      status: status === modelStatus.optimal ? 'Optimal' : 'Timeout',
       bound,
       cost: found ? model.info.get('objective_function_value') : undefined,
       chosen: values.flatMap((value, variable) =>

@@ -81,29 +81,29 @@ export function isOnline(node: ClusterNode): node is OnlineNode {
 }
 
 /** Logical CPUs of a node. */
-export function cpusOf({ figures }: OnlineNode): number {
-  return Math.max(1, figures.cpuThreads, figures.cpuCores);
+export function cpusOf({ stats }: OnlineNode): number {
+  return Math.max(1, stats.cpuThreads, stats.cpuCores);
 }
 
 function loadOf(node: OnlineNode): NodeLoad {
   return {
-    memoryBytes: node.figures.memoryUsedBytes,
-    busyCpus: node.figures.cpuUsedShare * cpusOf(node),
+    memoryBytes: node.stats.memoryUsedBytes,
+    busyCpus: node.stats.cpuUsedShare * cpusOf(node),
   };
 }
 
 function withLoad(node: ClusterNode, load: NodeLoad | undefined): ClusterNode {
   if (!isOnline(node) || load === undefined) return node;
-  const { figures } = node;
+  const { stats } = node;
   const before = loadOf(node);
   const moreBusy = load.busyCpus - before.busyCpus;
-  const [one, five, fifteen] = figures.loadAverage;
+  const [one, five, fifteen] = stats.loadAverage;
   return {
     ...node,
-    figures: {
-      ...figures,
+    stats: {
+      ...stats,
       memoryUsedBytes: load.memoryBytes,
-      memoryFreeBytes: Math.max(0, figures.memoryFreeBytes - (load.memoryBytes - before.memoryBytes)),
+      memoryFreeBytes: Math.max(0, stats.memoryFreeBytes - (load.memoryBytes - before.memoryBytes)),
       cpuUsedShare: Math.max(0, load.busyCpus / cpusOf(node)),
       loadAverage: [
         Math.max(0, one + moreBusy),

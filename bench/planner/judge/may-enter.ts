@@ -5,13 +5,13 @@ import type { BalanceSettings } from '../../../src/balancing/plan.ts';
 import { matchesAnyGlob } from '../../../src/lib/glob.ts';
 import { isOnline } from './additive-cluster.ts';
 import { localVolumes } from './may-leave.ts';
-import type { JudgedRule, Places } from './placement-rules.ts';
+import type { OracleRule, Places } from './placement-rules.ts';
 
 /** What a judgement of one move needs to know of the moment it is made in. */
 export interface Moment {
   readonly cluster: Cluster;
   readonly settings: BalanceSettings;
-  readonly rules: readonly JudgedRule[];
+  readonly rules: readonly OracleRule[];
   readonly places: Places;
 }
 
@@ -86,8 +86,8 @@ function whyTheGuestForbids(
   if (replicationTargets !== undefined && !replicationTargets.includes(target.name)) {
     return 'it is not replicated there';
   }
-  if (type === 'qemu' && cpuCount > target.figures.cpuThreads) return 'the target has too few CPUs';
-  if (memoryMaxBytes > target.figures.memoryTotalBytes) return 'the target has too little memory';
+  if (type === 'qemu' && cpuCount > target.stats.cpuThreads) return 'the target has too few CPUs';
+  if (memoryMaxBytes > target.stats.memoryTotalBytes) return 'the target has too little memory';
   const examined = examination?.kind === 'Examined' ? examination : undefined;
   if (examined?.lacks.some(({ node }) => node === target.name)) return 'the target lacks something';
   const from = cluster.nodes.find(({ name }) => name === source);
@@ -123,8 +123,8 @@ function whyVolumesForbid(
 
 function whyMachinesDiffer(
   examined: ExaminedGuest | undefined,
-  { figures: from }: OnlineNode,
-  { figures: to }: OnlineNode,
+  { stats: from }: OnlineNode,
+  { stats: to }: OnlineNode,
 ): string | undefined {
   if (from.architecture !== '' && to.architecture !== '' && from.architecture !== to.architecture)
     return 'the target has another architecture';

@@ -29,7 +29,7 @@ export function whyItMustStay(
 }
 
 function whyHeld(guest: Guest, { exclusions, containers }: BalanceSettings): string | undefined {
-  const { vmid, type, tags, pool, lock, activeTask, settling, restsUntil, status } = guest;
+  const { vmid, type, tags, pool, lock, activeTask, settling, cooldownUntil, status } = guest;
   if (tags.includes('pve-cslb-ignore')) return 'it has the ignore tag';
   if (exclusions.vmids.includes(vmid)) return 'its VMID is excluded';
   if (exclusions.types.includes(type)) return 'its type is excluded';
@@ -38,7 +38,7 @@ function whyHeld(guest: Guest, { exclusions, containers }: BalanceSettings): str
   if (lock !== undefined) return 'it is locked';
   if (activeTask !== undefined) return 'a task runs on it';
   if (settling) return 'it is settling';
-  if (restsUntil !== undefined) return 'it rests';
+  if (cooldownUntil !== undefined) return 'it rests';
   if (type === 'lxc' && status === 'running' && containers === 'Never') return 'it is a running container';
   return undefined;
 }

@@ -4,7 +4,7 @@ import type { BalanceSettings } from '../../../src/balancing/plan.ts';
 import { matchesAnyGlob } from '../../../src/lib/glob.ts';
 
 /** A required rule of the policy or a strict one of HA, in one form. */
-export interface JudgedRule {
+export interface OracleRule {
   readonly name: string;
   readonly type: PlacementRule['type'];
   readonly vmids: readonly number[];
@@ -19,7 +19,7 @@ export interface JudgedRule {
 /** Where a guest is, and where it is on its way to. */
 export type Places = (vmid: number) => readonly string[];
 
-export function requiredRules(cluster: Cluster, settings: BalanceSettings): readonly JudgedRule[] {
+export function requiredRules(cluster: Cluster, settings: BalanceSettings): readonly OracleRule[] {
   const required = settings.placement.rules.filter(({ enforcement }) => enforcement === 'Required');
   const rules = required
     .flatMap((rule) => rulePerTag(rule, cluster))
@@ -33,7 +33,7 @@ export function requiredRules(cluster: Cluster, settings: BalanceSettings): read
  * guests that the fullest node has too many, of an Affinity the guests that are not where most are, of a Pin the guests on other
  * nodes.
  */
-export function violationsOf({ type, vmids, nodes, domainOf, even }: JudgedRule, places: Places): number {
+export function violationsOf({ type, vmids, nodes, domainOf, even }: OracleRule, places: Places): number {
   if (type === 'Pin') {
     return vmids.filter((vmid) => places(vmid).some((node) => !nodes.includes(node))).length;
   }
@@ -64,11 +64,11 @@ function rulePerTag(rule: PlacementRule, { guests }: Cluster): readonly Placemen
 
 /** Nobody is to come to nodes that are excluded, drained or away, or that Pins allow to none of the guests. */
 function withoutClosedDomains(
-  rule: JudgedRule,
-  pins: readonly JudgedRule[],
+  rule: OracleRule,
+  pins: readonly OracleRule[],
   { nodes }: Cluster,
   { exclusions, placement }: BalanceSettings,
-): JudgedRule {
+): OracleRule {
   const domains = nodes
     .filter(({ availability }) => availability === 'Online' || availability === 'Unknown')
     .map(({ name }) => name)
@@ -86,7 +86,7 @@ function policyRule(
   rule: PlacementRule,
   { guests, unreadable, nodes }: Cluster,
   { placement: { domains = [] } }: BalanceSettings,
-): JudgedRule {
+): OracleRule {
   const readable = guests.filter((guest) => !guest.template && isMeant(rule, guest)).map(({ vmid }) => vmid);
   const unread = unreadable.map(({ vmid }) => vmid).filter((vmid) => rule.guests.vmids.includes(vmid));
   return {
@@ -111,9 +111,9 @@ function isMeant(
   );
 }
 
-function haRules({ ha, guests, nodes }: Cluster): readonly JudgedRule[] {
+function haRules({ ha, guests, nodes }: Cluster): readonly OracleRule[] {
   const managed = new Set(guests.filter((guest) => guest.ha !== undefined).map(({ vmid }) => vmid));
-  return ha.rules.flatMap((rule): JudgedRule[] => {
+  return ha.rules.flatMap((rule): OracleRule[] => {
     const { name } = rule;
     const vmids = rule.vmids.filter((vmid) => managed.has(vmid));
     if (rule.kind === 'ResourceAffinity') {

@@ -13,7 +13,7 @@ import { localVolumes, whyItMustStay } from './may-leave.ts';
 import { requiredRules, violationsOf } from './placement-rules.ts';
 
 /** One migration of a plan, as far as it is judged. */
-export interface JudgedMigration {
+export interface OracleMigration {
   readonly vmid: number;
   readonly source: string;
   readonly target: string;
@@ -79,10 +79,10 @@ export type LocalBytes = (guest: Guest) => number;
  *
  * @param localBytes What of a guest's disks is copied along; from what the model says of it where not given.
  */
-export function judge(
+export function evaluatePlan(
   cluster: Cluster,
   settings: BalanceSettings,
-  migrations: readonly JudgedMigration[],
+  migrations: readonly OracleMigration[],
   localBytes: LocalBytes = localBytesOf(cluster),
 ): Verdict {
   const state = createAdditiveCluster(cluster);
@@ -104,7 +104,7 @@ export function judge(
   function judgeGuest(
     position: number,
     vmid: number,
-    { source, target }: JudgedMigration,
+    { source, target }: OracleMigration,
     moving: ReadonlySet<number>,
   ): void {
     const guest = state.guest(vmid);
@@ -134,8 +134,8 @@ export function judge(
     const incoming = cluster.incoming
       .filter((each) => each.node === target)
       .reduce((bytes, each) => bytes + each.bytes, 0);
-    const reserve = node.figures.memoryTotalBytes * settings.placement.memoryReserveShare;
-    const room = node.figures.memoryTotalBytes - state.load(target).memoryBytes - reserve - incoming;
+    const reserve = node.stats.memoryTotalBytes * settings.placement.memoryReserveFraction;
+    const room = node.stats.memoryTotalBytes - state.load(target).memoryBytes - reserve - incoming;
     return Math.max(guest.memoryBytes, memoryTaken(guest)) - room;
   }
 
@@ -196,7 +196,7 @@ function spreadsOf(cluster: Cluster, settings: BalanceSettings, state: AdditiveC
     shares.length === 0 ? 0 : Math.max(...shares) - Math.min(...shares);
   return {
     cpu: spread(nodes.map((node) => state.load(node.name).busyCpus / cpusOf(node))),
-    memory: spread(nodes.map((node) => state.load(node.name).memoryBytes / node.figures.memoryTotalBytes)),
+    memory: spread(nodes.map((node) => state.load(node.name).memoryBytes / node.stats.memoryTotalBytes)),
   };
 }
 

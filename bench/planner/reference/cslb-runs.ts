@@ -1,16 +1,16 @@
 import { planCslb } from '../../../src/balancing/cslb.ts';
 import type { PlannerCase } from '../case.ts';
 import { createAdditiveCluster } from '../judge/additive-cluster.ts';
-import type { JudgedMigration } from '../judge/verdict.ts';
+import type { OracleMigration } from '../judge/verdict.ts';
 
 /** After this many runs it is taken to go on forever. */
-const MOST_RUNS = 200;
+const MAX_RUNS = 200;
 
 /** The moves of Cslb, run again on what its moves have made of the cluster until it proposes nothing. */
-export function runCslb({ cluster, settings }: PlannerCase): readonly JudgedMigration[] {
+export function runCslb({ cluster, settings }: PlannerCase): readonly OracleMigration[] {
   const state = createAdditiveCluster(cluster);
-  const all: JudgedMigration[] = [];
-  for (let run = 0; run < MOST_RUNS; run += 1) {
+  const all: OracleMigration[] = [];
+  for (let run = 0; run < MAX_RUNS; run += 1) {
     const { migrations } = planCslb(state.cluster(), { ...settings, strategy: 'Cslb', maxMigrations: 5 });
     if (migrations.length === 0) break;
     for (const { vmid, target } of migrations) state.move(vmid, target);

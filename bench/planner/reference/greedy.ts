@@ -11,7 +11,7 @@ import {
 import { whyItMustNotEnter } from '../judge/may-enter.ts';
 import { whyItMustStay } from '../judge/may-leave.ts';
 import { requiredRules, violationsOf } from '../judge/placement-rules.ts';
-import type { JudgedMigration } from '../judge/verdict.ts';
+import type { OracleMigration } from '../judge/verdict.ts';
 
 interface Shares {
   memory: number;
@@ -19,7 +19,7 @@ interface Shares {
 }
 
 /** Where it stops descending: less is rounding. */
-const LEAST_GAIN = 1e-9;
+const MIN_GAIN = 1e-9;
 
 /**
  * A plain greedy to compare with: first it takes guests from drained nodes and repairs rules, each time to the node where the
@@ -27,7 +27,7 @@ const LEAST_GAIN = 1e-9;
  * A guest that it moves more than once counts once, from where it was to where it ends; the migrations are not put in an order
  * that could be carried out.
  */
-export function planGreedily({ cluster, settings }: PlannerCase): readonly JudgedMigration[] {
+export function planGreedily({ cluster, settings }: PlannerCase): readonly OracleMigration[] {
   const { placement, exclusions, tolerance } = settings;
   const state = createAdditiveCluster(cluster);
   const rules = requiredRules(cluster, settings);
@@ -45,7 +45,7 @@ export function planGreedily({ cluster, settings }: PlannerCase): readonly Judge
 
   const sharesOf = (node: OnlineNode): Shares => {
     const { memoryBytes, busyCpus } = state.load(node.name);
-    return { memory: memoryBytes / node.figures.memoryTotalBytes, cpu: busyCpus / cpusOf(node) };
+    return { memory: memoryBytes / node.stats.memoryTotalBytes, cpu: busyCpus / cpusOf(node) };
   };
 
   function move(guest: Guest, target: string): void {
@@ -94,8 +94,8 @@ export function planGreedily({ cluster, settings }: PlannerCase): readonly Judge
         const after = more(there, guest, node);
         const gain = before + distance(there, mean) - left - distance(after, mean);
         if (best !== undefined && gain <= best.gain) continue;
-        if (!forced && gain < LEAST_GAIN) continue;
-        if (after.memory > 1 - placement.memoryReserveShare) continue;
+        if (!forced && gain < MIN_GAIN) continue;
+        if (after.memory > 1 - placement.memoryReserveFraction) continue;
         if (whyItMustNotEnter(guest, source, node.name, moment) !== undefined) continue;
         if (getsWorse(guest, source, node.name, forced)) continue;
         best = { guest, target: node.name, gain };
@@ -131,14 +131,14 @@ function distance(shares: Shares | undefined, mean: Shares): number {
 
 function more(shares: Shares | undefined, guest: Guest, node: OnlineNode): Shares {
   return {
-    memory: (shares?.memory ?? 0) + memoryTaken(guest) / node.figures.memoryTotalBytes,
+    memory: (shares?.memory ?? 0) + memoryTaken(guest) / node.stats.memoryTotalBytes,
     cpu: (shares?.cpu ?? 0) + busyCpusTaken(guest) / cpusOf(node),
   };
 }
 
 function less(shares: Shares | undefined, guest: Guest, node: OnlineNode): Shares {
   return {
-    memory: (shares?.memory ?? 0) - memoryTaken(guest) / node.figures.memoryTotalBytes,
+    memory: (shares?.memory ?? 0) - memoryTaken(guest) / node.stats.memoryTotalBytes,
     cpu: (shares?.cpu ?? 0) - busyCpusTaken(guest) / cpusOf(node),
   };
 }

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { isAboutChange, type StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
+import { isTransitionRule, type StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 import { code, table } from './table.ts';
 
 /** A CRD field as the reference shows it. */
@@ -63,7 +63,7 @@ function presenceOf(schema: StructuralSchema, isRequired: boolean): string {
 function constraintsOf(schema: StructuralSchema): readonly string[] {
   const { items, properties, 'x-kubernetes-validations': rules = [] } = schema;
   if (!items && !properties) return [];
-  const own = rules.filter((rule) => !isAboutChange(rule));
+  const own = rules.filter((rule) => !isTransitionRule(rule));
   return [
     ...own.map(({ message }) => message.replace(/, such as .*/s, '')),
     ...(items ? constraintsOf(items) : []),

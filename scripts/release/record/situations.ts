@@ -1,10 +1,10 @@
-import type { ScenarioCourse } from '../../../test/support/scenarios/document.ts';
+import type { ScenarioScript } from '../../../test/support/scenarios/document.ts';
 
 /** Lasts for minutes, so that the recording is made on the way. */
 const SLOW = { migrationBandwidth: '32Mi' };
 
 /** What users may have stored at the moment when they upgrade. */
-export const SITUATIONS: Readonly<Record<string, ScenarioCourse>> = {
+export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {
   migrating: {
     title: 'One migration has ended, another one runs',
     proxmox: { ...SLOW, hotNodes: 2, guests: { 201: { type: 'qemu' } } },

@@ -10,16 +10,16 @@ import {
 import { installCrds } from '../../../test/support/crds/install-crds.ts';
 import { connectAsAdmin } from '../../../test/support/crds/widget-crd.ts';
 import type { Situation } from '../../../test/support/released/release-folder.ts';
-import type { ScenarioCourse } from '../../../test/support/scenarios/document.ts';
+import type { ScenarioScript } from '../../../test/support/scenarios/document.ts';
 import { proxmoxDocument } from '../../../test/support/scenarios/proxmox-document.ts';
-import { runCourse } from '../../../test/support/scenarios/run-scenario.ts';
+import { runScript } from '../../../test/support/scenarios/run-scenario.ts';
 import { openScenarioWorld } from '../../../test/support/scenarios/scenario-world.ts';
 
 const KINDS = 'secrets,configmaps,pveclusters,balancepolicies,nodemaintenances';
 
 /** Runs the operator into each situation, and takes what it has stored by then. */
 export async function storedSituations(
-  files: Readonly<Record<string, ScenarioCourse>>,
+  files: Readonly<Record<string, ScenarioScript>>,
 ): Promise<Readonly<Record<string, Situation>>> {
   const controlPlane = await sharedControlPlane();
   await installCrds(controlPlane);
@@ -32,7 +32,7 @@ export async function storedSituations(
       const { url, caCertificate } = world.simulator();
       // As the chart makes it.
       await world.patch(SECRETS, 'lab-pve', { stringData: { endpoints: url, 'ca.crt': caCertificate } });
-      await runCourse(file, world);
+      await runScript(file, world);
       situations[name] = {
         time: new Date(world.clock.now()).toISOString(),
         cluster: presentDocument(proxmoxDocument('lab', file.proxmox), world.simulator()),

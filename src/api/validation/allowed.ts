@@ -1,10 +1,10 @@
 import { isRecord } from '../../lib/is-record.ts';
-import { isAboutChange, type StructuralSchema } from './structural-schema.ts';
+import { isTransitionRule, type StructuralSchema } from './structural-schema.ts';
 
 /**
  * Describes what a schema allows, as a phrase to follow the field name: `must be an integer from 1 to 1000`.
  */
-export function allowedBy(schema: StructuralSchema): string {
+export function describeAllowed(schema: StructuralSchema): string {
   const { minimum, maximum, minItems, maxItems } = schema;
   switch (schema.type) {
     case 'boolean':
@@ -24,7 +24,7 @@ export function allowedBy(schema: StructuralSchema): string {
 }
 
 function allowedString(schema: StructuralSchema): string {
-  const rule = schema['x-kubernetes-validations']?.find((each) => !isAboutChange(each));
+  const rule = schema['x-kubernetes-validations']?.find((each) => !isTransitionRule(each));
   if (rule) return rule.message;
   if (schema.enum) {
     const words = schema.enum.map((word) => `'${word}'`).join(', ');
@@ -41,12 +41,14 @@ function allowedObject({ properties, additionalProperties }: StructuralSchema): 
   return additionalProperties ? 'must be an object of strings' : 'must be an object';
 }
 
-const LONGEST_SHOWN = 60;
+const MAX_VALUE_LENGTH = 60;
 
 /** Describes a value in a message: `'1d'`, `0`, `a list of 3`. */
-export function shown(value: unknown): string {
+export function describeValue(value: unknown): string {
   if (Array.isArray(value)) return value.length === 0 ? 'an empty list' : `a list of ${value.length}`;
   if (isRecord(value)) return 'an object';
   const text = typeof value === 'string' ? `'${value}'` : String(value);
-  return text.length <= LONGEST_SHOWN ? text : `${text.slice(0, LONGEST_SHOWN)}… (${text.length} characters)`;
+  return text.length <= MAX_VALUE_LENGTH
+    ? text
+    : `${text.slice(0, MAX_VALUE_LENGTH)}… (${text.length} characters)`;
 }

@@ -5,41 +5,43 @@ import type { StructuralSchema } from './structural-schema.ts';
  * Prunes a value to fit a schema. Truncates long strings and lists, and drops unknown fields and objects that
  * lack a required field. Returns undefined if nothing is left. Does not evaluate CEL rules.
  */
-export function fitted(schema: StructuralSchema, value: unknown): unknown {
+export function fitToSchema(schema: StructuralSchema, value: unknown): unknown {
   switch (schema.type) {
     case 'object':
-      return isRecord(value) ? fittedObject(schema, value) : undefined;
+      return isRecord(value) ? fitObject(schema, value) : undefined;
     case 'array':
-      return Array.isArray(value) ? fittedList(schema, value) : undefined;
+      return Array.isArray(value) ? fitList(schema, value) : undefined;
     case 'string':
-      return typeof value === 'string' ? fittedText(schema, value) : undefined;
+      return typeof value === 'string' ? fitString(schema, value) : undefined;
     case 'integer':
-      return typeof value === 'number' ? fittedNumber(schema, value) : undefined;
+      return typeof value === 'number' ? clampNumber(schema, value) : undefined;
     case 'boolean':
       return typeof value === 'boolean' ? value : undefined;
   }
 }
 
-function fittedObject(
+function fitObject(
   { properties, required = [] }: StructuralSchema,
   value: Readonly<Record<string, unknown>>,
 ) {
   if (properties === undefined) return value;
   const fields = Object.entries(value).flatMap(([name, part]) => {
     const property = properties[name];
-    const fit = property && fitted(property, part);
+    const fit = property && fitToSchema(property, part);
     return fit === undefined ? [] : [[name, fit] as const];
   });
   const result = Object.fromEntries(fields);
   return required.every((name) => name in result) ? result : undefined;
 }
 
-function fittedList({ items, maxItems }: StructuralSchema, value: readonly unknown[]): readonly unknown[] {
-  const fit = items ? value.map((item) => fitted(items, item)).filter((item) => item !== undefined) : value;
+function fitList({ items, maxItems }: StructuralSchema, value: readonly unknown[]): readonly unknown[] {
+  const fit = items
+    ? value.map((item) => fitToSchema(items, item)).filter((item) => item !== undefined)
+    : value;
   return fit.slice(0, maxItems);
 }
 
-function fittedText(schema: StructuralSchema, value: string): string | undefined {
+function fitString(schema: StructuralSchema, value: string): string | undefined {
   if (schema.enum && !schema.enum.includes(value)) return undefined;
   if (value.length < (schema.minLength ?? 0)) return undefined;
   if (value.length <= (schema.maxLength ?? value.length)) return value;
@@ -49,19 +51,19 @@ function fittedText(schema: StructuralSchema, value: string): string | undefined
     : undefined;
 }
 
-function fittedNumber(schema: StructuralSchema, value: number): number {
+function clampNumber(schema: StructuralSchema, value: number): number {
   const { minimum = value, maximum = value } = schema;
   return Math.min(maximum, Math.max(minimum, value));
 }
 
 /** Returns the paths of the fields that `current` has and `older` lacks, without their nested fields. */
 export function missingFields(
-  present: StructuralSchema,
+  current: StructuralSchema,
   older: StructuralSchema,
   path = '',
 ): readonly string[] {
-  const below = present.items && older.items ? missingFields(present.items, older.items, `${path}[]`) : [];
-  const fields = Object.entries(present.properties ?? {}).flatMap(([name, property]) => {
+  const below = current.items && older.items ? missingFields(current.items, older.items, `${path}[]`) : [];
+  const fields = Object.entries(current.properties ?? {}).flatMap(([name, property]) => {
     const field = path === '' ? name : `${path}.${name}`;
     const known = older.properties?.[name];
     return known ? missingFields(property, known, field) : [field];

@@ -1,7 +1,7 @@
 import { Environment } from '@marcbachmann/cel-js';
 import { isRecord } from '../../lib/is-record.ts';
-import { shown } from './allowed.ts';
-import { formatPath, isAboutChange, type Problem, type StructuralSchema } from './structural-schema.ts';
+import { describeValue } from './allowed.ts';
+import { formatPath, isTransitionRule, type Problem, type StructuralSchema } from './structural-schema.ts';
 
 /** The CEL environment. It is created lazily, because the operator rarely needs it. */
 let environment: Environment | undefined;
@@ -24,21 +24,21 @@ const programs = new Map<string, Program>();
 export function violatedRules(
   schema: StructuralSchema,
   value: unknown,
-  wrongShapes: readonly Problem[],
+  schemaProblems: readonly Problem[],
   steps: readonly (string | number)[] = [],
 ): readonly Problem[] {
   const path = formatPath(steps);
-  const own = wrongShapes.some((wrong) => isWithin(wrong.path, path))
+  const own = schemaProblems.some((wrong) => isWithin(wrong.path, path))
     ? []
     : (schema['x-kubernetes-validations'] ?? []);
   const problems: Problem[] = own
-    .filter((rule) => !isAboutChange(rule) && !holds(rule.rule, toCel(schema, value)))
+    .filter((rule) => !isTransitionRule(rule) && !holds(rule.rule, toCel(schema, value)))
     .map(({ message }) => ({
       path,
-      message: isRecord(value) ? message : `${message}; it is ${shown(value)}`,
+      message: isRecord(value) ? message : `${message}; it is ${describeValue(value)}`,
     }));
   for (const [step, child, part] of children(schema, value)) {
-    problems.push(...violatedRules(child, part, wrongShapes, [...steps, step]));
+    problems.push(...violatedRules(child, part, schemaProblems, [...steps, step]));
   }
   return problems;
 }

@@ -1,5 +1,5 @@
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
-import { allowedBy, shown } from './allowed.ts';
+import { describeAllowed, describeValue } from './allowed.ts';
 import { formatPath, type Problem, type StructuralSchema } from './structural-schema.ts';
 
 const DATE_TIME = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(\.\d+)?([Zz]|[+-]\d{2}:\d{2})$/;
@@ -17,7 +17,7 @@ const validators = new WeakMap<StructuralSchema, ValidateFunction>();
  * Finds everything in a value that does not fit the schema, including unknown fields. Does not evaluate
  * rules.
  */
-export function wrongShapes(schema: StructuralSchema, value: unknown): readonly Problem[] {
+export function schemaViolations(schema: StructuralSchema, value: unknown): readonly Problem[] {
   const validate = validators.get(schema) ?? ajv.compile(jsonSchema(schema));
   validators.set(schema, validate);
   if (validate(value)) return [];
@@ -56,10 +56,13 @@ function problemOf(error: ErrorObject, document: unknown): Problem {
   if (error.keyword === 'required') {
     const key = String(error.params.missingProperty);
     const property = schema.properties?.[key];
-    const allowed = property ? `: it ${allowedBy(property)}` : '';
+    const allowed = property ? `: it ${describeAllowed(property)}` : '';
     return { path: formatPath([...steps, key]), message: `is required${allowed}` };
   }
-  return { path: formatPath(steps), message: `${allowedBy(schema)}; it is ${shown(error.data)}` };
+  return {
+    path: formatPath(steps),
+    message: `${describeAllowed(schema)}; it is ${describeValue(error.data)}`,
+  };
 }
 
 /** Follows an RFC 6901 pointer (`/spec/endpoints/0`) through the document, to tell indexes from keys. */

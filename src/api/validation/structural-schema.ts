@@ -28,7 +28,7 @@ export interface Rule {
 }
 
 /** Whether a rule is a transition rule, which compares a value with its previous version. */
-export function isAboutChange({ rule }: Rule): boolean {
+export function isTransitionRule({ rule }: Rule): boolean {
   return /\boldSelf\b/.test(rule);
 }
 

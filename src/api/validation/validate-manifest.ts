@@ -7,7 +7,7 @@ import { API_VERSION } from '../resource.ts';
 import { KINDS, type Kind, kindSchema, manifestSchema } from './crd-schema.ts';
 import { withDefaults } from './defaults.ts';
 import { violatedRules } from './rules.ts';
-import { wrongShapes } from './shape.ts';
+import { schemaViolations } from './shape.ts';
 import type { Problem, StructuralSchema } from './structural-schema.ts';
 
 export type Validation<T> =
@@ -45,7 +45,7 @@ function validateAs<T extends Manifest>(kind: Kind, document: Fields): Validatio
   const { status, ...manifest } = document;
   const schema = manifestSchema(kind);
   const object = withDefaults(schema, manifest);
-  const shapes = wrongShapes(schema, object);
+  const shapes = schemaViolations(schema, object);
   const problems = [...shapes, ...violatedRules(schema, object, shapes)];
   if (problems.length > 0) return { kind: 'Invalid', problems };
   // Safe: the types are generated from the schema that the object was just checked against.
@@ -65,7 +65,7 @@ export function readPolicyStatus(value: unknown): BalancePolicyStatus | undefine
   if (schema === undefined) throw new Error('The CRD of BalancePolicy has no status.');
   const status = withoutUnknownFields(schema, value);
   // Safe: the type is generated from the schema.
-  return wrongShapes(schema, status).length === 0 ? (status as BalancePolicyStatus) : undefined;
+  return schemaViolations(schema, status).length === 0 ? (status as BalancePolicyStatus) : undefined;
 }
 
 function withoutUnknownFields(schema: StructuralSchema, value: unknown): unknown {

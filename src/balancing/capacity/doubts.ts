@@ -1,7 +1,7 @@
-import { countOf, someOf } from '../../lib/listing.ts';
+import { abbreviateList, countOf } from '../../lib/listing.ts';
 import { examined, type Guest } from '../cluster.ts';
 import type { FailoverProblem } from '../failover-verdict.ts';
-import type { KnownCluster } from './known-cluster.ts';
+import type { FailoverModel } from './known-cluster.ts';
 import type { Loss } from './loss.ts';
 import { hiddenStorage } from './restart.ts';
 import type { LossPlacement, Restart } from './verdict.ts';
@@ -11,15 +11,15 @@ function doubt(message: string, remedy?: string): FailoverProblem {
 }
 
 function listed(guests: readonly Pick<Guest, 'vmid'>[]): string {
-  return `${countOf(guests.length, 'guest')} (${someOf(guests.map(({ vmid }) => String(vmid)))})`;
+  return `${countOf(guests.length, 'guest')} (${abbreviateList(guests.map(({ vmid }) => String(vmid)))})`;
 }
 
 /** Lists the assumptions that a placement had to make about unreadable data. */
-export function findDoubts(known: KnownCluster, placement: LossPlacement): readonly FailoverProblem[] {
+export function findDoubts(known: FailoverModel, placement: LossPlacement): readonly FailoverProblem[] {
   const { nodes, unreadable, ha, failoverFacts } = known.cluster;
-  const { loss, restarts, migrations, homeless } = placement;
+  const { loss, restarts, migrations, unplaced } = placement;
   // HA's choice depends on the guests of all nodes, and an unreadable node may have the missing capacity.
-  const allMatter = homeless.length > 0 || restarts.some(({ by }) => by === 'HA');
+  const allMatter = unplaced.length > 0 || restarts.some(({ by }) => by === 'HA');
   const matters = (node: string) => allMatter || loss.nodes.includes(node) || !known.index.node(node);
   const stale = nodes.find(({ name, availability }) => availability === 'Unknown' && matters(name));
   const unlisted = unreadable.filter(
@@ -55,7 +55,7 @@ const AWAITS_RECOVERY: readonly (string | undefined)[] = ['started', 'fence'];
  * Returns the doubt about the guests of offline nodes. Proxmox reports neither which of them were running nor
  * how much memory they need.
  */
-function offlineDoubt({ offlineGuests, index }: KnownCluster, loss: Loss): FailoverProblem | undefined {
+function offlineDoubt({ offlineGuests, index }: FailoverModel, loss: Loss): FailoverProblem | undefined {
   const pending = offlineGuests.filter(({ ha }) => AWAITS_RECOVERY.includes(ha?.state));
   if (pending.length > 0) {
     return doubt(
@@ -71,7 +71,7 @@ function offlineDoubt({ offlineGuests, index }: KnownCluster, loss: Loss): Failo
 
 function restartDoubt(
   { guest, node, by }: Restart,
-  known: KnownCluster,
+  known: FailoverModel,
   all: readonly Restart[],
 ): FailoverProblem | undefined {
   const { vmid, ha } = guest;
@@ -103,16 +103,16 @@ function restartDoubt(
     ...all.filter((each) => each.node === node).map((each) => each.guest),
   ];
   const wanted = exclusiveMappings(guest);
-  const rival = neighbours.find(
+  const competitor = neighbours.find(
     (other) =>
       other.vmid !== vmid &&
       other.status !== 'stopped' &&
       exclusiveMappings(other).some((name) => wanted.includes(name)),
   );
   return (
-    rival &&
+    competitor &&
     doubt(
-      `${vmid} needs a mapped device on ${node} that ${rival.vmid} may occupy`,
+      `${vmid} needs a mapped device on ${node} that ${competitor.vmid} may occupy`,
       'keep the two apart with a rule',
     )
   );

@@ -1,13 +1,13 @@
 import { formatBytes } from '../../lib/bytes.ts';
-import { countOf, present, someOf } from '../../lib/listing.ts';
+import { abbreviateList, countOf, present } from '../../lib/listing.ts';
 import type { Guest } from '../cluster.ts';
 import type { FailoverProblem } from '../failover-verdict.ts';
 import { type Failover, stopsCluster } from './failover.ts';
-import { type KnownCluster, runningOn } from './known-cluster.ts';
+import { type FailoverModel, runningOn } from './known-cluster.ts';
 import { isDomain, isPair, type Loss } from './loss.ts';
 import type { LossVerdict, PriorMigration, WaitingGuest } from './verdict.ts';
 
-const WAITING_WITH: Readonly<Record<WaitingGuest['why'], string>> = {
+const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
   LocalDisk: 'with local disks',
   LocalImage: 'with a local image or directory',
   Passthrough: 'with devices of their node',
@@ -22,19 +22,19 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
     return [
       verdicts.length === 0
         ? `${checked}.`
-        : `${checked}, and the cluster survives these. Of ${countFates(verdicts)}.`,
+        : `${checked}, and the cluster survives these. Of ${countOutcomes(verdicts)}.`,
       '`cslb check` allows two minutes for all losses, or checks one with `--without`.',
     ].join(' ');
   }
   const [prepared, ...others] = verdicts.filter(({ migrations }) => migrations.length > 0);
   return present([
     `The cluster survives the loss of ${describeLosses(verdicts.map(({ loss }) => loss))}.`,
-    `Of ${countFates(verdicts)}.`,
+    `Of ${countOutcomes(verdicts)}.`,
     offlineGuests > 0 && `This leaves out ${countOf(offlineGuests, 'guest')} on offline nodes.`,
     prepared &&
-      `If ${describeLoss(prepared.loss)}, first migrate ${someOf(prepared.migrations.map(describeMigration), 3)}.`,
+      `If ${describeLoss(prepared.loss)}, first migrate ${abbreviateList(prepared.migrations.map(describeMigration), 3)}.`,
     others.length > 0 &&
-      `Migrations also come first for ${someOf(
+      `Migrations also come first for ${abbreviateList(
         others.map(({ loss }) => loss.name),
         3,
       )}.`,
@@ -48,22 +48,22 @@ export function summarizeLoss(verdict: LossVerdict): string {
   if (problem) return describeProblem(loss, problem, guests > 0 && describeOutcome(verdict));
   return present([
     describeOutcome(verdict),
-    migrations.length > 0 && `First migrate ${someOf(migrations.map(describeMigration), 3)}.`,
+    migrations.length > 0 && `First migrate ${abbreviateList(migrations.map(describeMigration), 3)}.`,
   ]).join(' ');
 }
 
 function describeOutcome(verdict: LossVerdict): string {
-  const { answer, problems, guests, restarts, homeless, waiting } = verdict;
+  const { answer, problems, guests, restarts, unplaced, waiting } = verdict;
   if (stopsCluster(verdict)) {
     const which = problems[0]?.cause === 'Quorum' ? 'guest' : 'guest that uses Ceph';
     return `No ${which} can be counted on to restart, or to keep running.`;
   }
-  const known = restarts.length + homeless.length + waiting.length;
+  const known = restarts.length + unplaced.length + waiting.length;
   const parts = problems.flatMap(({ affectedPart }) => affectedPart ?? []);
   const caveat = parts.length > 0 ? 'If none does' : answer === 'Unknown' && 'As far as is known';
   return present([
-    parts.length > 0 && `Guests on any node hang if they use ${someOf(parts, 3, ' or ')}.`,
-    (known > 0 || guests === 0) && `${caveat ? `${caveat}: of` : 'Of'} ${countFates([verdict])}.`,
+    parts.length > 0 && `Guests on any node hang if they use ${abbreviateList(parts, 3, ' or ')}.`,
+    (known > 0 || guests === 0) && `${caveat ? `${caveat}: of` : 'Of'} ${countOutcomes([verdict])}.`,
     guests > known && `The outcome for ${countOf(guests - known, 'unreadable guest')} is unknown.`,
   ]).join(' ');
 }
@@ -98,32 +98,32 @@ function describeLosses(losses: readonly Loss[]): string {
 }
 
 /** Counts the guests by outcome. A guest that several losses affect counts once, with its worst outcome. */
-function countFates(verdicts: readonly LossVerdict[]): string {
-  const fates = new Map<number, string>();
-  for (const { restarts } of verdicts) for (const { guest, by } of restarts) fates.set(guest.vmid, by);
-  for (const { waiting, homeless } of verdicts) {
-    for (const { guest, why } of waiting) fates.set(guest.vmid, WAITING_WITH[why]);
-    for (const { guest } of homeless) fates.set(guest.vmid, 'without a place');
+function countOutcomes(verdicts: readonly LossVerdict[]): string {
+  const outcomes = new Map<number, string>();
+  for (const { restarts } of verdicts) for (const { guest, by } of restarts) outcomes.set(guest.vmid, by);
+  for (const { waiting, unplaced } of verdicts) {
+    for (const { guest, why } of waiting) outcomes.set(guest.vmid, DOWN_REASONS[why]);
+    for (const { guest } of unplaced) outcomes.set(guest.vmid, 'without a place');
   }
-  const { HA = [], Admin = [], ...reasons } = Object.groupBy(fates.values(), (fate) => fate);
-  const down = fates.size - HA.length - Admin.length;
+  const { HA = [], Admin = [], ...reasons } = Object.groupBy(outcomes.values(), (fate) => fate);
+  const down = outcomes.size - HA.length - Admin.length;
   const why = Object.entries(reasons)
     .map(([reason, guests]) => `${guests?.length} ${reason}`)
     .join(', ');
-  return `${countOf(fates.size, 'guest')}, HA restarts ${HA.length}, ${Admin.length} must be started by hand, and ${down} ${down === 1 ? 'stays' : 'stay'} down${down === 0 ? '' : ` (${why})`}`;
+  return `${countOf(outcomes.size, 'guest')}, HA restarts ${HA.length}, ${Admin.length} must be started by hand, and ${down} ${down === 1 ? 'stays' : 'stay'} down${down === 0 ? '' : ` (${why})`}`;
 }
 
 /**
  * Describes the worst CPU shortage after a loss, if there is one. A shortage slows guests down but does not
  * stop them, so it is only a note.
  */
-export function describeCpuShortage({ online }: KnownCluster, { verdicts }: Failover): string | undefined {
+export function describeCpuShortage({ online }: FailoverModel, { verdicts }: Failover): string | undefined {
   const shortages = verdicts
     .filter(({ restarts }) => restarts.length > 0)
     .map(({ loss, restarts }) => {
       const left = online.filter(({ name }) => !loss.nodes.includes(name));
-      const cpus = left.reduce((sum, { figures }) => sum + figures.cpuThreads, 0);
-      const own = left.reduce((sum, { figures }) => sum + figures.cpuThreads * figures.cpuUsedShare, 0);
+      const cpus = left.reduce((sum, { stats }) => sum + stats.cpuThreads, 0);
+      const own = left.reduce((sum, { stats }) => sum + stats.cpuThreads * stats.cpuUsedShare, 0);
       const busy = restarts.reduce((sum, { guest }) => sum + guest.cpuCount * guest.cpuUsedShare, own);
       return { loss, cpus, busy: Math.round(busy) };
     });
@@ -139,11 +139,11 @@ export function describeCpuShortage({ online }: KnownCluster, { verdicts }: Fail
 /** Names the guests that are counted at their configured memory because they have just started. */
 export function describeBooting(guests: readonly Guest[]): string | undefined {
   if (guests.length === 0) return undefined;
-  return `Guests that have just started count with their configured memory: ${someOf(guests.map(({ vmid }) => String(vmid)))}.`;
+  return `Guests that have just started count with their configured memory: ${abbreviateList(guests.map(({ vmid }) => String(vmid)))}.`;
 }
 
 /** Returns a note if the guests' configured memory exceeds the memory that remains after a loss. */
-export function describeOvercommitment(known: KnownCluster, { verdicts }: Failover): string | undefined {
+export function describeOvercommitment(known: FailoverModel, { verdicts }: Failover): string | undefined {
   const { online } = known;
   const configured = runningOn(
     known,
@@ -151,7 +151,7 @@ export function describeOvercommitment(known: KnownCluster, { verdicts }: Failov
   ).reduce((sum, guest) => sum + guest.memoryMaxBytes, 0);
   const leftBy = ({ loss }: LossVerdict) =>
     online.reduce(
-      (sum, { name, figures }) => sum + (loss.nodes.includes(name) ? 0 : figures.memoryTotalBytes),
+      (sum, { name, stats }) => sum + (loss.nodes.includes(name) ? 0 : stats.memoryTotalBytes),
       0,
     );
   const left = Math.min(...verdicts.map(leftBy));

@@ -1,20 +1,20 @@
 import { formatBytes } from '../../lib/bytes.ts';
-import { countOf, someOf } from '../../lib/listing.ts';
-import { guestRoomBytes } from '../cluster.ts';
-import type { Answer, FailoverProblem } from '../failover-verdict.ts';
+import { abbreviateList, countOf } from '../../lib/listing.ts';
+import { requiredMemoryBytes } from '../cluster.ts';
+import type { FailoverAnswer, FailoverProblem } from '../failover-verdict.ts';
 import type { TimeCheck } from '../optimize/search.ts';
 import { assessOutage, type ClusterServices } from '../outage/assess-outage.ts';
 import { findDoubts } from './doubts.ts';
-import { type KnownCluster, runningOn } from './known-cluster.ts';
+import { type FailoverModel, runningOn } from './known-cluster.ts';
 import { isPair, type Loss } from './loss.ts';
 import { describeShortage, findRemedy } from './remedy.ts';
 import { boundBy } from './restart.ts';
 import { placeAfterLoss } from './survive-loss.ts';
-import { answerOf, type HomelessGuest, type LossPlacement, type LossVerdict } from './verdict.ts';
+import { type LossPlacement, type LossVerdict, type UnplacedGuest, worstAnswer } from './verdict.ts';
 
 /** The result of checking a cluster against a list of losses. */
 export interface Failover {
-  readonly answer: Answer;
+  readonly answer: FailoverAnswer;
   /** The verdict for each checked loss, in the order given. */
   readonly verdicts: readonly LossVerdict[];
   /** The verdict that decides the answer. Undefined if the cluster survives every checked loss. */
@@ -41,7 +41,7 @@ export interface FailoverLimits {
  * capacity. The commands, the condition `SurvivesNodeLoss` and the web UI all report this verdict.
  */
 export function assessFailover(
-  known: KnownCluster,
+  known: FailoverModel,
   losses: readonly Loss[],
   { shouldStop = () => false, startSearch = () => shouldStop, onProgress }: FailoverLimits = {},
 ): Failover {
@@ -83,8 +83,8 @@ export function assessFailover(
 }
 
 /** Orders losses in case the time runs out: pairs come last, those with the most used memory first. */
-function byPriority(losses: readonly Loss[], { online }: KnownCluster): readonly Loss[] {
-  const used = new Map(online.map(({ name, figures }) => [name, figures.memoryUsedBytes]));
+function byPriority(losses: readonly Loss[], { online }: FailoverModel): readonly Loss[] {
+  const used = new Map(online.map(({ name, stats }) => [name, stats.memoryUsedBytes]));
   const pairs = losses
     .filter(isPair)
     .map((loss) => ({ loss, bytes: loss.nodes.reduce((sum, name) => sum + (used.get(name) ?? 0), 0) }))
@@ -102,9 +102,9 @@ export function stopsCluster({ problems }: Pick<LossVerdict, 'problems'>): boole
 
 /** Returns the worst verdict: one that stops the cluster, or else the one with the most unplaced memory. */
 function worstOf(verdicts: readonly LossVerdict[]): LossVerdict | undefined {
-  const missing = ({ homeless }: LossVerdict) =>
-    homeless.reduce((sum, { guest }) => sum + guestRoomBytes(guest), 0);
-  const answer = answerOf(verdicts);
+  const missing = ({ unplaced }: LossVerdict) =>
+    unplaced.reduce((sum, { guest }) => sum + requiredMemoryBytes(guest), 0);
+  const answer = worstAnswer(verdicts);
   return verdicts
     .filter((each) => answer !== 'Yes' && each.answer === answer)
     .sort(
@@ -115,7 +115,7 @@ function worstOf(verdicts: readonly LossVerdict[]): LossVerdict | undefined {
     )[0];
 }
 
-function verdictOn(known: KnownCluster, placement: LossPlacement, hasMobileGuest: boolean): LossVerdict {
+function verdictOn(known: FailoverModel, placement: LossPlacement, hasMobileGuest: boolean): LossVerdict {
   const { loss, waiting } = placement;
   const found = [
     ...outageProblems(loss, known.cluster.failoverFacts),
@@ -130,7 +130,7 @@ function verdictOn(known: KnownCluster, placement: LossPlacement, hasMobileGuest
   );
   return {
     ...placement,
-    answer: answerOf(problems),
+    answer: worstAnswer(problems),
     guests:
       placement.guests + known.cluster.unreadable.filter(({ node }) => loss.nodes.includes(node)).length,
     migrations: [...known.migrations, ...placement.migrations],
@@ -166,41 +166,44 @@ function outageProblems(
   );
 }
 
-function overfullProblems({ overfull }: KnownCluster, loss: Loss): readonly FailoverProblem[] {
+function overfullProblems({ overfull }: FailoverModel, loss: Loss): readonly FailoverProblem[] {
   const left = overfull.filter(({ name }) => !loss.nodes.includes(name));
   if (left.length === 0) return [];
   const needs = left.map(
-    ({ name, figures }) =>
-      `${name} needs ${formatBytes(figures.memoryUsedBytes)} of ${formatBytes(figures.memoryTotalBytes)}`,
+    ({ name, stats }) =>
+      `${name} needs ${formatBytes(stats.memoryUsedBytes)} of ${formatBytes(stats.memoryTotalBytes)}`,
   );
-  const message = `the other nodes cannot even hold their own guests: ${someOf(needs, 3)}`;
+  const message = `the other nodes cannot even hold their own guests: ${abbreviateList(needs, 3)}`;
   const shortage = describeShortage(
-    left.map(({ name, figures }) => [name, figures.memoryUsedBytes - figures.memoryTotalBytes]),
+    left.map(({ name, stats }) => [name, stats.memoryUsedBytes - stats.memoryTotalBytes]),
   );
   return [{ answer: 'No', cause: 'Placement', message, remedy: `first ${shortage}` }];
 }
 
-function placementProblems(known: KnownCluster, placement: LossPlacement): readonly FailoverProblem[] {
-  const { answer, homeless } = placement;
+function placementProblems(known: FailoverModel, placement: LossPlacement): readonly FailoverProblem[] {
+  const { answer, unplaced } = placement;
   if (answer === 'Yes') return [];
-  const guests = countOf(homeless.length, 'guest');
-  const names = someOf(homeless.map(describeHomeless), homeless.some(({ obstacle }) => obstacle) ? 2 : 3);
+  const guests = countOf(unplaced.length, 'guest');
+  const names = abbreviateList(
+    unplaced.map(describeUnplaced),
+    unplaced.some(({ obstacle }) => obstacle) ? 2 : 3,
+  );
   if (answer === 'No') {
-    const message = `${guests} ${homeless.length === 1 ? 'has' : 'have'} no place: ${names}`;
+    const message = `${guests} ${unplaced.length === 1 ? 'has' : 'have'} no place: ${names}`;
     return [{ answer, cause: 'Placement', message, remedy: findRemedy(known, placement) }];
   }
-  const remedy = homeless.find(({ obstacle }) => obstacle)?.obstacle?.remedy;
+  const remedy = unplaced.find(({ obstacle }) => obstacle)?.obstacle?.remedy;
   const message = `no place was found for ${guests}, but there may be one: ${names}`;
   return [{ answer, cause: remedy === undefined ? 'Search' : 'Data', message, remedy }];
 }
 
-function describeHomeless({ guest, haNode, obstacle }: HomelessGuest): string {
+function describeUnplaced({ guest, haNode, obstacle }: UnplacedGuest): string {
   const attempt = haNode === undefined ? [] : [`HA ${obstacle ? 'moves it to' : 'starts it on'} ${haNode}`];
   const why = [...attempt, ...(obstacle ? [obstacle.why] : [])].join(', but ');
-  return `${guest.vmid} ${guest.name} (${formatBytes(guestRoomBytes(guest))}${why === '' ? '' : `; ${why}`})`;
+  return `${guest.vmid} ${guest.name} (${formatBytes(requiredMemoryBytes(guest))}${why === '' ? '' : `; ${why}`})`;
 }
 
-function disarmedProblems(known: KnownCluster, loss: Loss): readonly FailoverProblem[] {
+function disarmedProblems(known: FailoverModel, loss: Loss): readonly FailoverProblem[] {
   const { disarmed } = known;
   if (disarmed.size === 0 || !runningOn(known, loss.nodes).some(({ vmid }) => disarmed.has(vmid))) return [];
   const remedy = 'run `ha-manager crm-command arm-ha`';

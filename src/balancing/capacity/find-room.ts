@@ -1,10 +1,10 @@
 import { type Cluster, type Guest, onlineNodes } from '../cluster.ts';
 import { type ClusterIndex, indexCluster } from '../cluster-index.ts';
-import { roomDemandBytes } from '../load.ts';
-import { sortGuests } from '../movable-guests.ts';
+import { requiredFreeBytes } from '../load.ts';
+import { partitionGuests } from '../movable-guests.ts';
 import { type Assignment, currentAssignment } from '../optimize/assignment.ts';
-import { complete } from '../optimize/complete.ts';
-import { searchEveryAssignment } from '../optimize/every-assignment.ts';
+import { searchGreedily } from '../optimize/complete.ts';
+import { searchExhaustively } from '../optimize/every-assignment.ts';
 import { at } from '../optimize/figures.ts';
 import { findLoadGoal } from '../optimize/load-goal.ts';
 import type { Step } from '../optimize/migration-order.ts';
@@ -17,11 +17,11 @@ import { isExclusive, keepsTogether } from '../rules/rule-types.ts';
 import type { PriorMigration, Restart } from './verdict.ts';
 
 /** What the search found for the guests of lost nodes. */
-export interface FoundRoom {
+export interface PlacementResult {
   readonly restarts: readonly Restart[];
   readonly migrations: readonly PriorMigration[];
   /** The guests for which no node was found. */
-  readonly homeless: readonly Guest[];
+  readonly unplaced: readonly Guest[];
   /** Whether the result is certain, so that no further search could place all guests. */
   readonly isProven: boolean;
   /** The guests that a required anti-affinity keeps down because too few nodes or domains remain. */
@@ -34,48 +34,48 @@ export interface FoundRoom {
  *
  * @param cluster Includes the lost nodes, which must hold only the guests to place.
  */
-export function findRoom(
+export function searchPlacement(
   cluster: Cluster,
   lost: ReadonlySet<string>,
   given: BalanceSettings,
   shouldStop: TimeCheck,
-): FoundRoom {
+): PlacementResult {
   const settings = settingsAfter(given, lost);
   const index = indexCluster(cluster, settings);
   const isLost = ({ node }: Guest) => lost.has(node);
-  const keptApart = findTooMany(cluster, index, lost);
-  const homeless = cluster.guests.filter((guest) => isLost(guest) && !keptApart.has(guest));
-  const found = { restarts: [], migrations: [], homeless: [], isProven: true, keptApart: [...keptApart] };
-  if (homeless.length === 0) return found;
-  if (onlineNodes(cluster).every(({ name }) => lost.has(name))) return { ...found, homeless };
-  const units = joinUnits(homeless, index);
+  const keptApart = findExcessMembers(cluster, index, lost);
+  const unplaced = cluster.guests.filter((guest) => isLost(guest) && !keptApart.has(guest));
+  const found = { restarts: [], migrations: [], unplaced: [], isProven: true, keptApart: [...keptApart] };
+  if (unplaced.length === 0) return found;
+  if (onlineNodes(cluster).every(({ name }) => lost.has(name))) return { ...found, unplaced };
+  const units = joinUnits(unplaced, index);
   const search = createSearch(shouldStop);
-  const pose = (all: readonly Unit[]) => withoutRepairs(buildProblem(cluster, all, index, settings));
+  const problemFor = (all: readonly Unit[]) => withoutRepairs(buildProblem(cluster, all, index, settings));
 
-  const alone = pose(units);
+  const alone = problemFor(units);
   const greedy = currentAssignment(alone);
-  complete({ assignment: greedy, goal: findLoadGoal(alone), held: alone.held, search });
+  searchGreedily({ assignment: greedy, goal: findLoadGoal(alone), held: alone.held, search });
   const direct = { ...found, ...outcomeOf(greedy, [], lost) };
-  if (direct.homeless.length === 0) return direct;
+  if (direct.unplaced.length === 0) return direct;
   if (search.isStopped()) return { ...direct, isProven: false };
 
-  const movable = [...sortGuests(cluster, index, settings).movable.values()].flat();
+  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
   const others = formUnits(
     movable.filter((guest) => !isLost(guest)),
     index,
   );
-  const problem = pose([...units, ...others]);
-  if (isHopeless(problem)) return direct;
-  const every = searchEveryAssignment(problem, findLoadGoal(problem), search);
+  const problem = problemFor([...units, ...others]);
+  if (isInfeasible(problem)) return direct;
+  const every = searchExhaustively(problem, findLoadGoal(problem), search);
   const order = every ?? searchRound(problem, search);
   const best = order && outcomeOf(order.reached, order.migrations, lost);
-  const isBetter = best !== undefined && best.homeless.length < direct.homeless.length;
+  const isBetter = best !== undefined && best.unplaced.length < direct.unplaced.length;
   return { ...direct, ...(isBetter && best), isProven: every !== undefined && !search.isStopped() };
 }
 
 /** Returns the settings after a failure: only required rules and memory count, and lost nodes are drained. */
 function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): BalanceSettings {
-  const { memoryOvercommitShare: _, cpuOvercommitShare: __, ...placement } = settings.placement;
+  const { memoryOvercommitRatio: _, cpuOvercommitRatio: __, ...placement } = settings.placement;
   return {
     ...settings,
     strategy: 'Optimize',
@@ -112,7 +112,7 @@ function outcomeOf({ problem, place }: Assignment, steps: readonly Step[], lost:
   });
   return {
     restarts: places.filter(({ node }) => !lost.has(node)),
-    homeless: places.filter(({ node }) => lost.has(node)).map(({ guest }) => guest),
+    unplaced: places.filter(({ node }) => lost.has(node)).map(({ guest }) => guest),
     migrations,
   };
 }
@@ -138,7 +138,11 @@ export function joinUnits(guests: readonly Guest[], index: ClusterIndex): readon
  * Returns the guests of required anti-affinities that outnumber the remaining nodes or domains. The largest
  * guests are the ones that stay down.
  */
-function findTooMany(cluster: Cluster, index: ClusterIndex, lost: ReadonlySet<string>): ReadonlySet<Guest> {
+function findExcessMembers(
+  cluster: Cluster,
+  index: ClusterIndex,
+  lost: ReadonlySet<string>,
+): ReadonlySet<Guest> {
   const open = onlineNodes(cluster).filter(({ name }) => !lost.has(name));
   const waiting = new Set<Guest>();
   for (const { vmids, domainOf } of index.placementRules.filter(isExclusive)) {
@@ -146,29 +150,29 @@ function findTooMany(cluster: Cluster, index: ClusterIndex, lost: ReadonlySet<st
     const taken = new Set(guests.filter(({ node }) => !lost.has(node)).map(({ node }) => domainOf.get(node)));
     const free = new Set(open.map(({ name }) => domainOf.get(name)).filter((domain) => !taken.has(domain)));
     free.delete(undefined);
-    const seeking = guests
+    const displaced = guests
       .filter((guest) => lost.has(guest.node) && !waiting.has(guest))
-      .sort((one, other) => roomDemandBytes(one) - roomDemandBytes(other));
-    for (const guest of seeking.slice(free.size)) waiting.add(guest);
+      .sort((one, other) => requiredFreeBytes(one) - requiredFreeBytes(other));
+    for (const guest of displaced.slice(free.size)) waiting.add(guest);
   }
   return waiting;
 }
 
 /** Whether no migrations can help: one guest fits on no node, or the total demand exceeds the free memory. */
-function isHopeless(problem: Problem): boolean {
-  const { units, nodes, origin, misplaced, mayReceive, room, allowedTargets } = problem;
-  const most = Float64Array.from(room.free);
+function isInfeasible(problem: Problem): boolean {
+  const { units, nodes, origin, misplaced, mayReceive, memoryBudget, allowedTargets } = problem;
+  const most = Float64Array.from(memoryBudget.free);
   for (const unit of units.keys()) {
     const node = at(origin, unit);
-    if (at(misplaced, unit) === 0) most[node] = at(most, node) + at(room.taken, unit);
+    if (at(misplaced, unit) === 0) most[node] = at(most, node) + at(memoryBudget.taken, unit);
   }
   let [free, needed] = [0, 0];
-  for (const node of nodes.keys()) if (mayReceive[node]) free += Math.max(0, at(room.free, node));
+  for (const node of nodes.keys()) if (mayReceive[node]) free += Math.max(0, at(memoryBudget.free, node));
   for (const unit of units.keys()) {
     if (at(misplaced, unit) === 0) continue;
-    needed += at(room.taken, unit);
+    needed += at(memoryBudget.taken, unit);
     const fits = (node: number) =>
-      at(most, node) >= at(room.demand, unit) && allowedTargets.allows(unit, node);
+      at(most, node) >= at(memoryBudget.demand, unit) && allowedTargets.allows(unit, node);
     if (![...nodes.keys()].some(fits)) return true;
   }
   return needed > free;

@@ -9,7 +9,7 @@ import {
   type HaNode,
   isActiveService,
 } from './ha-scheduler.ts';
-import type { KnownCluster } from './known-cluster.ts';
+import type { FailoverModel } from './known-cluster.ts';
 import { asRestarted, boundBy } from './restart.ts';
 import { boundObstacle, type StartObstacle, startObstacle } from './start-obstacle.ts';
 import type { Obstacle } from './verdict.ts';
@@ -24,14 +24,14 @@ export type HaRecovery =
   | { readonly kind: 'Stranded'; readonly obstacle: Obstacle };
 
 /** HA leaves guests in these states where they are. */
-const LEFT_ALONE: readonly (string | undefined)[] = ['error', 'freeze', 'disabled', 'ignored'];
+const UNRECOVERED_STATES: readonly (string | undefined)[] = ['error', 'freeze', 'disabled', 'ignored'];
 
 /**
  * Predicts HA's recovery. HA assigns all guests in the order of their IDs, and then relocates those that fail
  * to start (docs/development/proxmox-api.md §10.2). Guests that HA ignores are not in the result.
  */
 export function recoverByHa(
-  known: KnownCluster,
+  known: FailoverModel,
   lost: readonly string[],
   scheduler: HaSchedulerName,
   counting: HaCounting,
@@ -59,7 +59,7 @@ export function recoverByHa(
     const taken = new Set(index.apartFrom(vmid).map(placeOf));
     const free = preferredNodes(vmid, online, index).filter((node) => !taken.has(node));
     return new Set(
-      besidePartners(free, index.partnersOf(vmid).map(placeOf)).filter((node) => !tried.includes(node)),
+      preferPartnerNode(free, index.partnersOf(vmid).map(placeOf)).filter((node) => !tried.includes(node)),
     );
   }
 
@@ -81,19 +81,20 @@ export function recoverByHa(
     places.set(guest.vmid, node);
     const obstacle = obstacleOn(guest, node.name, index);
     found.set(guest, { kind: 'Moved', node: node.name, obstacle });
-    const canGoOn = obstacle?.allowsRelocation && !(source && obstacle.blocksMigration);
-    if (canGoOn && tried.length < (guest.ha?.maxRelocate ?? 1))
+    const canRelocate = obstacle?.allowsRelocation && !(source && obstacle.blocksMigration);
+    if (canRelocate && tried.length < (guest.ha?.maxRelocate ?? 1))
       attempts.push({ guest, tried: [...tried, node.name] });
   }
   return found;
 }
 
 /** Returns the guests that HA recovers, sorted by service ID as strings: `ct:200`, `vm:1000`, `vm:101`. */
-function servicesOn({ guests, disarmed }: KnownCluster, lost: readonly string[]): readonly Guest[] {
+function servicesOn({ guests, disarmed }: FailoverModel, lost: readonly string[]): readonly Guest[] {
   return lost
     .flatMap((node) => guests.get(node) ?? [])
     .filter(
-      ({ vmid, ha, template }) => ha && !template && !LEFT_ALONE.includes(ha.state) && !disarmed.has(vmid),
+      ({ vmid, ha, template }) =>
+        ha && !template && !UNRECOVERED_STATES.includes(ha.state) && !disarmed.has(vmid),
     )
     .map((guest) => ({ guest, id: serviceId(guest) }))
     .sort((one, other) => compareNames(one.id, other.id))
@@ -148,7 +149,7 @@ function preferredNodes(vmid: number, online: ReadonlySet<string>, index: Cluste
 }
 
 /** Returns the node that runs most of the guest's affinity partners, or all nodes if none runs a partner. */
-function besidePartners(
+function preferPartnerNode(
   nodes: readonly string[],
   partners: readonly (string | undefined)[],
 ): readonly string[] {

@@ -33,12 +33,12 @@ export function toHaNode(
   scheduler: HaSchedulerName,
   counting: HaCounting,
 ): HaNode {
-  const figures = node.availability === 'Online' ? node.figures : undefined;
+  const stats = node.availability === 'Online' ? node.stats : undefined;
   const state: HaNode = {
     name: node.name,
-    isMeasured: figures !== undefined,
-    cpus: Math.max(1, figures?.cpuThreads ?? 0),
-    memoryBytes: Math.max(1, figures?.memoryTotalBytes ?? 0),
+    isMeasured: stats !== undefined,
+    cpus: Math.max(1, stats?.cpuThreads ?? 0),
+    memoryBytes: Math.max(1, stats?.memoryTotalBytes ?? 0),
     guests: 0,
     usedCpus: 0,
     usedBytes: 0,
@@ -47,8 +47,8 @@ export function toHaNode(
     if (isActiveService(guest) || (counting === 'Guests' && guest.status === 'running'))
       addUsage(state, guest, 1);
   }
-  if (scheduler !== 'dynamic' || figures === undefined) return state;
-  return { ...state, usedCpus: figures.cpuUsedShare * state.cpus, usedBytes: figures.memoryUsedBytes };
+  if (scheduler !== 'dynamic' || stats === undefined) return state;
+  return { ...state, usedCpus: stats.cpuUsedShare * state.cpus, usedBytes: stats.memoryUsedBytes };
 }
 
 export function addUsage(node: HaNode, { cpuCount, memoryMaxBytes }: Guest, sign: 1 | -1): void {

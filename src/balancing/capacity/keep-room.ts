@@ -10,14 +10,14 @@ import {
 import { type FailoverCapacity, findLostCapacity } from './node-loss.ts';
 import { withGuestsMoved } from './what-if.ts';
 
-const WHY =
+const CAPACITY_REASON =
   'Migrations that even out the load would leave running guests without a place if nodes fail (placement.failures)';
 
 /**
  * Shortens a plan, if necessary, so that the cluster keeps its failover capacity. Only migrations for rules,
  * drains and overloaded nodes may use up that capacity.
  */
-export function keepRoom(
+export function keepFailoverCapacity(
   plan: Plan,
   {
     cluster,
@@ -33,8 +33,8 @@ export function keepRoom(
   if (migrations.length === 0 || survives(migrations)) return plan;
   // This includes plans that do not yet satisfy a rule or finish a drain, since they may prepare for that.
   if (plan.unmet.before > 0 || plan.fullNodes.length > 0) {
-    const needed = replan({ ...cluster, unsettledLoad: WHY }, settings);
-    return needed.migrations.length > 0 ? needed : withheld(plan, shouldStop);
+    const needed = replan({ ...cluster, unsettledLoad: CAPACITY_REASON }, settings);
+    return needed.migrations.length > 0 ? needed : withoutBalancing(plan, shouldStop);
   }
   // A binary search finds a prefix of the migrations that keeps the capacity and cannot be extended.
   let [kept, lost] = [0, migrations.length];
@@ -44,13 +44,13 @@ export function keepRoom(
     else lost = middle;
   }
   const shorter = kept === 0 ? undefined : replan(cluster, { ...settings, maxMigrations: kept });
-  return shorter !== undefined && survives(shorter.migrations) ? shorter : withheld(plan, shouldStop);
+  return shorter !== undefined && survives(shorter.migrations) ? shorter : withoutBalancing(plan, shouldStop);
 }
 
-function withheld(plan: Plan, shouldStop: TimeCheck): Plan {
+function withoutBalancing(plan: Plan, shouldStop: TimeCheck): Plan {
   return {
     ...withoutMigrations(plan),
-    exhausted: plan.balanced === false ? WHY : undefined,
+    exhausted: plan.balanced === false ? CAPACITY_REASON : undefined,
     // With more time, the failover check might have found enough capacity.
     cutShort: plan.cutShort || shouldStop(),
   };

@@ -4,35 +4,35 @@ import { isOpen } from '../exclusions.ts';
 import type { HaSchedulerName } from '../high-availability.ts';
 import { withSwappedMemory } from '../load.ts';
 import { hasCapacity } from '../optimize/problem.ts';
-import { inOrder } from '../order.ts';
+import { sortCluster } from '../order.ts';
 import type { BalanceSettings } from '../plan.ts';
-import { memoryRoomBytes, TARGET_UPTIME_SECONDS } from '../target-block.ts';
+import { availableMemoryBytes, TARGET_UPTIME_SECONDS } from '../target-block.ts';
 import { withoutZfsCache } from '../zfs-cache.ts';
 import { type HaCounting, type HaNode, toHaNode } from './ha-scheduler.ts';
 import { type Sizing, withSizing } from './sizing.ts';
 import { spillOver } from './spill-over.ts';
 
 /** The precomputed cluster data that the checks of all losses share. */
-export type KnownCluster = ReturnType<typeof knowCluster>;
+export type FailoverModel = ReturnType<typeof buildFailoverModel>;
 
-export function knowCluster(given: Cluster, settings: BalanceSettings, sizing: Sizing = {}) {
+export function buildFailoverModel(given: Cluster, settings: BalanceSettings, sizing: Sizing = {}) {
   const { cluster: sized, resized } = withSizing(
-    withSwappedMemory(withoutZfsCache(inOrder(given), settings)),
+    withSwappedMemory(withoutZfsCache(sortCluster(given), settings)),
     sizing,
   );
   // Temporary blocks, such as locks and cooldowns, are cleared because they do not affect capacity.
-  const lasting: Cluster = {
+  const unblocked: Cluster = {
     ...sized,
     unsettledLoad: 'loads do not matter',
-    nodes: sized.nodes.map(({ receivesNothing: _, ...node }) => ({
+    nodes: sized.nodes.map(({ closedReason: _, ...node }) => ({
       ...node,
       uptimeSeconds: Math.max(node.uptimeSeconds, TARGET_UPTIME_SECONDS),
     })),
-    guests: sized.guests.map(atEase),
+    guests: sized.guests.map(withoutTemporaryBlocks),
   };
   const { cluster, migrations } = sizing.growth
-    ? spillOver(lasting, settings)
-    : { cluster: lasting, migrations: [] };
+    ? spillOver(unblocked, settings)
+    : { cluster: unblocked, migrations: [] };
   const index = indexCluster(cluster, settings);
   const guests = Map.groupBy(cluster.guests, ({ node }) => node);
   const online = onlineNodes(cluster);
@@ -49,14 +49,16 @@ export function knowCluster(given: Cluster, settings: BalanceSettings, sizing: S
     /** The nodes on which the policy lets an admin start guests. */
     open: online.filter((node) => hasCapacity(node) && isOpen(node.name, settings)),
     /** The free memory for guests in bytes, by node name. Nodes with unknown statistics are left out. */
-    rooms: new Map(online.map((node) => [node.name, memoryRoomBytes(node, index, settings.placement)])),
+    freeMemory: new Map(
+      online.map((node) => [node.name, availableMemoryBytes(node, index, settings.placement)]),
+    ),
     /** The guests that are counted with more memory than they use now. */
     resized,
     /** The migrations that keep growing guests from overfilling their nodes. `cluster` includes them. */
     migrations,
     /** The nodes that cannot hold their own resized guests. */
     overfull: online.filter(
-      ({ name, figures }) => grown.has(name) && figures.memoryUsedBytes > figures.memoryTotalBytes,
+      ({ name, stats }) => grown.has(name) && stats.memoryUsedBytes > stats.memoryTotalBytes,
     ),
     /** The guests of offline nodes. They are down already, and no placement includes them. */
     offlineGuests: cluster.nodes
@@ -81,7 +83,7 @@ export function knowCluster(given: Cluster, settings: BalanceSettings, sizing: S
 }
 
 /** The running guests of these nodes. Those of an offline node are down already. */
-export function runningOn({ guests, index }: KnownCluster, nodes: readonly string[]): readonly Guest[] {
+export function runningOn({ guests, index }: FailoverModel, nodes: readonly string[]): readonly Guest[] {
   const running: Guest[] = [];
   for (const name of nodes.filter((each) => index.node(each)?.availability !== 'Offline')) {
     for (const guest of guests.get(name) ?? [])
@@ -91,9 +93,9 @@ export function runningOn({ guests, index }: KnownCluster, nodes: readonly strin
 }
 
 /** Returns the guest without its temporary blocks. Most guests have none, and are not copied. */
-function atEase(guest: Guest): Guest {
-  const { restsUntil, leftNodes, lock, activeTask, settling } = guest;
-  if (!settling && (restsUntil ?? leftNodes ?? lock ?? activeTask) === undefined) return guest;
-  const { restsUntil: _, leftNodes: __, ...lasting } = guest;
-  return { ...lasting, lock: undefined, activeTask: undefined, settling: false };
+function withoutTemporaryBlocks(guest: Guest): Guest {
+  const { cooldownUntil, leftNodes, lock, activeTask, settling } = guest;
+  if (!settling && (cooldownUntil ?? leftNodes ?? lock ?? activeTask) === undefined) return guest;
+  const { cooldownUntil: _, leftNodes: __, ...unblocked } = guest;
+  return { ...unblocked, lock: undefined, activeTask: undefined, settling: false };
 }

@@ -10,7 +10,7 @@ import {
   summarizeFailover,
   summarizeLoss,
 } from './failover-summary.ts';
-import { knowCluster } from './known-cluster.ts';
+import { buildFailoverModel } from './known-cluster.ts';
 import { isDomain, isPair, type Loss, policyLosses } from './loss.ts';
 import type { Sizing } from './sizing.ts';
 import { placeAfterLoss } from './survive-loss.ts';
@@ -27,12 +27,12 @@ export interface FailoverCapacity {
  * Runs the failover check for a policy. `capacity` is defined if there is enough memory for every node loss.
  * That capacity is worth keeping even if the check fails for another reason.
  */
-export function judgeNodeLoss(
+export function evaluateNodeLoss(
   cluster: Cluster,
   settings: BalanceSettings,
   shouldStop: TimeCheck = () => false,
 ): { readonly nodeLoss: NodeLoss; readonly capacity: FailoverCapacity | undefined } {
-  const known = knowCluster(cluster, settings);
+  const known = buildFailoverModel(cluster, settings);
   const losses = policyLosses(cluster, settings.placement);
   const failover = assessFailover(known, losses, { shouldStop });
   const { answer, verdicts, worst, unchecked, isCutShort } = failover;
@@ -52,7 +52,7 @@ export function judgeNodeLoss(
   if (capacity || known.resized.length === 0) return { nodeLoss, capacity };
   // Retry with actual memory use, so that a rebooting guest does not allow plans to use up the capacity.
   const sizing = { configured: 'None' } as const;
-  const current = knowCluster(cluster, settings, sizing);
+  const current = buildFailoverModel(cluster, settings, sizing);
   const placements = kept.flatMap((loss) =>
     shouldStop() ? [] : [placeAfterLoss(current, loss, shouldStop)],
   );
@@ -63,7 +63,7 @@ export function judgeNodeLoss(
 }
 
 function capacityOf(all: readonly LossPlacement[], sizing: Sizing): FailoverCapacity | undefined {
-  const hasMemory = ({ homeless }: LossPlacement) => homeless.every(({ obstacle }) => obstacle);
+  const hasMemory = ({ unplaced }: LossPlacement) => unplaced.every(({ obstacle }) => obstacle);
   return all.every((each) => hasMemory(each) || isDomain(each.loss))
     ? { sizing, placements: all.filter(hasMemory) }
     : undefined;
@@ -76,12 +76,12 @@ export function findLostCapacity(
   { sizing, placements }: FailoverCapacity,
   shouldStop: TimeCheck,
 ): Loss | undefined {
-  const known = knowCluster(changed, settings, sizing);
-  const down = new Set(placements.flatMap(({ homeless }) => homeless.map(({ guest }) => guest.vmid)));
+  const known = buildFailoverModel(changed, settings, sizing);
+  const down = new Set(placements.flatMap(({ unplaced }) => unplaced.map(({ guest }) => guest.vmid)));
   return placements.find(
     ({ loss }) =>
       shouldStop() ||
-      placeAfterLoss(known, loss, shouldStop).homeless.some(({ guest }) => !down.has(guest.vmid)),
+      placeAfterLoss(known, loss, shouldStop).unplaced.some(({ guest }) => !down.has(guest.vmid)),
   )?.loss;
 }
 

@@ -1,23 +1,23 @@
 import { describeTargetBlock } from '../block.ts';
-import { type Guest, guestRoomBytes, type OnlineNode } from '../cluster.ts';
+import { type Guest, type OnlineNode, requiredMemoryBytes } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
 import { memoryDemandBytes } from '../load.ts';
 import { unitGuests } from '../optimize/unit.ts';
 import { placementTargetBlock, ruleForbidding } from '../placement-block.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { ownTargetBlock } from '../target-block.ts';
-import { type FoundRoom, joinUnits } from './find-room.ts';
-import type { KnownCluster } from './known-cluster.ts';
+import { joinUnits, type PlacementResult } from './find-room.ts';
+import type { FailoverModel } from './known-cluster.ts';
 import { startObstacle } from './start-obstacle.ts';
 import type { Obstacle, Restart } from './verdict.ts';
 
 /** The remaining nodes on which the policy lets an admin start guests. */
-export function openNodes({ open }: KnownCluster, lost: readonly string[]): readonly OnlineNode[] {
+export function openNodes({ open }: FailoverModel, lost: readonly string[]): readonly OnlineNode[] {
   return open.filter(({ name }) => !lost.includes(name));
 }
 
 /** Returns what keeps a restarted guest off a node, regardless of where other guests run. */
-export function lastingObstacle(guest: Guest, node: OnlineNode, index: ClusterIndex): Obstacle | undefined {
+export function staticObstacle(guest: Guest, node: OnlineNode, index: ClusterIndex): Obstacle | undefined {
   const pin = ruleForbidding(guest.vmid, node.name, index);
   if (pin === undefined) return startObstacle(guest, node, index);
   const why = describeTargetBlock({ kind: 'PinnedElsewhere', rule: pin.name }, node.name);
@@ -33,25 +33,25 @@ export function lastingObstacle(guest: Guest, node: OnlineNode, index: ClusterIn
  */
 export function placeQuickly(
   guests: readonly Guest[],
-  known: KnownCluster,
+  known: FailoverModel,
   lost: readonly string[],
-  rooms: ReadonlyMap<string, number>,
-): FoundRoom {
+  freeMemory: ReadonlyMap<string, number>,
+): PlacementResult {
   const { index } = known;
   const sum = (some: readonly Guest[], bytesOf: (guest: Guest) => number) =>
     some.reduce((total, guest) => total + bytesOf(guest), 0);
   const targets = openNodes(known, lost)
-    .map((node) => ({ node, freeBytes: Math.max(0, rooms.get(node.name) ?? 0) }))
+    .map((node) => ({ node, freeBytes: Math.max(0, freeMemory.get(node.name) ?? 0) }))
     .sort((one, other) => other.freeBytes - one.freeBytes);
   const hasRules = guests.some(({ vmid }) => index.requiredRulesOf(vmid).length > 0);
-  const isHopeless =
+  const isInfeasible =
     !hasRules &&
     sum(guests, memoryDemandBytes) > targets.reduce((total, { freeBytes }) => total + freeBytes, 0);
   const units = (hasRules ? joinUnits(guests, index).map(unitGuests) : guests.map((guest) => [guest]))
-    .map((together) => ({ together, bytes: sum(together, guestRoomBytes) }))
+    .map((together) => ({ together, bytes: sum(together, requiredMemoryBytes) }))
     .sort((one, other) => other.bytes - one.bytes);
   const restarts: Restart[] = [];
-  const homeless: Guest[] = [];
+  const unplaced: Guest[] = [];
   for (const { together, bytes } of units) {
     const isAllowed = (node: OnlineNode) =>
       together.every(
@@ -60,7 +60,7 @@ export function placeQuickly(
       );
     const target = targets.find(({ node, freeBytes }) => freeBytes >= bytes && isAllowed(node));
     if (target === undefined || (hasRules && dependsOnOthers(together, lost, index))) {
-      homeless.push(...together);
+      unplaced.push(...together);
       continue;
     }
     for (const guest of together) restarts.push({ guest, node: target.node.name, by: 'Admin' });
@@ -68,7 +68,13 @@ export function placeQuickly(
     targets.splice(targets.indexOf(target), 1);
     targets.splice(targets.findLastIndex(({ freeBytes }) => freeBytes >= target.freeBytes) + 1, 0, target);
   }
-  return { restarts, migrations: [], homeless, keptApart: [], isProven: homeless.length === 0 || isHopeless };
+  return {
+    restarts,
+    migrations: [],
+    unplaced,
+    keptApart: [],
+    isProven: unplaced.length === 0 || isInfeasible,
+  };
 }
 
 /** Whether these guests share a required rule with other guests that also have to be restarted. */

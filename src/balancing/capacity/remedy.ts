@@ -1,21 +1,21 @@
-import { someOf } from '../../lib/listing.ts';
-import { guestRoomBytes } from '../cluster.ts';
+import { abbreviateList } from '../../lib/listing.ts';
+import { requiredMemoryBytes } from '../cluster.ts';
 import { memoryDemandBytes } from '../load.ts';
 import { placementTargetBlock } from '../placement-block.ts';
-import type { KnownCluster } from './known-cluster.ts';
-import { lastingObstacle, openNodes } from './quick-placement.ts';
+import type { FailoverModel } from './known-cluster.ts';
+import { openNodes, staticObstacle } from './quick-placement.ts';
 import { asRestarted, boundBy } from './restart.ts';
 import { placeAfterLoss } from './survive-loss.ts';
-import type { HomelessGuest, LossPlacement } from './verdict.ts';
+import type { LossPlacement, UnplacedGuest } from './verdict.ts';
 
 /**
  * Returns the cheapest known fix for the unplaced guests. Changing a setting is preferred to adding memory.
  */
-export function findRemedy(known: KnownCluster, placement: LossPlacement): string {
-  const { loss, homeless, restarts, migrations } = placement;
+export function findRemedy(known: FailoverModel, placement: LossPlacement): string {
+  const { loss, unplaced, restarts, migrations } = placement;
   const { index } = known;
   const nodes = openNodes(known, loss.nodes);
-  const free = new Map(known.rooms);
+  const free = new Map(known.freeMemory);
   const freeOn = (node: string) => free.get(node) ?? 0;
   const take = (node: string, bytes: number) => free.set(node, freeOn(node) - bytes);
   for (const { guest, node } of restarts) take(node, memoryDemandBytes(guest));
@@ -23,38 +23,38 @@ export function findRemedy(known: KnownCluster, placement: LossPlacement): strin
     take(source, -memoryDemandBytes(guest));
     take(target, memoryDemandBytes(guest));
   }
-  const bestNodeFor = ({ guest }: HomelessGuest) => {
+  const bestNodeFor = ({ guest }: UnplacedGuest) => {
     const restarted = asRestarted(guest, index);
     return nodes
       .toSorted((one, other) => freeOn(other.name) - freeOn(one.name))
       .find(
         (node) =>
-          !lastingObstacle(restarted, node, index) &&
+          !staticObstacle(restarted, node, index) &&
           !placementTargetBlock(restarted, node.name, index) &&
           !index.apartFrom(guest.vmid).some((other) => index.isOnOrMigratingTo(other, node.name)),
       )?.name;
   };
 
-  const isMisdirected = homeless.every(({ haNode, obstacle }) => haNode !== undefined && !obstacle);
+  const isMisdirected = unplaced.every(({ haNode, obstacle }) => haNode !== undefined && !obstacle);
   if (isMisdirected && (known.cluster.ha.scheduler ?? 'basic') === 'basic') {
     const { answer } = placeAfterLoss(known, loss, () => true, 'static');
     if (answer === 'Yes') return 'set the HA scheduler to static in the datacenter options';
   }
   const fixes = new Set<string>();
   const short = new Set<string>();
-  for (const each of homeless) {
+  for (const each of unplaced) {
     const { guest, haNode, obstacle } = each;
     const best = boundBy(guest, index) ? undefined : bestNodeFor(each);
     const node = haNode ?? best;
-    if (haNode !== undefined && best !== undefined && freeOn(best) >= guestRoomBytes(guest)) {
-      take(best, guestRoomBytes(guest));
+    if (haNode !== undefined && best !== undefined && freeOn(best) >= requiredMemoryBytes(guest)) {
+      take(best, requiredMemoryBytes(guest));
       fixes.add(
         `give ${guest.vmid} a node affinity for ${guest.node} and ${best}${obstacle ? `, or ${obstacle.remedy}` : ''}`,
       );
     } else if (obstacle || node === undefined) {
       fixes.add(obstacle?.remedy ?? 'add a node that the policy allows');
     } else {
-      take(node, guestRoomBytes(guest));
+      take(node, requiredMemoryBytes(guest));
       if (freeOn(node) < 0) short.add(node);
     }
   }
@@ -62,12 +62,12 @@ export function findRemedy(known: KnownCluster, placement: LossPlacement): strin
     ...(short.size > 0 ? [describeShortage([...short].map((node) => [node, -freeOn(node)]))] : []),
     ...fixes,
   ];
-  return all.length === 0 ? 'relax the required rules of these guests' : someOf(all, 2, '; ');
+  return all.length === 0 ? 'relax the required rules of these guests' : abbreviateList(all, 2, '; ');
 }
 
 /** Advises how much memory to free or add, given the bytes that each node lacks. */
 export function describeShortage(missing: readonly (readonly [node: string, bytes: number])[]): string {
-  return `free or add ${someOf(
+  return `free or add ${abbreviateList(
     missing.map(([node, bytes]) => `${Math.ceil(bytes / 2 ** 30)}Gi on ${node}`),
     3,
   )}`;

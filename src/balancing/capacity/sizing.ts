@@ -1,4 +1,4 @@
-import { type Cluster, type Guest, guestRoomBytes, onlineNodes, withFigures } from '../cluster.ts';
+import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes, withStats } from '../cluster.ts';
 import { memoryDemandBytes } from '../load.ts';
 
 /** How much memory the failover check assumes for each guest. */
@@ -19,10 +19,10 @@ function isBooting({ uptimeSeconds, arrivedLive }: Guest): boolean {
 
 /** Applies the sizing to the guests and to their nodes' used memory. Also returns the resized guests. */
 export function withSizing(cluster: Cluster, { configured = 'Booting', growth = 0 }: Sizing) {
-  const totals = new Map(onlineNodes(cluster).map(({ name, figures }) => [name, figures.memoryTotalBytes]));
+  const totals = new Map(onlineNodes(cluster).map(({ name, stats }) => [name, stats.memoryTotalBytes]));
   const countsInFull = (guest: Guest) =>
     (configured === 'All' || (configured === 'Booting' && isBooting(guest))) &&
-    guestRoomBytes(guest) < guest.memoryMaxBytes &&
+    requiredMemoryBytes(guest) < guest.memoryMaxBytes &&
     // A container limit above the node's total memory means "unlimited", so it is not used as a size.
     (guest.type === 'qemu' || guest.memoryMaxBytes < (totals.get(guest.node) ?? 0));
   const resized: Guest[] = [];
@@ -44,8 +44,8 @@ export function withSizing(cluster: Cluster, { configured = 'Booting', growth = 
     );
     return larger;
   });
-  const sized = withFigures({ ...cluster, guests }, ({ name, figures }) => ({
-    memoryUsedBytes: figures.memoryUsedBytes + (added.get(name) ?? 0),
+  const sized = withStats({ ...cluster, guests }, ({ name, stats }) => ({
+    memoryUsedBytes: stats.memoryUsedBytes + (added.get(name) ?? 0),
   }));
   return { cluster: sized, resized };
 }

@@ -1,9 +1,9 @@
-import { type Cluster, guestRoomBytes, type OnlineNode, onlineNodes } from '../cluster.ts';
+import { type Cluster, type OnlineNode, onlineNodes, requiredMemoryBytes } from '../cluster.ts';
 import { indexCluster } from '../cluster-index.ts';
 import { guestBlock } from '../guest-block.ts';
 import { memoryDemandBytes } from '../load.ts';
 import type { BalanceSettings } from '../plan.ts';
-import { memoryRoomBytes, targetBlock } from '../target-block.ts';
+import { availableMemoryBytes, targetBlock } from '../target-block.ts';
 import type { PriorMigration } from './verdict.ts';
 import { withGuestsMoved } from './what-if.ts';
 
@@ -14,18 +14,20 @@ import { withGuestsMoved } from './what-if.ts';
 export function spillOver(cluster: Cluster, settings: BalanceSettings) {
   const index = indexCluster(cluster, settings);
   const nodes = onlineNodes(cluster);
-  const free = new Map(nodes.map((node) => [node, memoryRoomBytes(node, index, settings.placement)]));
+  const free = new Map(nodes.map((node) => [node, availableMemoryBytes(node, index, settings.placement)]));
   const freeOn = (node: OnlineNode) => free.get(node) ?? 0;
-  const largestFirst = cluster.guests.toSorted((one, other) => guestRoomBytes(other) - guestRoomBytes(one));
+  const largestFirst = cluster.guests.toSorted(
+    (one, other) => requiredMemoryBytes(other) - requiredMemoryBytes(one),
+  );
   const migrations: PriorMigration[] = [];
-  for (const { name, figures } of nodes) {
-    let excessBytes = figures.memoryUsedBytes - figures.memoryTotalBytes;
+  for (const { name, stats } of nodes) {
+    let excessBytes = stats.memoryUsedBytes - stats.memoryTotalBytes;
     for (const guest of largestFirst) {
       if (excessBytes <= 0) break;
       if (guest.node !== name || guest.status !== 'running' || guestBlock(guest, index, settings)) continue;
       if (index.rulesOf(guest.vmid).length + index.requiredRulesOf(guest.vmid).length > 0) continue;
       const target = nodes
-        .filter((node) => freeOn(node) >= guestRoomBytes(guest))
+        .filter((node) => freeOn(node) >= requiredMemoryBytes(guest))
         .sort((one, other) => freeOn(other) - freeOn(one))
         .find((node) => targetBlock(guest, node, { index, settings }) === undefined);
       if (target === undefined) continue;

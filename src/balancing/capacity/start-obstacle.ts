@@ -67,7 +67,7 @@ export function startObstacle(
 }
 
 /** The reason why a guest cannot start on another node, for each kind of local resource. */
-export const BOUND_BECAUSE: Readonly<Record<BoundBy, string>> = {
+export const BOUND_REASONS: Readonly<Record<BoundBy, string>> = {
   LocalDisk: 'it has disks on local storage',
   LocalImage: 'it has an image or a directory of its node',
   Passthrough: 'it uses devices of its node',
@@ -80,5 +80,5 @@ export function boundObstacle({ vmid }: Guest, bound: BoundBy): Obstacle {
     LocalImage: `move the local image or directory of ${vmid} to shared storage`,
     Passthrough: `give ${vmid} mapped devices`,
   };
-  return { why: BOUND_BECAUSE[bound], remedy: `${fixes[bound]}, or remove it from HA` };
+  return { why: BOUND_REASONS[bound], remedy: `${fixes[bound]}, or remove it from HA` };
 }

@@ -1,22 +1,22 @@
-import { type Cluster, type ClusterNode, type Guest, guestRoomBytes, onlineNodes } from '../cluster.ts';
+import { type Cluster, type ClusterNode, type Guest, onlineNodes, requiredMemoryBytes } from '../cluster.ts';
 import { isOpen } from '../exclusions.ts';
 import type { HaSchedulerName } from '../high-availability.ts';
-import { memoryDemandBytes, nodesWith } from '../load.ts';
+import { memoryDemandBytes, nodesWithGuests } from '../load.ts';
 import { hasCapacity } from '../optimize/problem.ts';
 import { createSearch, type TimeCheck } from '../optimize/search.ts';
-import { findRoom } from './find-room.ts';
+import { searchPlacement } from './find-room.ts';
 import { recoverByHa } from './ha-recovery.ts';
 import type { HaCounting } from './ha-scheduler.ts';
-import { type KnownCluster, runningOn } from './known-cluster.ts';
+import { type FailoverModel, runningOn } from './known-cluster.ts';
 import type { Loss } from './loss.ts';
-import { lastingObstacle, openNodes, placeQuickly } from './quick-placement.ts';
+import { openNodes, placeQuickly, staticObstacle } from './quick-placement.ts';
 import { asRestarted, boundBy } from './restart.ts';
 import {
-  answerOf,
-  type HomelessGuest,
   type LossPlacement,
   type Restart,
+  type UnplacedGuest,
   type WaitingGuest,
+  worstAnswer,
 } from './verdict.ts';
 
 /**
@@ -26,7 +26,7 @@ import {
  * @param shouldStop Limits the search, which only nearly full clusters need.
  */
 export function placeAfterLoss(
-  known: KnownCluster,
+  known: FailoverModel,
   loss: Loss,
   shouldStop: TimeCheck = () => false,
   scheduler: HaSchedulerName = known.cluster.ha.scheduler ?? 'basic',
@@ -34,7 +34,7 @@ export function placeAfterLoss(
   return countingsOf(known, loss)
     .map((counting) => placeOthers(known, loss, followHa(known, loss, scheduler, counting), shouldStop))
     .reduce((one, other) => ({
-      ...(answerOf([one, other]) === one.answer ? one : other),
+      ...(worstAnswer([one, other]) === one.answer ? one : other),
       isCutShort: one.isCutShort || other.isCutShort,
     }));
 }
@@ -43,11 +43,11 @@ export function placeAfterLoss(
  * Returns the ways in which HA may count load. Proxmox VE 9.2 counts all running guests, and older releases
  * count only HA guests. In 9.1 it depends on the installed updates, so both are checked.
  */
-function countingsOf(known: KnownCluster, loss: Loss): readonly HaCounting[] {
+function countingsOf(known: FailoverModel, loss: Loss): readonly HaCounting[] {
   if (!known.hasGuestsOutsideHa || !loss.nodes.some((node) => known.guests.get(node)?.some(({ ha }) => ha)))
     return ['Services'];
   const left = known.online.filter(({ name }) => !loss.nodes.includes(name));
-  const versions = [...new Set(left.map(({ figures }) => figures.pveVersion))];
+  const versions = [...new Set(left.map(({ stats }) => stats.pveVersion))];
   const isSince = (version: string, minor: number) => {
     const [major = 0, own = 0] = version.split('.').map(Number);
     return version === '' || major > 9 || (major === 9 && own >= minor);
@@ -59,37 +59,37 @@ function countingsOf(known: KnownCluster, loss: Loss): readonly HaCounting[] {
 }
 
 /** Groups the running guests by the outcome of HA's recovery. An admin has to start the `others`. */
-function followHa(known: KnownCluster, loss: Loss, scheduler: HaSchedulerName, counting: HaCounting) {
+function followHa(known: FailoverModel, loss: Loss, scheduler: HaSchedulerName, counting: HaCounting) {
   const running = new Set(runningOn(known, loss.nodes));
   const recoveries = recoverByHa(known, loss.nodes, scheduler, counting);
-  const rooms = new Map(known.rooms);
+  const freeMemory = new Map(known.freeMemory);
   const restarts: Restart[] = [];
-  const homeless: HomelessGuest[] = [];
+  const unplaced: UnplacedGuest[] = [];
   const waiting: WaitingGuest[] = [];
   const others: Guest[] = [];
   for (const guest of running) {
     const recovery = recoveries.get(guest);
     if (recovery?.kind === 'Moved') {
       const { node, obstacle } = recovery;
-      const room = rooms.get(node) ?? -1;
-      if (obstacle || guestRoomBytes(guest) > room) {
-        homeless.push({ guest, haNode: node, ...(obstacle && { obstacle }) });
+      const freeBytes = freeMemory.get(node) ?? -1;
+      if (obstacle || requiredMemoryBytes(guest) > freeBytes) {
+        unplaced.push({ guest, haNode: node, ...(obstacle && { obstacle }) });
         continue;
       }
-      rooms.set(node, room - memoryDemandBytes(guest));
+      freeMemory.set(node, freeBytes - memoryDemandBytes(guest));
       restarts.push({ guest, node, by: 'HA' });
       continue;
     }
     const bound = boundBy(guest, known.index);
     if (bound || recovery?.kind === 'KeptApart') waiting.push({ guest, why: bound ?? 'KeptApart' });
-    else if (recovery) homeless.push({ guest, haNode: undefined, obstacle: recovery.obstacle });
+    else if (recovery) unplaced.push({ guest, haNode: undefined, obstacle: recovery.obstacle });
     else others.push(asRestarted(guest, known.index));
   }
-  return { guests: running.size, rooms, restarts, homeless, waiting, others };
+  return { guests: running.size, freeMemory, restarts, unplaced, waiting, others };
 }
 
 function placeOthers(
-  known: KnownCluster,
+  known: FailoverModel,
   loss: Loss,
   ha: ReturnType<typeof followHa>,
   shouldStop: TimeCheck,
@@ -97,35 +97,37 @@ function placeOthers(
   const { index, cluster, settings } = known;
   const lost = new Set(loss.nodes);
   const nodes = openNodes(known, loss.nodes);
-  const first = placeQuickly(ha.others, known, loss.nodes, ha.rooms);
-  const stuck = first.homeless.flatMap((guest): readonly HomelessGuest[] => {
-    if (nodes.some((node) => !lastingObstacle(guest, node, index))) return [];
-    const obstacles = nodes.flatMap((node) => lastingObstacle(guest, node, index) ?? []);
+  const first = placeQuickly(ha.others, known, loss.nodes, ha.freeMemory);
+  const stuck = first.unplaced.flatMap((guest): readonly UnplacedGuest[] => {
+    if (nodes.some((node) => !staticObstacle(guest, node, index))) return [];
+    const obstacles = nodes.flatMap((node) => staticObstacle(guest, node, index) ?? []);
     const obstacle = obstacles.find(({ isUncertain }) => isUncertain) ?? obstacles[0];
     return obstacle ? [{ guest, haNode: undefined, obstacle }] : [];
   });
   const others = ha.others.filter((guest) => !stuck.some((each) => each.guest === guest));
-  const quick = stuck.length === 0 ? first : placeQuickly(others, known, loss.nodes, ha.rooms);
+  const quick = stuck.length === 0 ? first : placeQuickly(others, known, loss.nodes, ha.freeMemory);
   const found =
     quick.isProven || shouldStop()
       ? quick
-      : findRoom(afterHa(known, lost, ha.restarts, others), lost, settings, shouldStop);
-  const blocked = [...ha.homeless, ...stuck];
-  const homeless = [...blocked, ...found.homeless.map((guest) => ({ guest, haNode: undefined }))];
-  const isOpenQuestion = found.homeless.length > 0 && !found.isProven;
+      : searchPlacement(afterHa(known, lost, ha.restarts, others), lost, settings, shouldStop);
+  const blocked = [...ha.unplaced, ...stuck];
+  const unplaced = [...blocked, ...found.unplaced.map((guest) => ({ guest, haNode: undefined }))];
+  const isUndecided = found.unplaced.length > 0 && !found.isProven;
   const isCertain =
     cluster.nodes.every(({ name, availability }) => availability !== 'Unknown' || lost.has(name)) &&
-    (blocked.some(({ obstacle }) => !obstacle?.isUncertain) || (found.homeless.length > 0 && found.isProven));
+    (blocked.some(({ obstacle }) => !obstacle?.isUncertain) || (found.unplaced.length > 0 && found.isProven));
   const waiting = [...ha.waiting, ...found.keptApart.map((guest) => ({ guest, why: 'KeptApart' as const }))];
   return {
     loss,
-    answer: homeless.length === 0 ? 'Yes' : isCertain ? 'No' : 'Unknown',
+    answer: unplaced.length === 0 ? 'Yes' : isCertain ? 'No' : 'Unknown',
     guests: ha.guests,
     restarts: [...ha.restarts, ...found.restarts],
     migrations: found.migrations,
-    homeless: homeless.sort((one, other) => guestRoomBytes(other.guest) - guestRoomBytes(one.guest)),
+    unplaced: unplaced.sort(
+      (one, other) => requiredMemoryBytes(other.guest) - requiredMemoryBytes(one.guest),
+    ),
     waiting: waiting.sort((one, other) => one.guest.vmid - other.guest.vmid),
-    isCutShort: isOpenQuestion && createSearch(shouldStop).isStopped(),
+    isCutShort: isUndecided && createSearch(shouldStop).isStopped(),
   };
 }
 
@@ -135,7 +137,7 @@ function placeOthers(
  * @param others The guests that an admin has to start.
  */
 function afterHa(
-  { cluster: { nodes, guests, ...cluster }, settings }: KnownCluster,
+  { cluster: { nodes, guests, ...cluster }, settings }: FailoverModel,
   lost: ReadonlySet<string>,
   restarts: readonly Restart[],
   others: readonly Guest[],
@@ -144,14 +146,14 @@ function afterHa(
   const loads = arrived.map((guest) => ({ ...guest, memoryBytes: memoryDemandBytes(guest) }));
   // The planner ignores guests on nodes without statistics, so such a lost node borrows another node's.
   const isKnown = (node: ClusterNode) => node.availability === 'Online' && hasCapacity(node);
-  const like = onlineNodes({ nodes }).find(hasCapacity);
+  const template = onlineNodes({ nodes }).find(hasCapacity);
   const measurable = (node: ClusterNode): ClusterNode =>
-    like === undefined || isKnown(node)
+    template === undefined || isKnown(node)
       ? node
-      : { ...like, name: node.name, figures: { ...like.figures, cpuModel: '', cpuFlags: [] } };
+      : { ...template, name: node.name, stats: { ...template.stats, cpuModel: '', cpuFlags: [] } };
   return {
     ...cluster,
-    nodes: nodesWith(
+    nodes: nodesWithGuests(
       loads,
       nodes.filter(({ name }) => lost.has(name) || isOpen(name, settings)),
     ).map((node) => (lost.has(node.name) ? measurable(node) : node)),

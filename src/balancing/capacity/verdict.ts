@@ -1,26 +1,26 @@
 import type { Guest } from '../cluster.ts';
-import type { Answer, FailoverProblem } from '../failover-verdict.ts';
+import type { FailoverAnswer, FailoverProblem } from '../failover-verdict.ts';
 import type { Loss } from './loss.ts';
 
 /** The local resource that ties a guest to its node: a disk, an image or directory, or a device. */
 export type BoundBy = 'LocalDisk' | 'LocalImage' | 'Passthrough';
 
 /** The worst of several answers; `Yes` if there are none. */
-export function answerOf(parts: readonly { readonly answer: Answer }[]): Answer {
+export function worstAnswer(parts: readonly { readonly answer: FailoverAnswer }[]): FailoverAnswer {
   return (['No', 'Unknown'] as const).find((answer) => parts.some((part) => part.answer === answer)) ?? 'Yes';
 }
 
 /** What becomes of the running guests of lost nodes, provided that the rest of the cluster keeps working. */
 export interface LossPlacement {
   readonly loss: Loss;
-  readonly answer: Answer;
+  readonly answer: FailoverAnswer;
   /** The number of running guests on the lost nodes. */
   readonly guests: number;
   readonly restarts: readonly Restart[];
   /** The migrations of other guests that have to come first, in order. */
   readonly migrations: readonly PriorMigration[];
   /** The guests that should restart elsewhere but have no node, the largest first. */
-  readonly homeless: readonly HomelessGuest[];
+  readonly unplaced: readonly UnplacedGuest[];
   /** The guests that stay down by design until their node is back, sorted by VMID. */
   readonly waiting: readonly WaitingGuest[];
   /** Whether more time might have changed the answer. */
@@ -39,7 +39,7 @@ export interface PriorMigration {
   readonly target: string;
 }
 
-export interface HomelessGuest {
+export interface UnplacedGuest {
   readonly guest: Guest;
   /** The node on which Proxmox HA would try to start the guest. */
   readonly haNode: string | undefined;

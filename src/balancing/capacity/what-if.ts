@@ -5,7 +5,7 @@ import {
   type Guest,
   type OnlineNode,
   onlineNodes,
-  withFigures,
+  withStats,
 } from '../cluster.ts';
 import { memoryDemandBytes } from '../load.ts';
 
@@ -28,8 +28,8 @@ export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, s
     return { ...guest, node: target, replicationTargets };
   });
   const services = cluster.ha.services.map(({ vmid, node }) => ({ vmid, node: targets.get(vmid) ?? node }));
-  return withFigures({ ...cluster, guests, ha: { ...cluster.ha, services } }, ({ name, figures }) => ({
-    memoryUsedBytes: Math.max(0, figures.memoryUsedBytes + (added.get(name) ?? 0)),
+  return withStats({ ...cluster, guests, ha: { ...cluster.ha, services } }, ({ name, stats }) => ({
+    memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + (added.get(name) ?? 0)),
   }));
 }
 
@@ -39,19 +39,19 @@ export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, s
  */
 export function withNode(cluster: Cluster, { memoryBytes, cpus }: NewNode): Cluster | undefined {
   const [like] = onlineNodes(cluster).toSorted(
-    (left, right) => right.figures.memoryTotalBytes - left.figures.memoryTotalBytes,
+    (left, right) => right.stats.memoryTotalBytes - left.stats.memoryTotalBytes,
   );
   if (like === undefined) return undefined;
   const names = new Set(cluster.nodes.map((node) => node.name));
   let name = 'new-node';
   for (let number = 2; names.has(name); number += 1) name = `new-node-${number}`;
-  const { zfsCacheBytes: _, swappedBytes: __, ...figures } = like.figures;
+  const { zfsCacheBytes: _, swappedBytes: __, ...stats } = like.stats;
   const node: OnlineNode = {
     name,
     availability: 'Online',
     uptimeSeconds: like.uptimeSeconds,
-    figures: {
-      ...figures,
+    stats: {
+      ...stats,
       cpuThreads: cpus,
       cpuCores: cpus,
       loadAverage: [0, 0, 0],

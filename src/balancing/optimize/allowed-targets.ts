@@ -30,13 +30,13 @@ export function findAllowedTargets(
   mayReceive: readonly boolean[],
   index: ClusterIndex,
 ): AllowedTargets {
-  const answers = rowsOf(units, nodes, index);
+  const cache = rowsOf(units, nodes, index);
 
   function allows(unit: number, node: number): boolean {
-    const row = answers[unit];
+    const row = cache[unit];
     if (row === undefined) return false;
-    const answer = row[node];
-    if (answer !== 0) return answer === ALLOWED;
+    const cached = row[node];
+    if (cached !== 0) return cached === ALLOWED;
     const [moved, target] = [units[unit], nodes[node]];
     const allowed =
       moved !== undefined &&
@@ -70,8 +70,8 @@ function rowsOf(
   index: ClusterIndex,
 ): readonly Uint8Array[] {
   const shared = new Map<string, Uint8Array>();
-  const cpus = Math.min(...nodes.map(({ figures }) => figures.cpuThreads));
-  const memoryBytes = Math.min(...nodes.map(({ figures }) => figures.memoryTotalBytes));
+  const cpus = Math.min(...nodes.map(({ stats }) => stats.cpuThreads));
+  const memoryBytes = Math.min(...nodes.map(({ stats }) => stats.memoryTotalBytes));
   return units.map((unit) => {
     const { cpuCount, memoryMaxBytes } = unit.guest;
     const fitsEverywhere = cpuCount <= cpus && memoryMaxBytes <= memoryBytes;

@@ -2,7 +2,7 @@ import { type Assignment, cloneAssignment, copyAssignment, currentAssignment } f
 import { at } from './figures.ts';
 import type { LoadGoal } from './load-goal.ts';
 import { totalPenalty } from './load-goal.ts';
-import { isBetter, isSatisfied, isWorthwhile, type Worth, worthOf } from './objective.ts';
+import { isBetter, isSatisfied, isWorthwhile, type Score, scoreOf } from './objective.ts';
 import { changeAtRandom, movedUnits, type Walk } from './random-change.ts';
 import type { Search } from './search.ts';
 
@@ -13,12 +13,12 @@ import type { Search } from './search.ts';
 const RUNS = [1, 1, 0.25];
 const COOL_RUN = [0.25];
 /** The final temperature of each run. */
-const COLD = 0.05;
+const FINAL_TEMPERATURE = 0.05;
 /** The budget of random changes for each unit-node pair, shared by all runs. */
-const CHANGES_OF_PAIR = 2_000;
-const MOST_CHANGES = 500_000;
+const CHANGES_PER_PAIR = 2_000;
+const MAX_CHANGES = 500_000;
 /** If the budget allows fewer changes per pair than this, only the cool run is made. */
-const FEW_CHANGES_OF_PAIR = 200;
+const MIN_CHANGES_FOR_HOT_RUNS = 200;
 /** The number of changes between updates of the temperature and the penalty price. */
 const STRIDE = 100;
 
@@ -33,19 +33,19 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
   const units = [...problem.units.keys()].filter((unit) => held[unit] !== 1);
   if (units.length === 0 || problem.nodes.length < 2) return;
   const pairs = units.length * problem.nodes.length;
-  const runs = MOST_CHANGES / pairs < FEW_CHANGES_OF_PAIR ? COOL_RUN : RUNS;
-  const changes = Math.min(MOST_CHANGES, CHANGES_OF_PAIR * pairs) / runs.length;
+  const runs = MAX_CHANGES / pairs < MIN_CHANGES_FOR_HOT_RUNS ? COOL_RUN : RUNS;
+  const changes = Math.min(MAX_CHANGES, CHANGES_PER_PAIR * pairs) / runs.length;
   const meanCost = units.reduce((sum, unit) => sum + at(problem.migrationCost, unit), 0) / units.length;
-  const pressure = 3 / Math.min(...goal.weight);
-  const present = worthOf(currentAssignment(problem));
-  let worth = worthOf(best);
+  const penaltyPrice = 3 / Math.min(...goal.weight);
+  const present = scoreOf(currentAssignment(problem));
+  let score = scoreOf(best);
   // The cost of moving the units that must leave their nodes is a lower bound for any plan.
   const least = problem.misplaced.reduce(
     (sum, count, unit) => (count > 0 ? sum + at(problem.migrationCost, unit) : sum),
     0,
   );
-  if (isSatisfied(worth) && worth.cost <= least + 1) return;
-  for (const hot of runs) {
+  if (isSatisfied(score) && score.cost <= least + 1) return;
+  for (const initialTemperature of runs) {
     const assignment = cloneAssignment(best);
     const walk: Walk = {
       assignment,
@@ -55,29 +55,32 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
       moved: movedUnits(assignment, units),
       random: search.random,
       unmetPrice: 3 * meanCost,
-      pressure,
+      penaltyPrice,
       temperature: 0,
     };
     for (let change = 0; change < changes; change += 1) {
       if (change % STRIDE === 0) {
         if (search.isStopped()) return;
-        walk.temperature = meanCost * hot * (COLD / hot) ** (change / changes);
+        walk.temperature =
+          meanCost * initialTemperature * (FINAL_TEMPERATURE / initialTemperature) ** (change / changes);
         // The price of loads outside the goal rises until all loads are within it.
-        walk.pressure =
-          totalPenalty(walk) > 1e-9 ? walk.pressure * 1.05 : Math.max(pressure / 6, walk.pressure / 1.05);
+        walk.penaltyPrice =
+          totalPenalty(walk) > 1e-9
+            ? walk.penaltyPrice * 1.05
+            : Math.max(penaltyPrice / 6, walk.penaltyPrice / 1.05);
       }
-      if (!changeAtRandom(walk) || !mayBeBetter(assignment, worth)) continue;
-      const found = worthOf(assignment);
-      if (!isBetter(found, worth)) continue;
-      worth = found;
+      if (!changeAtRandom(walk) || !mayBeBetter(assignment, score)) continue;
+      const found = scoreOf(assignment);
+      if (!isBetter(found, score)) continue;
+      score = found;
       copyAssignment(assignment, best);
     }
     // Further runs are unlikely to help, and the operator plans such a cluster again every few minutes.
-    if (!isWorthwhile(worth, present, problem)) return;
+    if (!isWorthwhile(score, present, problem)) return;
   }
 }
 
 /** Cheaply rules out most assignments before their full score is computed. */
-function mayBeBetter({ unmet, cost }: Assignment, worth: Worth): boolean {
-  return unmet < worth.unmet || (unmet === worth.unmet && (cost < worth.cost - 1 || !isSatisfied(worth)));
+function mayBeBetter({ unmet, cost }: Assignment, score: Score): boolean {
+  return unmet < score.unmet || (unmet === score.unmet && (cost < score.cost - 1 || !isSatisfied(score)));
 }

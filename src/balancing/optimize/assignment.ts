@@ -21,9 +21,9 @@ export interface Assignment {
   /** The memory available to guests on each node. It is negative if the node is using its reserve. */
   readonly free: Float64Array;
   /** The memory that each node may still commit to guests. */
-  readonly claimable: Float64Array;
+  readonly uncommittedBytes: Float64Array;
   /** The CPUs that each node may still commit to guests. */
-  readonly claimableCpus: Float64Array;
+  readonly uncommittedCpus: Float64Array;
   /** The guest counts for `Problem.rules`. */
   readonly rules: Readonly<Record<keyof Rules, CountedRules>>;
   /** The total migration cost of all units that are not at their origin, in bytes. */
@@ -34,7 +34,7 @@ export interface Assignment {
 
 /** Returns the assignment before any move. */
 export function currentAssignment(problem: Problem): Assignment {
-  const { origin, room, claimedMemory, claimedCpus, misplaced } = problem;
+  const { origin, memoryBudget, committedMemory, committedCpus, misplaced } = problem;
   const rules = {
     separations: countRules(problem.rules.separations, origin),
     affinities: countRules(problem.rules.affinities, origin),
@@ -45,9 +45,9 @@ export function currentAssignment(problem: Problem): Assignment {
     problem,
     place: Int16Array.from(origin),
     used: Float64Array.from(problem.used),
-    free: Float64Array.from(room.free),
-    claimable: Float64Array.from(claimedMemory.left),
-    claimableCpus: Float64Array.from(claimedCpus.left),
+    free: Float64Array.from(memoryBudget.free),
+    uncommittedBytes: Float64Array.from(committedMemory.left),
+    uncommittedCpus: Float64Array.from(committedCpus.left),
     rules,
     cost: 0,
     unmet: required.reduce(
@@ -62,8 +62,8 @@ export function copyAssignment(source: Assignment, target: Assignment): void {
   target.place.set(source.place);
   target.used.set(source.used);
   target.free.set(source.free);
-  target.claimable.set(source.claimable);
-  target.claimableCpus.set(source.claimableCpus);
+  target.uncommittedBytes.set(source.uncommittedBytes);
+  target.uncommittedCpus.set(source.uncommittedCpus);
   copyCounts(source.rules.separations, target.rules.separations);
   copyCounts(source.rules.affinities, target.rules.affinities);
   copyCounts(source.rules.preferred, target.rules.preferred);
@@ -84,7 +84,7 @@ export function cloneAssignment(source: Assignment): Assignment {
 }
 
 export function moveUnit(assignment: Assignment, unit: number, target: number): void {
-  const { problem, place, used, free, claimable, claimableCpus, rules } = assignment;
+  const { problem, place, used, free, uncommittedBytes, uncommittedCpus, rules } = assignment;
   const source = at(place, unit);
   if (source === target) return;
   assignment.unmet += unmetChange(assignment, unit, target);
@@ -94,9 +94,9 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
     const amount = at(problem.demand, unit * count + resource);
     shift(used, amount, target * count + resource, source * count + resource);
   }
-  shift(free, at(problem.room.taken, unit), source, target);
-  shift(claimable, at(problem.claimedMemory.demand, unit), source, target);
-  shift(claimableCpus, at(problem.claimedCpus.demand, unit), source, target);
+  shift(free, at(problem.memoryBudget.taken, unit), source, target);
+  shift(uncommittedBytes, at(problem.committedMemory.demand, unit), source, target);
+  shift(uncommittedCpus, at(problem.committedCpus.demand, unit), source, target);
   moveGuests(rules.separations, unit, source, target);
   moveGuests(rules.affinities, unit, source, target);
   moveGuests(rules.preferred, unit, source, target);
@@ -105,9 +105,9 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
   if (target === home) assignment.cost -= at(problem.migrationCost, unit);
 }
 
-function shift(figures: Float64Array, amount: number, to: number, from: number): void {
-  figures[to] = at(figures, to) + amount;
-  figures[from] = at(figures, from) - amount;
+function shift(values: Float64Array, amount: number, to: number, from: number): void {
+  values[to] = at(values, to) + amount;
+  values[from] = at(values, from) - amount;
 }
 
 /** Returns the change in `unmet` if the unit moves to the target. */

@@ -3,15 +3,15 @@ import { at, columnOf } from './figures.ts';
 import { findLoadGoal, totalPenalty } from './load-goal.ts';
 import { type Migration, type MigrationOrder, orderMigrations, reachedBy } from './migration-order.ts';
 import { holdContainers, withoutNeedlessRestarts } from './needless-restarts.ts';
-import { isBetter, isSatisfied, isWorthwhile, worthOf } from './objective.ts';
-import { aimAbove, type Problem } from './problem.ts';
+import { isBetter, isSatisfied, isWorthwhile, scoreOf } from './objective.ts';
+import { type Problem, reachableTarget } from './problem.ts';
 import { createSearch, type Search, type TimeCheck } from './search.ts';
 import { searchRound } from './search-round.ts';
 import { smallestSpread } from './smallest-spread.ts';
-import { withStoppedWherePlentiful } from './stopped-guests.ts';
+import { redistributeStoppedGuests } from './stopped-guests.ts';
 
 /** The maximum number of search rounds. Each round starts from the result of the previous one. */
-const MOST_ROUNDS = 8;
+const MAX_ROUNDS = 8;
 
 export interface FoundAssignment {
   /** The migrations that lead to the best assignment, truncated to `maxMigrations`. */
@@ -39,9 +39,11 @@ export function findBestAssignment(
   const first = searchInRounds(problem, isTimeUp);
   if (first === undefined) return undefined;
   const { migrations: needed, reached, isPartial } = withLiveMigrations(problem, first, isTimeUp);
-  const found = withStoppedWherePlentiful(problem, needed);
+  const found = redistributeStoppedGuests(problem, needed);
   const isWhole = found.length <= maxMigrations && !isPartial && !search.isOver();
-  const migrations = isWhole ? found : firstOf(problem, found, Math.min(found.length, maxMigrations));
+  const migrations = isWhole
+    ? found
+    : truncateMigrations(problem, found, Math.min(found.length, maxMigrations));
   return { migrations, reached: reachedBy(problem, migrations), isWhole, isPartial, whole: reached };
 }
 
@@ -56,14 +58,14 @@ function withLiveMigrations(problem: Problem, first: SearchResult, isTimeUp: Tim
   let best = first;
   let { held } = problem;
   for (const allowed of [first.migrations, []]) {
-    if (worthOf(best.reached).excess === 0 || createSearch(isTimeUp).isStopped()) break;
+    if (scoreOf(best.reached).excess === 0 || createSearch(isTimeUp).isStopped()) break;
     const stricter = holdContainers(problem, allowed);
     if (stricter.every((value, unit) => value === held[unit])) continue;
     held = stricter;
     const other = searchInRounds({ ...problem, held }, isTimeUp);
     if (other === undefined) continue;
     const reached = reachedBy(best.reached.problem, other.migrations);
-    if (isBetter(worthOf(reached), worthOf(best.reached))) best = { ...other, reached };
+    if (isBetter(scoreOf(reached), scoreOf(best.reached))) best = { ...other, reached };
   }
   return best;
 }
@@ -74,14 +76,14 @@ function searchInRounds(problem: Problem, isTimeUp: TimeCheck): SearchResult | u
   let found: readonly Migration[] = [];
   let reached: Assignment | undefined;
   let from = problem;
-  for (let round = 0; round < MOST_ROUNDS && !(round > 0 && search.isStopped()); round += 1) {
+  for (let round = 0; round < MAX_ROUNDS && !(round > 0 && search.isStopped()); round += 1) {
     const next = searchRound(from, createSearch(isTimeUp));
     if (next !== undefined) {
       isPartial = next.isPartial === true;
-      found = joined(problem, found, next, search);
+      found = joinRounds(problem, found, next, search);
       reached = reachedBy({ ...problem, resources: from.resources }, found);
-      const before = worthOf(currentAssignment(from));
-      if (isSatisfied(worthOf(reached)) || !isWorthwhile(worthOf(next.reached), before, problem)) break;
+      const before = scoreOf(currentAssignment(from));
+      if (isSatisfied(scoreOf(reached)) || !isWorthwhile(scoreOf(next.reached), before, problem)) break;
       from = startingFrom(problem, reached);
     }
     const stricter = withoutUndrained(from);
@@ -97,7 +99,7 @@ function searchInRounds(problem: Problem, isTimeUp: TimeCheck): SearchResult | u
  * Combines the migrations of two rounds. Returns a direct route to the second round's result if there is one,
  * and otherwise both lists in sequence.
  */
-function joined(
+function joinRounds(
   problem: Problem,
   first: readonly Migration[],
   second: MigrationOrder,
@@ -111,15 +113,15 @@ function joined(
 /** Returns the problem with the given assignment as its starting point. */
 function startingFrom(
   problem: Problem,
-  { place, used, free, claimable, claimableCpus }: Assignment,
+  { place, used, free, uncommittedBytes, uncommittedCpus }: Assignment,
 ): Problem {
   return {
     ...problem,
     origin: Int16Array.from(place),
     misplaced: problem.misplaced.map((count, unit) => (place[unit] === problem.origin[unit] ? count : 0)),
-    room: { ...problem.room, free: Float64Array.from(free) },
-    claimedMemory: { ...problem.claimedMemory, left: Float64Array.from(claimable) },
-    claimedCpus: { ...problem.claimedCpus, left: Float64Array.from(claimableCpus) },
+    memoryBudget: { ...problem.memoryBudget, free: Float64Array.from(free) },
+    committedMemory: { ...problem.committedMemory, left: Float64Array.from(uncommittedBytes) },
+    committedCpus: { ...problem.committedCpus, left: Float64Array.from(uncommittedCpus) },
     used: Float64Array.from(used),
   };
 }
@@ -129,8 +131,9 @@ function startingFrom(
  * may be unable to leave. Returns the same object if nothing changes.
  */
 function withoutUndrained(problem: Problem): Problem {
-  const { capacity, used, demand, resources, counts, mayReceive, origin } = problem;
-  const isUndrained = (unit: number) => at(problem.misplaced, unit) > 0 && counts[at(origin, unit)] !== true;
+  const { capacity, used, demand, resources, isCounted, mayReceive, origin } = problem;
+  const isUndrained = (unit: number) =>
+    at(problem.misplaced, unit) > 0 && isCounted[at(origin, unit)] !== true;
   if (!problem.units.some((_, unit) => isUndrained(unit))) return problem;
   const stricter = resources.map((resource, position) => {
     const load = {
@@ -140,9 +143,12 @@ function withoutUndrained(problem: Problem): Problem {
         isUndrained(unit) ? 0 : amount,
       ),
     };
-    return { ...resource, aim: aimAbove(smallestSpread(load, counts, mayReceive, origin), resource.wanted) };
+    return {
+      ...resource,
+      targetSpread: reachableTarget(smallestSpread(load, isCounted, mayReceive, origin), resource.wanted),
+    };
   });
-  return stricter.every(({ aim }, position) => aim === resources[position]?.aim)
+  return stricter.every(({ targetSpread }, position) => targetSpread === resources[position]?.targetSpread)
     ? problem
     : { ...problem, resources: stricter };
 }
@@ -152,7 +158,11 @@ function withoutUndrained(problem: Problem): Problem {
  * migrations. If all of them are preparatory, they are kept, because otherwise no plan would ever make
  * progress.
  */
-function firstOf(problem: Problem, migrations: readonly Migration[], most: number): readonly Migration[] {
+function truncateMigrations(
+  problem: Problem,
+  migrations: readonly Migration[],
+  limit: number,
+): readonly Migration[] {
   const goal = findLoadGoal(problem);
   const assignment = currentAssignment(problem);
   // The units that are in the middle of a detour.
@@ -164,15 +174,15 @@ function firstOf(problem: Problem, migrations: readonly Migration[], most: numbe
   ];
   let length = 0;
   let least = measure();
-  for (const [position, { unit, target, detour }] of migrations.slice(0, most).entries()) {
+  for (const [position, { unit, target, detour }] of migrations.slice(0, limit).entries()) {
     moveUnit(assignment, unit, target);
     if (detour) halfway.add(unit);
     else halfway.delete(unit);
     const left = measure();
-    const differing = left.findIndex((figure, index) => figure !== least[index]);
+    const differing = left.findIndex((amount, index) => amount !== least[index]);
     if (differing === -1 || (left[differing] ?? 0) > (least[differing] ?? 0)) continue;
     length = position + 1;
     least = left;
   }
-  return migrations.slice(0, length || most);
+  return migrations.slice(0, length || limit);
 }

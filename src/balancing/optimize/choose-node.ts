@@ -2,21 +2,21 @@ import type { TargetBlock } from '../block.ts';
 import { describeTargetBlock } from '../block.ts';
 import type { ClusterNode, OnlineNode } from '../cluster.ts';
 import { indexCluster } from '../cluster-index.ts';
-import { loadedWith } from '../load.ts';
-import { sortGuests } from '../movable-guests.ts';
+import { nodeWithGuest } from '../load.ts';
+import { partitionGuests } from '../movable-guests.ts';
 import { type ExpectedGuest, expectAnother, withGuestOn, withStoppedRunning } from '../new-guest.ts';
-import { usedShares } from '../node-assessment.ts';
-import { compareNames, inOrder } from '../order.ts';
+import { nodeUtilization } from '../node-assessment.ts';
+import { compareNames, sortCluster } from '../order.ts';
 import { placementTargetBlock } from '../placement-block.ts';
 import type { BalanceSettings, NodeAssessment, Resource } from '../plan.ts';
 import { targetBlock } from '../target-block.ts';
 import { withoutZfsCache } from '../zfs-cache.ts';
 import { currentAssignment, moveUnit } from './assignment.ts';
-import { isBetterWhateverItCosts, type Worth, worthOf } from './objective.ts';
+import { isBetterIgnoringCost, type Score, scoreOf } from './objective.ts';
 import { planOptimize } from './optimize.ts';
 import { buildProblem, hasCapacity } from './problem.ts';
 import type { TimeCheck } from './search.ts';
-import { ROUNDING, sharesOf } from './spread.ts';
+import { EPSILON, utilizationOf } from './spread.ts';
 import { formUnits } from './unit.ts';
 
 /** The best node for a new guest, and why the others are worse. */
@@ -57,8 +57,8 @@ export function chooseNode(
   shouldStop: TimeCheck = () => false,
 ): NodeChoice {
   const settings: BalanceSettings = { ...given, strategy: 'Optimize' };
-  const expected = { cluster: withoutZfsCache(inOrder(cluster), settings), guest };
-  const { free, blocked } = sortNodes(expected, settings);
+  const expected = { cluster: withoutZfsCache(sortCluster(cluster), settings), guest };
+  const { free, blocked } = partitionNodes(expected, settings);
   const later = withStoppedRunning(expected);
   const ranked = rank(later, free, settings);
   const staying = ranked.find(({ node }) => !shouldStop() && wouldStay(expected, node, settings, shouldStop));
@@ -115,7 +115,7 @@ function overfilledBy(
 ): readonly Resource[] {
   const used = { memory: memoryUsedShare, cpu: cpuUsedShare };
   return (['memory', 'cpu'] as const).filter(
-    (name) => relieveAbove[name] < 1 && used[name] > relieveAbove[name] + ROUNDING,
+    (name) => relieveAbove[name] < 1 && used[name] > relieveAbove[name] + EPSILON,
   );
 }
 
@@ -131,7 +131,7 @@ function wouldStay(
 }
 
 /** Separates the nodes that may take the guest from the others. Both lists are sorted by name. */
-function sortNodes(
+function partitionNodes(
   expected: ExpectedGuest,
   settings: BalanceSettings,
 ): { readonly free: readonly OnlineNode[]; readonly blocked: readonly RejectedNode[] } {
@@ -156,7 +156,7 @@ function withoutCapacity(node: ClusterNode): TargetBlock | undefined {
 interface RankedNode {
   readonly node: OnlineNode;
   /** The score of the assignment with the guest on this node. */
-  readonly worth: Worth;
+  readonly score: Score;
   /** The node's highest utilisation of any resource, including the guest. */
   readonly fullness: number;
 }
@@ -172,7 +172,7 @@ function rank(
   const cluster = withGuestOn(expected, first.name);
   const index = indexCluster(cluster, settings);
   const guest = { ...expected.guest, node: first.name };
-  const movable = [...sortGuests(cluster, index, settings).movable.values()].flat();
+  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
   const others = formUnits(
     movable.filter(({ vmid }) => vmid !== guest.vmid),
     index,
@@ -185,19 +185,19 @@ function rank(
     .map((node) => {
       const position = problem.nodes.findIndex(({ name }) => name === node.name);
       moveUnit(assignment, unit, position);
-      return { node, worth: worthOf(assignment), fullness: Math.max(...sharesOf(assignment, position)) };
+      return { node, score: scoreOf(assignment), fullness: Math.max(...utilizationOf(assignment, position)) };
     })
     .sort(compareRanked);
 }
 
 function compareRanked(left: RankedNode, right: RankedNode): number {
-  if (isBetterWhateverItCosts(left.worth, right.worth)) return -1;
-  if (isBetterWhateverItCosts(right.worth, left.worth)) return 1;
+  if (isBetterIgnoringCost(left.score, right.score)) return -1;
+  if (isBetterIgnoringCost(right.score, left.score)) return 1;
   return left.fullness - right.fullness || compareNames(left.node.name, right.node.name);
 }
 
 function loadWith({ guest }: ExpectedGuest, node: ClusterNode): ConsideredNode {
-  return { name: node.name, ...usedShares(loadedWith(guest, node)) };
+  return { name: node.name, ...nodeUtilization(nodeWithGuest(guest, node)) };
 }
 
 /** Explains why an eligible node was not chosen. */
@@ -207,19 +207,19 @@ function whyWorse(
   expected: ExpectedGuest,
   settings: BalanceSettings,
 ): string {
-  const { node, worth } = ranked;
+  const { node, score } = ranked;
   if (compareRanked(ranked, best) < 0) return 'Optimize would soon migrate the guest away';
-  if (worth.unmet > best.worth.unmet) {
+  if (score.unmet > best.score.unmet) {
     const index = indexCluster(withGuestOn(expected, best.node.name), settings);
     const block = placementTargetBlock({ ...expected.guest, node: best.node.name }, node.name, index);
     return block ? describeTargetBlock(block, node.name) : 'more guests would break required rules';
   }
-  if (worth.overfull > best.worth.overfull) return 'a node would be fuller than relieveAbove';
-  if (worth.overcommitted > best.worth.overcommitted)
+  if (score.overfull > best.score.overfull) return 'a node would be fuller than relieveAbove';
+  if (score.overcommitted > best.score.overcommitted)
     return 'its guests would be configured with more than placement.overcommit allows';
-  const isLessEven = worth.intolerable > best.worth.intolerable;
-  if (!isLessEven && worth.unpreferred > best.worth.unpreferred)
+  const isLessEven = score.intolerable > best.score.intolerable;
+  if (!isLessEven && score.unpreferred > best.score.unpreferred)
     return 'more guests would break preferred rules';
-  if (isLessEven || worth.excess > best.worth.excess) return 'the nodes would be less evenly loaded';
+  if (isLessEven || score.excess > best.score.excess) return 'the nodes would be less evenly loaded';
   return ranked.fullness > best.fullness ? 'fuller' : `no better than ${best.node.name}`;
 }

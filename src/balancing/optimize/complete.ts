@@ -1,42 +1,42 @@
 import { brokenSeparation, isMisplaced, moveUnit, unmetChange, unpreferredChange } from './assignment.ts';
 import { countBroken } from './counted-rules.ts';
 import { at } from './figures.ts';
-import { type Completion, makeBestMove, type ScoredMove } from './greedy-move.ts';
+import { type GreedyState, makeBestMove, type ScoredMove } from './greedy-move.ts';
 import { reliefOf } from './load-goal.ts';
-import { placeByMakingRoom } from './make-room.ts';
+import { placeByFreeingCapacity } from './make-room.ts';
 import { mayMoveUnit } from './may-move.ts';
-import { isTolerable, isWithinAims } from './objective.ts';
+import { isTolerable, isWithinTargets } from './objective.ts';
 
 /**
  * Improves an assignment with greedy moves. It moves guests off forbidden nodes, separates guests that must
  * be apart, follows preferred rules and then balances the load. It breaks a preferred rule only to get within
  * the tolerance.
  */
-export function complete(completion: Completion): void {
-  moveMisplaced(completion);
-  restoreSeparations(completion);
-  followPreferences(completion);
-  const { assignment } = completion;
-  while (!isWithinAims(assignment) && !isInterrupted(completion)) {
-    if (makeBestMove(completion)) continue;
-    if (isTolerable(assignment) || !makeBestMove({ ...completion, atAnyPrice: true })) break;
+export function searchGreedily(state: GreedyState): void {
+  moveMisplaced(state);
+  restoreSeparations(state);
+  followPreferences(state);
+  const { assignment } = state;
+  while (!isWithinTargets(assignment) && !isInterrupted(state)) {
+    if (makeBestMove(state)) continue;
+    if (isTolerable(assignment) || !makeBestMove({ ...state, mayBreakPreferred: true })) break;
   }
 }
 
 /** The timeout takes effect only after the first move, so that a slow machine still makes progress. */
-function isInterrupted({ assignment, search }: Completion): boolean {
+function isInterrupted({ assignment, search }: GreedyState): boolean {
   return search.isStopped() && assignment.cost > 0;
 }
 
 /** Moves guests that break preferred rules, one by one. */
-function followPreferences(completion: Completion): void {
-  const { assignment, held, search } = completion;
+function followPreferences(state: GreedyState): void {
+  const { assignment, held, search } = state;
   for (const counted of assignment.rules.preferred.rules) {
     for (const unit of counted.rule.units) {
       if (search.isStopped() || countBroken(counted) === 0) break;
       if (held[unit] === 1) continue;
       const target = bestTarget(
-        completion,
+        state,
         unit,
         (node) => unpreferredChange(assignment, unit, node) < 0 && unmetChange(assignment, unit, node) <= 0,
       );
@@ -49,45 +49,45 @@ function followPreferences(completion: Completion): void {
  * Moves the units that must leave their nodes, largest first, because those fit on the fewest nodes. If
  * freeing capacity fails for a unit, it is tried again only for units of at most half that size.
  */
-function moveMisplaced(completion: Completion): void {
-  const { assignment, held } = completion;
-  const { demand } = assignment.problem.room;
+function moveMisplaced(state: GreedyState): void {
+  const { assignment, held } = state;
+  const { demand } = assignment.problem.memoryBudget;
   const misplaced = [...held.keys()]
     .filter((unit) => held[unit] !== 1 && isMisplaced(assignment, unit))
     .sort((left, right) => at(demand, right) - at(demand, left) || left - right);
   let hopeless = Number.POSITIVE_INFINITY;
   for (const unit of misplaced) {
-    const target = bestTarget(completion, unit);
+    const target = bestTarget(state, unit);
     if (target !== undefined) moveUnit(assignment, unit, target);
-    else if (at(demand, unit) <= hopeless / 2 && !placeByMakingRoom(completion, unit)) {
+    else if (at(demand, unit) <= hopeless / 2 && !placeByFreeingCapacity(state, unit)) {
       hopeless = at(demand, unit);
     }
-    if (completion.search.isStopped()) return;
+    if (state.search.isStopped()) return;
   }
 }
 
 /** Moves the guests of each separating rule until the rule holds, or no move helps. */
-function restoreSeparations(completion: Completion): void {
-  const { assignment, held } = completion;
+function restoreSeparations(state: GreedyState): void {
+  const { assignment, held } = state;
   assignment.problem.rules.separations.rules.forEach(({ restore, units }) => {
-    while (restore && !isInterrupted(completion)) {
+    while (restore && !isInterrupted(state)) {
       const crowded = units.filter((unit) => brokenSeparation(assignment, unit) !== undefined);
-      const move = bestMoveOf(completion, crowded);
+      const move = bestMoveOf(state, crowded);
       if (move !== undefined) moveUnit(assignment, move.unit, move.target);
-      else if (!crowded.some((unit) => held[unit] !== 1 && placeByMakingRoom(completion, unit))) return;
+      else if (!crowded.some((unit) => held[unit] !== 1 && placeByFreeingCapacity(state, unit))) return;
     }
   });
 }
 
-function bestMoveOf(completion: Completion, units: readonly number[]): ScoredMove | undefined {
-  const { assignment, held } = completion;
+function bestMoveOf(state: GreedyState, units: readonly number[]): ScoredMove | undefined {
+  const { assignment, held } = state;
   let best: ScoredMove | undefined;
   for (const unit of units) {
     if (held[unit] === 1) continue;
-    const target = bestTarget(completion, unit, (node) => unmetChange(assignment, unit, node) < 0);
+    const target = bestTarget(state, unit, (node) => unmetChange(assignment, unit, node) < 0);
     if (target === undefined) continue;
-    const cost = costAsRelief(completion, at(assignment.problem.migrationCost, unit));
-    const score = reliefOf(completion, unit, target) - cost;
+    const cost = costAsRelief(state, at(assignment.problem.migrationCost, unit));
+    const score = reliefOf(state, unit, target) - cost;
     if (best === undefined || score > best.score) best = { unit, target, score };
   }
   return best;
@@ -95,17 +95,17 @@ function bestMoveOf(completion: Completion, units: readonly number[]): ScoredMov
 
 /** Returns the node on which the unit improves the balance most, or harms it least. */
 function bestTarget(
-  completion: Completion,
+  state: GreedyState,
   unit: number,
   isWanted: (target: number) => boolean = () => true,
 ): number | undefined {
-  const { assignment } = completion;
+  const { assignment } = state;
   const { problem, place } = assignment;
   let best: number | undefined;
   let most = Number.NEGATIVE_INFINITY;
   for (let target = 0; target < problem.nodes.length; target += 1) {
     if (target === at(place, unit) || target === at(problem.origin, unit)) continue;
-    const relief = reliefOf(completion, unit, target);
+    const relief = reliefOf(state, unit, target);
     if (relief <= most || !isWanted(target) || !mayMoveUnit(assignment, unit, target)) continue;
     most = relief;
     best = target;
@@ -117,7 +117,7 @@ function bestTarget(
  * Converts a cost in bytes to relief: the gain of moving that much memory from a node above its goal to a
  * node below its goal.
  */
-function costAsRelief({ assignment, goal }: Completion, cost: number): number {
+function costAsRelief({ assignment, goal }: GreedyState, cost: number): number {
   const memory = assignment.problem.resources.findIndex(({ name }) => name === 'memory');
   return memory === -1 ? 0 : 2 * cost * at(goal.weight, memory);
 }

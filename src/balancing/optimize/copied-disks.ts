@@ -1,6 +1,6 @@
 import type { OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
-import { copiedBytes, diskRoomBytes } from '../volumes.ts';
+import { availableDiskBytes, copiedBytes } from '../volumes.ts';
 import { at } from './figures.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
@@ -11,7 +11,7 @@ export interface CopiedDisks {
   /** The node that really holds each unit's disks. Unlike `Problem.origin`, it is the same in every round. */
   readonly home: Int16Array;
   /** Returns how many bytes may be copied to a storage of the node. */
-  readonly room: (storage: string, node: number) => number;
+  readonly availableBytes: (storage: string, node: number) => number;
 }
 
 export function findCopiedDisks(
@@ -24,7 +24,7 @@ export function findCopiedDisks(
   return {
     bytes: new Map(bytes.filter(([, copied]) => copied.size > 0)),
     home,
-    room: (storage, node) => diskRoomBytes(storage, nodes[node]?.name ?? '', index),
+    availableBytes: (storage, node) => availableDiskBytes(storage, nodes[node]?.name ?? '', index),
   };
 }
 
@@ -34,8 +34,8 @@ export function findCopiedDisks(
  *
  * @param place The planned node of each unit.
  */
-export function hasDiskRoom(
-  { bytes, home, room }: CopiedDisks,
+export function hasDiskSpace(
+  { bytes, home, availableBytes }: CopiedDisks,
   place: Int16Array,
   unit: number,
   target: number,
@@ -48,6 +48,6 @@ export function hasDiskRoom(
       const arrives = other !== unit && at(place, other) === target && at(home, other) !== target;
       if (arrives) arriving += copied.get(storage) ?? 0;
     }
-    return arriving <= room(storage, target);
+    return arriving <= availableBytes(storage, target);
   });
 }

@@ -1,9 +1,9 @@
 import { moveCount } from '../even-counts.ts';
 import { at } from './figures.ts';
-import type { Rule, RulesOfKind } from './rules.ts';
+import type { Rule, RuleGroup } from './rules.ts';
 
 /** A group of rules with their guest counts under an assignment. */
-export interface CountedRules extends Pick<RulesOfKind, 'ofUnit'> {
+export interface CountedRules extends Pick<RuleGroup, 'ofUnit'> {
   readonly rules: readonly CountedRule[];
 }
 
@@ -14,7 +14,7 @@ export interface CountedRule {
 }
 
 /** Counts each rule's guests by domain. `place` holds the node of each unit. */
-export function countRules({ rules, ofUnit }: RulesOfKind, place: Int16Array): CountedRules {
+export function countRules({ rules, ofUnit }: RuleGroup, place: Int16Array): CountedRules {
   const counted = rules.map((rule) => ({ rule, counts: Int16Array.from(rule.fixed) }));
   for (const { rule, counts } of counted) {
     for (const unit of rule.units) {
@@ -31,8 +31,8 @@ export function rulesOf({ rules, ofUnit }: CountedRules, unit: number): readonly
 }
 
 /** Returns how many of the rule's guests belong to the unit. */
-export function guestsOf({ several }: Rule, unit: number): number {
-  return several.size === 0 ? 1 : (several.get(unit) ?? 1);
+export function guestsOf({ memberCounts }: Rule, unit: number): number {
+  return memberCounts.size === 0 ? 1 : (memberCounts.get(unit) ?? 1);
 }
 
 /** Updates the counts for a unit's move between two nodes. */

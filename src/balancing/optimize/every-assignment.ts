@@ -4,15 +4,15 @@ import { at } from './figures.ts';
 import type { LoadGoal } from './load-goal.ts';
 import { mayMigrate } from './may-move.ts';
 import { type MigrationOrder, orderMigrations, orderOf, reachedBy, type Step } from './migration-order.ts';
-import { isBetter, isSatisfied, worthOf } from './objective.ts';
+import { isBetter, isSatisfied, scoreOf } from './objective.ts';
 import type { Problem } from './problem.ts';
 import type { Search } from './search.ts';
 
 /** The maximum number of assignments for an exhaustive search. */
-const MOST_ASSIGNMENTS = 20_000;
+const MAX_ASSIGNMENTS = 20_000;
 
 /** A sequence of migrations from the current assignment to another one. */
-interface Way {
+interface Path {
   /** The key of the resulting assignment (see `choicesOf`). */
   readonly key: number;
   readonly migrations: readonly Step[];
@@ -25,7 +25,7 @@ interface Way {
  * the cluster is too large. It tries every migration from every assignment, because a greedy choice may use
  * capacity that other guests need.
  */
-export function searchEveryAssignment(
+export function searchExhaustively(
   problem: Problem,
   goal: LoadGoal,
   search: Search,
@@ -34,24 +34,24 @@ export function searchEveryAssignment(
   const choices = choicesOf(start);
   if (choices === undefined) return undefined;
   const reached = currentAssignment(problem);
-  let best: Way = { key: 0, migrations: [], cost: 0 };
-  let worth = worthOf(start);
-  const costs = new Float64Array(MOST_ASSIGNMENTS).fill(Number.POSITIVE_INFINITY);
+  let best: Path = { key: 0, migrations: [], cost: 0 };
+  let score = scoreOf(start);
+  const costs = new Float64Array(MAX_ASSIGNMENTS).fill(Number.POSITIVE_INFINITY);
   costs[best.key] = best.cost;
-  const ways = [best];
+  const paths = [best];
   // The array is a queue: the loop appends to it while iterating.
-  for (const way of ways) {
+  for (const path of paths) {
     if (search.isStopped()) {
       // Fall back to the greedy search, which finds one migration even after the timeout.
       if (best.migrations.length === 0) return undefined;
       break;
     }
-    const { key, migrations, cost } = way;
-    if (cost > at(costs, key) || (isSatisfied(worth) && cost >= worth.cost)) continue;
+    const { key, migrations, cost } = path;
+    if (cost > at(costs, key) || (isSatisfied(score) && cost >= score.cost)) continue;
     copyAssignment(start, reached);
     for (const { unit, target } of migrations) moveUnit(reached, unit, target);
-    const found = { ...worthOf(reached), cost };
-    if (isBetter(found, worth)) [best, worth] = [way, found];
+    const found = { ...scoreOf(reached), cost };
+    if (isBetter(found, score)) [best, score] = [path, found];
     for (const { unit, keys } of choices) {
       const source = at(reached.place, unit);
       const others = key - (keys.get(source) ?? 0);
@@ -61,7 +61,7 @@ export function searchEveryAssignment(
         if (costThen >= at(costs, next)) continue;
         if (!mayMigrate(reached, unit, target)) continue;
         costs[next] = costThen;
-        ways.push({ key: next, migrations: [...migrations, { unit, source, target }], cost: costThen });
+        paths.push({ key: next, migrations: [...migrations, { unit, source, target }], cost: costThen });
       }
     }
   }
@@ -93,7 +93,7 @@ function choicesOf(start: Assignment): readonly Choice[] | undefined {
       if (!keys.has(node) && allowedTargets.allows(unit, node)) keys.set(node, keys.size * assignments);
     }
     assignments *= keys.size;
-    if (assignments > MOST_ASSIGNMENTS) return undefined;
+    if (assignments > MAX_ASSIGNMENTS) return undefined;
     if (keys.size > 1) choices.push({ unit, keys });
   }
   return choices;

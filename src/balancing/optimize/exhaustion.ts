@@ -1,4 +1,4 @@
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { describeFullNodes } from '../load-sentences.ts';
 import type { Plan, SkippedGuest } from '../plan.ts';
@@ -24,7 +24,7 @@ export function describeExhaustion(
   }
   // Templates cause no load, so they are never the obstacle.
   const reasons = mostFrequent(skipped.filter(({ block }) => block !== 'Template'));
-  const why = reasons.length === 0 ? '' : `; of the guests: ${someOf(reasons)}`;
+  const why = reasons.length === 0 ? '' : `; of the guests: ${abbreviateList(reasons)}`;
   return `Optimize finds no migration that helps, although ${wanting.join(' and ')}${why}`;
 }
 

@@ -1,17 +1,17 @@
 import { type Assignment, moveUnit, unpreferredChange } from './assignment.ts';
 import { at } from './figures.ts';
-import { type Balancing, mostReliefOf, penaltyOf, penaltyWith } from './load-goal.ts';
+import { type BalancingState, maxReliefOf, penaltyOf, penaltyWith } from './load-goal.ts';
 import { mayMoveUnit } from './may-move.ts';
 import type { Search } from './search.ts';
 import { MIGRATION_COST_BYTES } from './unit.ts';
 
 /** The state of a greedy search. */
-export interface Completion extends Balancing {
+export interface GreedyState extends BalancingState {
   readonly search: Search;
   /** 1 for each unit that must keep its assigned node. */
   readonly held: Uint8Array;
   /** Whether moves may break preferred rules, to bring spreads within the tolerance. */
-  readonly atAnyPrice?: boolean;
+  readonly mayBreakPreferred?: boolean;
 }
 
 export interface ScoredMove {
@@ -22,20 +22,20 @@ export interface ScoredMove {
 }
 
 /** Less relief than this is a rounding error. */
-const LEAST_RELIEF = 1e-9;
+const RELIEF_EPSILON = 1e-9;
 
 /**
  * Makes the move with the best ratio of relief to cost for the node that is furthest from its goal. If no
  * move helps that node, it tries the next one. Returns false if no move helps any node.
  */
-export function makeBestMove(completion: Completion): boolean {
-  const { assignment } = completion;
-  const penalties = Float64Array.from(assignment.problem.nodes, (_, node) => penaltyOf(completion, node));
+export function makeBestMove(state: GreedyState): boolean {
+  const { assignment } = state;
+  const penalties = Float64Array.from(assignment.problem.nodes, (_, node) => penaltyOf(state, node));
   const worstFirst = [...penalties.keys()]
-    .filter((node) => at(penalties, node) > LEAST_RELIEF)
+    .filter((node) => at(penalties, node) > RELIEF_EPSILON)
     .sort((left, right) => at(penalties, right) - at(penalties, left) || left - right);
   for (const node of worstFirst) {
-    const best = bestMoveAt(completion, penalties, node);
+    const best = bestMoveAt(state, penalties, node);
     if (best === undefined) continue;
     moveUnit(assignment, best.unit, best.target);
     return true;
@@ -44,35 +44,35 @@ export function makeBestMove(completion: Completion): boolean {
 }
 
 /** Returns the best move off a node that is above its goal, or onto a node that is below its goal. */
-function bestMoveAt(completion: Completion, penalties: Float64Array, node: number): ScoredMove | undefined {
-  const { assignment, goal, held, atAnyPrice } = completion;
+function bestMoveAt(state: GreedyState, penalties: Float64Array, node: number): ScoredMove | undefined {
+  const { assignment, goal, held, mayBreakPreferred } = state;
   const { place, problem } = assignment;
   const above = isBeyond(assignment, goal.high, node, 1);
   const below = isBeyond(assignment, goal.low, node, -1);
   const penalty = at(penalties, node);
   let best: ScoredMove | undefined;
   const consider = (unit: number, target: number, relief: number) => {
-    if (relief <= LEAST_RELIEF) return;
+    if (relief <= RELIEF_EPSILON) return;
     const score = relief / costOf(assignment, unit, target);
     if (score <= (best?.score ?? 0) || !mayMoveUnit(assignment, unit, target)) return;
-    if (atAnyPrice || unpreferredChange(assignment, unit, target) <= 0) best = { unit, target, score };
+    if (mayBreakPreferred || unpreferredChange(assignment, unit, target) <= 0) best = { unit, target, score };
   };
   for (let unit = 0; unit < place.length; unit += 1) {
     const source = at(place, unit);
     const leaves = source === node;
     if (held[unit] === 1 || !(leaves ? above : below)) continue;
-    const relief = penalty - penaltyWith(completion, node, unit, leaves ? -1 : 1);
-    if (!leaves && relief <= LEAST_RELIEF) continue;
+    const relief = penalty - penaltyWith(state, node, unit, leaves ? -1 : 1);
+    if (!leaves && relief <= RELIEF_EPSILON) continue;
     // There are millions of moves, so skip units whose upper bound cannot beat the best move.
-    const most = relief + mostReliefOf(completion, unit);
-    if (most <= LEAST_RELIEF || most <= (best?.score ?? 0) * leastCost(assignment, unit)) continue;
+    const most = relief + maxReliefOf(state, unit);
+    if (most <= RELIEF_EPSILON || most <= (best?.score ?? 0) * minCost(assignment, unit)) continue;
     if (!leaves) {
-      consider(unit, node, relief + (at(penalties, source) - penaltyWith(completion, source, unit, -1)));
+      consider(unit, node, relief + (at(penalties, source) - penaltyWith(state, source, unit, -1)));
       continue;
     }
     for (let target = 0; target < problem.nodes.length; target += 1) {
       if (target === node) continue;
-      consider(unit, target, relief + (at(penalties, target) - penaltyWith(completion, target, unit, 1)));
+      consider(unit, target, relief + (at(penalties, target) - penaltyWith(state, target, unit, 1)));
     }
   }
   return best;
@@ -86,8 +86,8 @@ function isBeyond(
   direction: 1 | -1,
 ): boolean {
   const count = problem.resources.length;
-  for (let figure = node * count; figure < (node + 1) * count; figure += 1) {
-    if ((at(used, figure) - at(bounds, figure)) * direction > 0) return true;
+  for (let slot = node * count; slot < (node + 1) * count; slot += 1) {
+    if ((at(used, slot) - at(bounds, slot)) * direction > 0) return true;
   }
   return false;
 }
@@ -100,7 +100,7 @@ function costOf({ problem, place }: Assignment, unit: number, target: number): n
 }
 
 /** Returns a lower bound for the cost of any move of the unit. */
-function leastCost({ problem, place }: Assignment, unit: number): number {
+function minCost({ problem, place }: Assignment, unit: number): number {
   const moved = at(place, unit) !== at(problem.origin, unit);
   return moved ? MIGRATION_COST_BYTES / 16 : at(problem.migrationCost, unit);
 }

@@ -35,15 +35,15 @@ export function findLoadGoal(problem: Problem): LoadGoal {
 
 /** Changes the level of one resource in place. */
 export function setLevel(problem: Problem, goal: LoadGoal, resource: number, level: number): void {
-  const { resources, capacity, counts } = problem;
-  const aim = aimOf(problem, resource);
+  const { resources, capacity, isCounted } = problem;
+  const targetSpread = targetSpreadOf(problem, resource);
   goal.level[resource] = level;
-  for (let node = 0; node < counts.length; node += 1) {
-    if (counts[node] !== true) continue;
-    const figure = node * resources.length + resource;
-    const high = highest(problem, figure, level, aim);
-    goal.low[figure] = Math.min(high, level * at(capacity, figure));
-    goal.high[figure] = high;
+  for (let node = 0; node < isCounted.length; node += 1) {
+    if (isCounted[node] !== true) continue;
+    const slot = node * resources.length + resource;
+    const high = highest(problem, slot, level, targetSpread);
+    goal.low[slot] = Math.min(high, level * at(capacity, slot));
+    goal.high[slot] = high;
   }
 }
 
@@ -51,10 +51,15 @@ export function setLevel(problem: Problem, goal: LoadGoal, resource: number, lev
  * Returns the upper bound of a node's range. It is capped at the node's threshold, but falls below the common
  * level only if the node is under pressure.
  */
-function highest({ capacity, mark, pressure }: Problem, figure: number, level: number, aim: number): number {
-  const full = at(capacity, figure);
-  if (pressure[figure] !== undefined) return Math.min((level + aim) * full, at(mark, figure));
-  return Math.max(level * full, Math.min((level + aim) * full, at(mark, figure)));
+function highest(
+  { capacity, threshold, pressure }: Problem,
+  slot: number,
+  level: number,
+  targetSpread: number,
+): number {
+  const full = at(capacity, slot);
+  if (pressure[slot] !== undefined) return Math.min((level + targetSpread) * full, at(threshold, slot));
+  return Math.max(level * full, Math.min((level + targetSpread) * full, at(threshold, slot)));
 }
 
 const BISECTIONS = 40;
@@ -65,7 +70,7 @@ function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
   const leaving = leavingDemand(problem, resource);
   const average = (countedSum(problem, used, resource) + leaving) / countedSum(problem, capacity, resource);
   // Every reachable range contains the average load.
-  let [lower, upper] = [average - aimOf(problem, resource), average];
+  let [lower, upper] = [average - targetSpreadOf(problem, resource), average];
   for (let step = 0; step < BISECTIONS; step += 1) {
     const level = (lower + upper) / 2;
     setLevel(problem, goal, resource, level);
@@ -76,49 +81,52 @@ function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
 }
 
 /** Returns the total load above the goal minus the total shortfall below it. */
-function surplus({ counts, resources, used }: Problem, { low, high }: LoadGoal, resource: number): number {
+function surplus({ isCounted, resources, used }: Problem, { low, high }: LoadGoal, resource: number): number {
   let sum = 0;
-  for (let figure = resource; figure < counts.length * resources.length; figure += resources.length) {
-    const amount = at(used, figure);
-    sum += Math.max(0, amount - at(high, figure)) - Math.max(0, at(low, figure) - amount);
+  for (let slot = resource; slot < isCounted.length * resources.length; slot += resources.length) {
+    const amount = at(used, slot);
+    sum += Math.max(0, amount - at(high, slot)) - Math.max(0, at(low, slot) - amount);
   }
   return sum;
 }
 
 /** Returns the load that must move from drained nodes to the others. */
-function leavingDemand({ counts, misplaced, origin, demand, resources }: Problem, resource: number): number {
+function leavingDemand(
+  { isCounted, misplaced, origin, demand, resources }: Problem,
+  resource: number,
+): number {
   let sum = 0;
   for (let unit = 0; unit < origin.length; unit += 1) {
-    if (at(misplaced, unit) === 0 || counts[at(origin, unit)] === true) continue;
+    if (at(misplaced, unit) === 0 || isCounted[at(origin, unit)] === true) continue;
     sum += at(demand, unit * resources.length + resource);
   }
   return sum;
 }
 
-function countedSum({ counts, resources }: Problem, figures: Float64Array, resource: number): number {
-  return counts.reduce(
-    (sum, counted, node) => (counted ? sum + at(figures, node * resources.length + resource) : sum),
+function countedSum({ isCounted, resources }: Problem, values: Float64Array, resource: number): number {
+  return isCounted.reduce(
+    (sum, counted, node) => (counted ? sum + at(values, node * resources.length + resource) : sum),
     0,
   );
 }
 
-function aimOf({ resources }: Problem, resource: number): number {
-  return resources[resource]?.aim ?? 0;
+function targetSpreadOf({ resources }: Problem, resource: number): number {
+  return resources[resource]?.targetSpread ?? 0;
 }
 
 /** An assignment and its load goal. */
-export interface Balancing {
+export interface BalancingState {
   readonly assignment: Assignment;
   readonly goal: LoadGoal;
 }
 
 /** Returns how far the node is outside its goal, summed over all resources. */
-export function penaltyOf(balancing: Balancing, node: number): number {
+export function penaltyOf(balancing: BalancingState, node: number): number {
   return penaltyWith(balancing, node, 0, 0);
 }
 
 /** Returns the sum of the penalties of all nodes. */
-export function totalPenalty(balancing: Balancing): number {
+export function totalPenalty(balancing: BalancingState): number {
   const { nodes } = balancing.assignment.problem;
   let sum = 0;
   for (let node = 0; node < nodes.length; node += 1) sum += penaltyOf(balancing, node);
@@ -127,7 +135,7 @@ export function totalPenalty(balancing: Balancing): number {
 
 /** Returns a node's penalty after the unit arrives (`times` is 1) or leaves (`times` is -1). */
 export function penaltyWith(
-  { assignment: { problem, used }, goal: { low, high, weight } }: Balancing,
+  { assignment: { problem, used }, goal: { low, high, weight } }: BalancingState,
   node: number,
   unit: number,
   times: number,
@@ -144,7 +152,7 @@ export function penaltyWith(
 }
 
 /** Returns the relief of a move: how much it lowers the penalties of source and target together. */
-export function reliefOf(balancing: Balancing, unit: number, target: number): number {
+export function reliefOf(balancing: BalancingState, unit: number, target: number): number {
   const source = at(balancing.assignment.place, unit);
   return (
     penaltyOf(balancing, source) -
@@ -155,7 +163,7 @@ export function reliefOf(balancing: Balancing, unit: number, target: number): nu
 }
 
 /** Returns an upper bound for one node's relief from the unit's arrival or departure. */
-export function mostReliefOf({ assignment, goal: { weight } }: Balancing, unit: number): number {
+export function maxReliefOf({ assignment, goal: { weight } }: BalancingState, unit: number): number {
   const { demand } = assignment.problem;
   let sum = 0;
   for (let resource = 0; resource < weight.length; resource += 1) {

@@ -1,15 +1,15 @@
 import { type Assignment, cloneAssignment, copyAssignment, moveUnit } from './assignment.ts';
 import { at } from './figures.ts';
-import type { Completion } from './greedy-move.ts';
-import { mayBeWithoutRoom } from './may-move.ts';
+import type { GreedyState } from './greedy-move.ts';
+import { isAllowedIgnoringMemory } from './may-move.ts';
 
 /** Smaller amounts of memory are treated as rounding errors. */
-const LEAST_BYTES = 2 ** 20;
+const MIN_BYTES = 2 ** 20;
 
 /** Places a unit that has to move but fits on no node, by moving other units out of the way. */
-export function placeByMakingRoom(completion: Completion, unit: number): boolean {
-  const target = roomiestTarget(completion.assignment, unit);
-  return target !== undefined && gatherByMakingRoom(completion, [unit], target);
+export function placeByFreeingCapacity(state: GreedyState, unit: number): boolean {
+  const target = targetWithMostMemory(state.assignment, unit);
+  return target !== undefined && gatherByFreeingCapacity(state, [unit], target);
 }
 
 /**
@@ -17,19 +17,19 @@ export function placeByMakingRoom(completion: Completion, unit: number): boolean
  * helps if free memory is fragmented across nodes. It reverts all moves and returns false if it fails, or if
  * the result helps no rule or drain.
  */
-export function gatherByMakingRoom(
-  completion: Completion,
+export function gatherByFreeingCapacity(
+  state: GreedyState,
   units: readonly number[],
   target: number,
 ): boolean {
-  const { assignment, search } = completion;
+  const { assignment, search } = state;
   const before = cloneAssignment(assignment);
   for (const unit of units) moveUnit(assignment, unit, target);
   while (!search.isStopped()) {
     const crowded = mostCrowdedNode(assignment);
     if (crowded === undefined && assignment.unmet < before.unmet) return true;
     if (crowded === undefined) break;
-    const best = bestExchange(completion, crowded);
+    const best = bestExchange(state, crowded);
     if (best === undefined) break;
     moveUnit(assignment, best.unit, best.target);
     if (best.partner !== undefined) moveUnit(assignment, best.partner, crowded);
@@ -38,26 +38,27 @@ export function gatherByMakingRoom(
   return false;
 }
 
-function roomiestTarget(assignment: Assignment, unit: number): number | undefined {
+function targetWithMostMemory(assignment: Assignment, unit: number): number | undefined {
   const { problem, free, place } = assignment;
-  const demand = at(problem.room.taken, unit);
+  const demand = at(problem.memoryBudget.taken, unit);
   let [best, most, total] = [-1, Number.NEGATIVE_INFINITY, 0];
   for (let node = 0; node < problem.nodes.length; node += 1) {
-    const room = at(free, node);
-    if (problem.mayReceive[node] === true) total += Math.max(0, room);
-    if (node === at(place, unit) || room <= most || !mayBeWithoutRoom(assignment, unit, node)) continue;
-    [best, most] = [node, room];
+    const available = at(free, node);
+    if (problem.mayReceive[node] === true) total += Math.max(0, available);
+    if (node === at(place, unit) || available <= most || !isAllowedIgnoringMemory(assignment, unit, node))
+      continue;
+    [best, most] = [node, available];
   }
   return best === -1 || total < demand ? undefined : best;
 }
 
 /** Returns by how many bytes the arriving guests exceed the node's available memory. */
 function crowdingOf({ problem, free }: Assignment, node: number): number {
-  return Math.min(0, at(problem.room.free, node)) - at(free, node);
+  return Math.min(0, at(problem.memoryBudget.free, node)) - at(free, node);
 }
 
 function mostCrowdedNode(assignment: Assignment): number | undefined {
-  let [crowded, most]: [number | undefined, number] = [undefined, LEAST_BYTES];
+  let [crowded, most]: [number | undefined, number] = [undefined, MIN_BYTES];
   for (let node = 0; node < assignment.free.length; node += 1) {
     const crowding = crowdingOf(assignment, node);
     if (crowding > most) [crowded, most] = [node, crowding];
@@ -73,19 +74,19 @@ interface Exchange {
 }
 
 /** Returns the exchange with the best ratio of relief to cost for the crowded node. */
-function bestExchange({ assignment, held }: Completion, crowded: number): Exchange | undefined {
+function bestExchange({ assignment, held }: GreedyState, crowded: number): Exchange | undefined {
   const { problem, free, place } = assignment;
-  const { taken } = problem.room;
+  const { taken } = problem.memoryBudget;
   const crowding = crowdingOf(assignment, crowded);
   let best: Exchange | undefined;
   let most = 0;
   const consider = (unit: number, target: number, partner: number | undefined) => {
     const bytes = at(taken, unit) - (partner === undefined ? 0 : at(taken, partner));
     const relief = Math.min(bytes, crowding) - Math.max(0, bytes - Math.max(0, at(free, target)));
-    if (relief < LEAST_BYTES) return;
+    if (relief < MIN_BYTES) return;
     const cost = addedCost(assignment, unit) + (partner === undefined ? 0 : addedCost(assignment, partner));
-    if (relief / cost <= most || !mayBeWithoutRoom(assignment, unit, target)) return;
-    if (partner !== undefined && !mayBeWithoutRoom(assignment, partner, crowded)) return;
+    if (relief / cost <= most || !isAllowedIgnoringMemory(assignment, unit, target)) return;
+    if (partner !== undefined && !isAllowedIgnoringMemory(assignment, partner, crowded)) return;
     best = { unit, target, partner };
     most = relief / cost;
   };

@@ -1,9 +1,9 @@
-import { LEAST_CPUS } from '../overcommitment.ts';
+import { CPU_EPSILON } from '../overcommitment.ts';
 import { type Assignment, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
-import { hasDiskRoom } from './copied-disks.ts';
+import { hasDiskSpace } from './copied-disks.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
 import { at } from './figures.ts';
-import { isFromFullNode, keepsMarks } from './full-nodes.ts';
+import { isFromFullNode, staysWithinThresholds } from './full-nodes.ts';
 
 /** Adding and subtracting the same doubles may leave a remainder smaller than this. */
 const SLACK_BYTES = 1;
@@ -17,11 +17,11 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
   if (target === at(problem.origin, unit)) {
     if (at(place, unit) === target) return true;
     // If a unit returns to its origin, that node may become as full as it was, but no fuller.
-    const before = Math.min(0, at(problem.room.free, target));
+    const before = Math.min(0, at(problem.memoryBudget.free, target));
     return (
       !mustLeave(problem, unit) &&
-      at(free, target) - at(problem.room.taken, unit) >= before - SLACK_BYTES &&
-      isClaimable(assignment, unit, target) &&
+      at(free, target) - at(problem.memoryBudget.taken, unit) >= before - SLACK_BYTES &&
+      isWithinOvercommit(assignment, unit, target) &&
       keepsSeparations(assignment, unit, target)
     );
   }
@@ -32,22 +32,24 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
 }
 
 /** Whether the unit may be on the target, ignoring free memory. */
-export function mayBeWithoutRoom(assignment: Assignment, unit: number, target: number): boolean {
+export function isAllowedIgnoringMemory(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, place } = assignment;
   if (!keepsSeparations(assignment, unit, target)) return false;
   if (target === at(problem.origin, unit)) return !mustLeave(problem, unit);
-  return problem.allowedTargets.allows(unit, target) && hasDiskRoom(problem.copiedDisks, place, unit, target);
+  return (
+    problem.allowedTargets.allows(unit, target) && hasDiskSpace(problem.copiedDisks, place, unit, target)
+  );
 }
 
 /** Whether the unit meets the hard constraints on a node other than its origin. */
 function fits(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, place } = assignment;
   return (
-    hasRoom(assignment, unit, target) &&
-    (keepsMarks(assignment, unit, target) || isNecessary(assignment, unit, target)) &&
+    hasFreeMemory(assignment, unit, target) &&
+    (staysWithinThresholds(assignment, unit, target) || isNecessary(assignment, unit, target)) &&
     problem.allowedTargets.allows(unit, target) &&
     keepsSeparations(assignment, unit, target) &&
-    hasDiskRoom(problem.copiedDisks, place, unit, target)
+    hasDiskSpace(problem.copiedDisks, place, unit, target)
   );
 }
 
@@ -56,21 +58,22 @@ function isSuitable(assignment: Assignment, unit: number, target: number): boole
   const { left, absorbsPeaks } = assignment.problem;
   const isAvoided = left[unit]?.includes(target) === true || absorbsPeaks?.(unit, target) === false;
   return (
-    (!isAvoided || unpreferredChange(assignment, unit, target) < 0) && isClaimable(assignment, unit, target)
+    (!isAvoided || unpreferredChange(assignment, unit, target) < 0) &&
+    isWithinOvercommit(assignment, unit, target)
   );
 }
 
 /** Whether the target stays within the policy's overcommit limits with the unit on it. */
-function isClaimable(
-  { problem, claimable, claimableCpus, place }: Assignment,
+function isWithinOvercommit(
+  { problem, uncommittedBytes, uncommittedCpus, place }: Assignment,
   unit: number,
   target: number,
 ): boolean {
-  const [bytes, cpus] = [at(problem.claimedMemory.demand, unit), at(problem.claimedCpus.demand, unit)];
+  const [bytes, cpus] = [at(problem.committedMemory.demand, unit), at(problem.committedCpus.demand, unit)];
   const isThere = at(place, unit) === target;
   return (
-    (bytes === 0 || at(claimable, target) >= (isThere ? 0 : bytes) - SLACK_BYTES) &&
-    (cpus === 0 || at(claimableCpus, target) >= (isThere ? 0 : cpus) - LEAST_CPUS)
+    (bytes === 0 || at(uncommittedBytes, target) >= (isThere ? 0 : bytes) - SLACK_BYTES) &&
+    (cpus === 0 || at(uncommittedCpus, target) >= (isThere ? 0 : cpus) - CPU_EPSILON)
   );
 }
 
@@ -104,9 +107,13 @@ export function mayMigrate(reached: Assignment, unit: number, target: number): b
 }
 
 /** Whether the node has memory for the unit. Stopped guests need none, so they may go even where nothing is free. */
-function hasRoom({ problem: { room }, free }: Assignment, unit: number, target: number): boolean {
-  const demand = at(room.demand, unit);
-  return at(free, target) >= demand || (demand === 0 && room.stopped[unit] === true);
+function hasFreeMemory(
+  { problem: { memoryBudget }, free }: Assignment,
+  unit: number,
+  target: number,
+): boolean {
+  const demand = at(memoryBudget.demand, unit);
+  return at(free, target) >= demand || (demand === 0 && memoryBudget.stopped[unit] === true);
 }
 
 /** Whether all separation rules allow the unit on the target. */

@@ -4,7 +4,7 @@ import type { LoadGoal } from './load-goal.ts';
 import { mayMigrate } from './may-move.ts';
 import type { Problem } from './problem.ts';
 import type { Search } from './search.ts';
-import { createWaitingUnits } from './waiting-units.ts';
+import { createPendingUnits } from './waiting-units.ts';
 
 /** A unit's move between two nodes. All three fields are indexes into the problem. */
 export interface Step {
@@ -50,7 +50,7 @@ export function orderMigrations(
 ): MigrationOrder {
   const reached = currentAssignment(problem);
   const migrations: Migration[] = [];
-  const waiting = createWaitingUnits({ assignment: reached, goal }, wanted);
+  const waiting = createPendingUnits({ assignment: reached, goal }, wanted);
   let detours = waiting.units.size;
   // Never stop right after a detour, which is useless without the next migration.
   while (waiting.units.size > 0 && (migrations.at(-1)?.detour !== false || !search.isOver())) {

@@ -6,7 +6,7 @@ import { at } from './figures.ts';
 import { fullNodes } from './full-nodes.ts';
 import { type Migration, reachedBy } from './migration-order.ts';
 import type { Problem } from './problem.ts';
-import { sharesOf, spreadOf } from './spread.ts';
+import { spreadOf, utilizationOf } from './spread.ts';
 
 /** Returns a message for each migration, with its purpose and its effect at that step of the plan. */
 export function describeMigrations(problem: Problem, migrations: readonly Migration[]): readonly string[] {
@@ -23,9 +23,9 @@ export function describeMigrations(problem: Problem, migrations: readonly Migrat
       preferredBy(before, end, migration) ??
       (isEvening(before, after, migration) ? 'evens out the load' : undefined) ??
       helpOf(problem, migration, migrations.slice(position + 1));
-    const sentence = `${purpose}: ${effectOf(before, after, migration)}`;
+    const message = `${purpose}: ${effectOf(before, after, migration)}`;
     moveUnit(before, unit, target);
-    return sentence;
+    return message;
   });
 }
 
@@ -77,8 +77,10 @@ function preferredBy(before: Assignment, end: Assignment, { unit }: Migration): 
 /** Whether the migration narrows the gap between source and target for any resource. */
 function isEvening(before: Assignment, after: Assignment, { source, target }: Migration): boolean {
   const distances = (assignment: Assignment) => {
-    const there = sharesOf(assignment, target);
-    return sharesOf(assignment, source).map((share, resource) => Math.abs(share - (there[resource] ?? 0)));
+    const there = utilizationOf(assignment, target);
+    return utilizationOf(assignment, source).map((share, resource) =>
+      Math.abs(share - (there[resource] ?? 0)),
+    );
   };
   const then = distances(after);
   return distances(before).some((distance, resource) => (then[resource] ?? 0) < distance);
@@ -94,7 +96,7 @@ function helpOf({ nodes }: Problem, { source }: Migration, later: readonly Migra
 function effectOf(before: Assignment, after: Assignment, { source, target }: Migration): string {
   const { resources, nodes } = before.problem;
   const shareChange = (node: number, resource: number) =>
-    changeText(sharesOf(before, node)[resource] ?? 0, sharesOf(after, node)[resource] ?? 0);
+    changeText(utilizationOf(before, node)[resource] ?? 0, utilizationOf(after, node)[resource] ?? 0);
   return resources
     .map(({ name }, resource) => {
       const spread = changeText(spreadOf(before, resource), spreadOf(after, resource));

@@ -1,7 +1,7 @@
-import { isSlightGain } from '../minimum-gain.ts';
+import { isBelowMinimumGain } from '../minimum-gain.ts';
 import { type Assignment, currentAssignment, mustLeave } from './assignment.ts';
 import { type Migration, reachedBy, reachedIfPossible } from './migration-order.ts';
-import { isBetterWhateverItCosts, worthOf } from './objective.ts';
+import { isBetterIgnoringCost, scoreOf } from './objective.ts';
 import type { Problem } from './problem.ts';
 import { isWithinTolerance, searchedImbalance } from './spread.ts';
 import { mustRestart, unitGuests } from './unit.ts';
@@ -16,17 +16,17 @@ export function withoutNeedlessRestarts(
 ): readonly Migration[] {
   const restarts = migrations.filter(({ unit }) => isRestarted(problem, unit));
   if (restarts.length === 0) return migrations;
-  const worth = (reached: Assignment) => ({ ...worthOf(reached), excess: 0 });
+  const score = (reached: Assignment) => ({ ...scoreOf(reached), excess: 0 });
   const now = searchedImbalance(currentAssignment(problem));
   const isSlight = (reached: Assignment) =>
-    isSlightGain(now, searchedImbalance(reached), problem.minimumGain);
+    isBelowMinimumGain(now, searchedImbalance(reached), problem.minimumGain);
   let kept = migrations;
   const whole = reachedBy(problem, migrations);
-  const needed = worth(whole);
+  const needed = score(whole);
   for (const { unit } of restarts.reverse()) {
     const others = kept.filter((each) => each.unit !== unit);
     const reached = reachedIfPossible(problem, others);
-    if (reached === undefined || isBetterWhateverItCosts(needed, worth(reached))) continue;
+    if (reached === undefined || isBetterIgnoringCost(needed, score(reached))) continue;
     if (isWithinTolerance(now) || isSlight(whole) || !isSlight(reached)) kept = others;
   }
   return kept;

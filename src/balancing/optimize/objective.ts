@@ -1,13 +1,13 @@
-import { LEAST_CPUS } from '../overcommitment.ts';
+import { CPU_EPSILON } from '../overcommitment.ts';
 import type { Assignment } from './assignment.ts';
 import { countBroken } from './counted-rules.ts';
 import { at } from './figures.ts';
 import { HALF_POINTS, overfullOf } from './full-nodes.ts';
 import type { CountedResource, Problem } from './problem.ts';
-import { isIdle, ROUNDING, spreadOf } from './spread.ts';
+import { EPSILON, isIdle, spreadOf } from './spread.ts';
 
 /** The score of an assignment. Scores are compared field by field in this order, and lower is better. */
-export interface Worth {
+export interface Score {
   /** The number of guests that must leave their node or that break required rules. */
   readonly unmet: number;
   /** How far nodes exceed `relieveAbove`, in half percentage points, rounded up. */
@@ -30,8 +30,8 @@ export interface Worth {
 /** The penalty for a spread above `Problem.ceiling`. It outweighs the sum of all spreads. */
 const TOO_WIDE = 1_000_000;
 
-export function worthOf(assignment: Assignment): Worth {
-  const excess = excessOf(assignment, ({ aim }) => aim);
+export function scoreOf(assignment: Assignment): Score {
+  const excess = excessOf(assignment, ({ targetSpread }) => targetSpread);
   return {
     unmet: assignment.unmet,
     overfull: overfullOf(assignment),
@@ -43,52 +43,54 @@ export function worthOf(assignment: Assignment): Worth {
   };
 }
 
-export function isBetter(worth: Worth, than: Worth): boolean {
-  if (worth.unmet !== than.unmet) return worth.unmet < than.unmet;
-  if (worth.overfull !== than.overfull) return worth.overfull < than.overfull;
-  if (worth.overcommitted !== than.overcommitted) return worth.overcommitted < than.overcommitted;
-  if (worth.intolerable !== than.intolerable) return worth.intolerable < than.intolerable;
-  if (worth.unpreferred !== than.unpreferred) return worth.unpreferred < than.unpreferred;
-  if (worth.excess !== than.excess) return worth.excess < than.excess;
-  return worth.cost < than.cost - 1;
+export function isBetter(score: Score, than: Score): boolean {
+  if (score.unmet !== than.unmet) return score.unmet < than.unmet;
+  if (score.overfull !== than.overfull) return score.overfull < than.overfull;
+  if (score.overcommitted !== than.overcommitted) return score.overcommitted < than.overcommitted;
+  if (score.intolerable !== than.intolerable) return score.intolerable < than.intolerable;
+  if (score.unpreferred !== than.unpreferred) return score.unpreferred < than.unpreferred;
+  if (score.excess !== than.excess) return score.excess < than.excess;
+  return score.cost < than.cost - 1;
 }
 
 /** Returns the score without its balance components. */
-export function withoutBalance(worth: Worth): Worth {
-  return { ...worth, intolerable: 0, excess: 0 };
+export function withoutBalance(score: Score): Score {
+  return { ...score, intolerable: 0, excess: 0 };
 }
 
-export function isBetterWhateverItCosts(worth: Worth, than: Worth): boolean {
-  return isBetter({ ...worth, cost: 0 }, { ...than, cost: 0 });
+export function isBetterIgnoringCost(score: Score, than: Score): boolean {
+  return isBetter({ ...score, cost: 0 }, { ...than, cost: 0 });
 }
 
 /** Whether an improvement may justify a plan. A plan that only balances must gain at least `minimumGain`. */
-export function isWorthwhile(worth: Worth, than: Worth, { minimumGain }: Problem): boolean {
-  if (!isBetterWhateverItCosts(worth, than)) return false;
-  const isMore = isBetterWhateverItCosts(withoutBalance(worth), withoutBalance(than));
+export function isWorthwhile(score: Score, than: Score, { minimumGain }: Problem): boolean {
+  if (!isBetterIgnoringCost(score, than)) return false;
+  const isMore = isBetterIgnoringCost(withoutBalance(score), withoutBalance(than));
   // Rounding can hide up to one half point of gain for each of the two resources.
-  return isMore || than.excess - worth.excess + 2 >= minimumGain * HALF_POINTS;
+  return isMore || than.excess - score.excess + 2 >= minimumGain * HALF_POINTS;
 }
 
 /** Whether only the cost could still be lower. */
-export function isSatisfied({ unmet, overfull, overcommitted, unpreferred, excess }: Worth): boolean {
+export function isSatisfied({ unmet, overfull, overcommitted, unpreferred, excess }: Score): boolean {
   return unmet + overfull + overcommitted + unpreferred + excess === 0;
 }
 
 const GIB = 2 ** 30;
 
-function overcommittedOf({ problem: { counts }, claimable, claimableCpus }: Assignment): number {
-  const beyond = (left: number) => Math.max(0, Math.ceil(-left - ROUNDING));
-  return counts.reduce(
+function overcommittedOf({ problem: { isCounted }, uncommittedBytes, uncommittedCpus }: Assignment): number {
+  const beyond = (left: number) => Math.max(0, Math.ceil(-left - EPSILON));
+  return isCounted.reduce(
     (sum, counted, node) =>
-      counted ? sum + beyond(at(claimable, node) / GIB) + beyond(at(claimableCpus, node) + LEAST_CPUS) : sum,
+      counted
+        ? sum + beyond(at(uncommittedBytes, node) / GIB) + beyond(at(uncommittedCpus, node) + CPU_EPSILON)
+        : sum,
     0,
   );
 }
 
 /** Whether no node is too full and no spread exceeds its target. */
-export function isWithinAims(assignment: Assignment): boolean {
-  return overfullOf(assignment) === 0 && excessOf(assignment, ({ aim }) => aim) === 0;
+export function isWithinTargets(assignment: Assignment): boolean {
+  return overfullOf(assignment) === 0 && excessOf(assignment, ({ targetSpread }) => targetSpread) === 0;
 }
 
 /**
@@ -99,7 +101,7 @@ export function isTolerable(assignment: Assignment): boolean {
 }
 
 function intolerableOf(assignment: Assignment): number {
-  return excessOf(assignment, ({ aim }) => Math.max(aim, assignment.problem.tolerance));
+  return excessOf(assignment, ({ targetSpread }) => Math.max(targetSpread, assignment.problem.tolerance));
 }
 
 function excessOf(assignment: Assignment, limitOf: (resource: CountedResource) => number): number {
@@ -108,8 +110,8 @@ function excessOf(assignment: Assignment, limitOf: (resource: CountedResource) =
   return resources.reduce((sum, counted, resource) => {
     const spread = spreadOf(assignment, resource);
     const beyond = spread - limitOf(counted);
-    if (beyond <= ROUNDING) return sum;
-    const wider = spread > ceiling + ROUNDING ? TOO_WIDE : 0;
-    return sum + wider + Math.ceil(beyond * HALF_POINTS - ROUNDING);
+    if (beyond <= EPSILON) return sum;
+    const wider = spread > ceiling + EPSILON ? TOO_WIDE : 0;
+    return sum + wider + Math.ceil(beyond * HALF_POINTS - EPSILON);
   }, 0);
 }

@@ -1,14 +1,14 @@
 import type { Cluster, OnlineNode } from '../cluster.ts';
 import { indexCluster } from '../cluster-index.ts';
 import { memoryDemandBytes } from '../load.ts';
-import { sortGuests } from '../movable-guests.ts';
-import { assessNodes, type NodePart } from '../node-assessment.ts';
+import { partitionGuests } from '../movable-guests.ts';
+import { assessNodes, type NodeOutcome } from '../node-assessment.ts';
 import { whyDrainImpossible } from '../node-problems.ts';
 import { compareNames } from '../order.ts';
 import { findPlacementProblems } from '../placement-problems.ts';
 import type { BalanceSettings, FullNode, Imbalance, Plan, PlannedMigration, Resource } from '../plan.ts';
 import { findUnreportedPressure } from '../pressure.ts';
-import { whatIsUndecided } from '../sufficiency.ts';
+import { describeMissingStats } from '../sufficiency.ts';
 import { type Assignment, currentAssignment } from './assignment.ts';
 import { assessCpu, type CpuAssessment } from './cpu/cpu-assessment.ts';
 import { contendedNodes } from './cpu/cpu-migrations.ts';
@@ -17,7 +17,7 @@ import { fullNodes } from './full-nodes.ts';
 import type { Migration } from './migration-order.ts';
 import { describeMigrations } from './migration-reasons.ts';
 import { countStuckGuests, countUndrainedGuests } from './must-leave.ts';
-import { type Worth, worthOf } from './objective.ts';
+import { type Score, scoreOf } from './objective.ts';
 import { overfillProblems } from './overfilled-nodes.ts';
 import { buildProblem, type Problem } from './problem.ts';
 import type { TimeCheck } from './search.ts';
@@ -26,8 +26,8 @@ import {
   isIdle,
   isWithinTolerance,
   searchedImbalance,
-  sharesOf,
   spreadImbalance,
+  utilizationOf,
   wasWellWithinTolerance,
 } from './spread.ts';
 import { explainStayingGuests } from './staying-guests.ts';
@@ -54,13 +54,13 @@ export function planOptimize(
   const watch = { isTimeUp, wasUp: () => cutShort };
   const plan = planOnce(cluster, settings, watch);
   const overfill = plan.problems.find(({ kind }) => kind === 'Overfill');
-  if (overfill === undefined || !settings.placement.waitsForRoom) return plan;
-  const waiting = planOnce(cluster, settings, watch, WAITS_FOR_ROOM);
+  if (overfill === undefined || !settings.placement.waitsForCapacity) return plan;
+  const waiting = planOnce(cluster, settings, watch, WAITS_FOR_CAPACITY);
   const reason = `waits, because it ${overfill.reason}`;
   return { ...waiting, problems: [...waiting.problems, { ...overfill, reason }] };
 }
 
-const WAITS_FOR_ROOM = 'other nodes would be above relieveAbove with its memory';
+const WAITS_FOR_CAPACITY = 'other nodes would be above relieveAbove with its memory';
 
 interface TimeWatch {
   readonly isTimeUp: TimeCheck;
@@ -76,21 +76,21 @@ function planOnce(
   whyNotDrained?: string,
 ): Plan {
   const index = indexCluster(cluster, settings);
-  const sorted = sortGuests(cluster, index, settings, whyNotDrained);
+  const sorted = partitionGuests(cluster, index, settings, whyNotDrained);
   const units = formUnits([...sorted.movable.values()].flat(), index);
-  const undecided = whatIsUndecided(cluster, settings.exclusions);
+  const undecided = describeMissingStats(cluster, settings.exclusions);
   const cpu = assessCpu(cluster, settings);
   const searched = { ...settings, ignoresCpuSpread: cpu?.isSteady === false };
   const strict = buildProblem(cluster, units, index, searched, true);
   let relaxed: Problem | undefined;
-  const pose = (keepsConfigured: boolean) => {
+  const createProblem = (keepsConfigured: boolean) => {
     if (keepsConfigured || !strict.isStrict) return strict;
     relaxed ??= buildProblem(cluster, units, index, searched);
     return relaxed;
   };
   const solution: Solution =
     undecided === undefined
-      ? solve({ pose, settings, cpu, isTimeUp })
+      ? solve({ createProblem, settings, cpu, isTimeUp })
       : { problem: strict, found: undefined };
   const { problem, found, relieved = [], slightGain } = solution;
   const stuck = countStuckGuests(cluster, problem.units, index, settings);
@@ -106,12 +106,14 @@ function planOnce(
     ({ node }) => problem.nodes[node]?.name ?? [],
   );
   const staying =
-    undecided !== undefined || isContent(end) ? [] : explainStayingGuests(cluster, end.assignment, settings);
+    undecided !== undefined || isAcceptable(end)
+      ? []
+      : explainStayingGuests(cluster, end.assignment, settings);
   const skipped = [...sorted.skipped, ...staying].sort((left, right) => left.vmid - right.vmid);
   const plan = {
     strategy: 'Optimize',
     imbalance: now.imbalance,
-    nodes: assessNodes(cluster, settings, partsOf(after.assignment, migrations)),
+    nodes: assessNodes(cluster, settings, nodeOutcomes(after.assignment, migrations)),
     migrations: plannedMigrations(problem, migrations),
     predicted: after.imbalance,
     skipped,
@@ -129,14 +131,14 @@ function planOnce(
     ...(contended.length > 0 && migrations.length === 0 && { unrelievedNodes: contended }),
     fullNodes: withContended(fullNodes(now.assignment), relieved),
     idleBelow: now.idle && cluster.unsettledLoad === undefined ? settings.ignoreBelow : undefined,
-    unmet: { before: now.worth.unmet, after: after.worth.unmet },
+    unmet: { before: now.score.unmet, after: after.score.unmet },
     ...(settings.placement.drainNodes.length > 0 && { undrained: countUndrainedGuests(cluster, settings) }),
   } as const;
   if (undecided !== undefined) return { ...plan, balanced: undefined, exhausted: undefined };
   if (migrations.length > 0) {
-    return { ...plan, balanced: isContent(now) && relieved.length === 0, exhausted: undefined };
+    return { ...plan, balanced: isAcceptable(now) && relieved.length === 0, exhausted: undefined };
   }
-  if (isContent(now)) {
+  if (isAcceptable(now)) {
     if (cluster.unsettledLoad !== undefined && now.imbalance.value !== undefined) {
       return { ...plan, undecided: cluster.unsettledLoad, balanced: undefined, exhausted: undefined };
     }
@@ -160,30 +162,30 @@ interface AssessedAssignment {
   /** The imbalance without a transient CPU spread. */
   readonly lasting: Imbalance;
   /** The score, including the guests that should leave their node but cannot move. */
-  readonly worth: Worth;
+  readonly score: Score;
   /** Whether all nodes are below `ignoreBelow`. */
   readonly idle: boolean;
 }
 
 /** Evaluates an assignment. `stuck` is the number of guests that should leave their node but cannot move. */
 function assess(assignment: Assignment, stuck: number, cpu: CpuAssessment | undefined): AssessedAssignment {
-  const worth = worthOf(assignment);
+  const score = scoreOf(assignment);
   return {
     assignment,
     imbalance: spreadImbalance(assignment),
     lasting: cpu?.isLasting ? spreadImbalance(assignment) : searchedImbalance(assignment),
-    worth: { ...worth, unmet: worth.unmet + stuck },
+    score: { ...score, unmet: score.unmet + stuck },
     idle: isIdle(assignment),
   };
 }
 
-function isContent({ lasting, worth, idle }: AssessedAssignment): boolean {
-  return (idle || isWithinTolerance(lasting)) && worth.unmet === 0 && worth.overfull === 0;
+function isAcceptable({ lasting, score, idle }: AssessedAssignment): boolean {
+  return (idle || isWithinTolerance(lasting)) && score.unmet === 0 && score.overfull === 0;
 }
 
 /** Whether the spreads alone are reason enough for a plan. */
 function isTooUneven({ lasting, idle }: AssessedAssignment, settings: BalanceSettings): boolean {
-  const tolerance = settings.continues ? settings.aim : settings.tolerance;
+  const tolerance = settings.continues ? settings.targetSpread : settings.tolerance;
   return !idle && !isWithinTolerance({ ...lasting, tolerance });
 }
 
@@ -214,21 +216,25 @@ function plannedMigrations(problem: Problem, migrations: readonly Migration[]): 
 }
 
 /** Returns each node's role and predicted load. `reached` is the assignment after the migrations. */
-function partsOf(reached: Assignment, migrations: readonly Migration[]): ReadonlyMap<string, NodePart> {
+function nodeOutcomes(
+  reached: Assignment,
+  migrations: readonly Migration[],
+): ReadonlyMap<string, NodeOutcome> {
   const { nodes, resources } = reached.problem;
   const sources = new Set(migrations.map(({ source }) => source));
   const targets = new Set(migrations.map(({ target }) => target));
-  const partOf = ({ figures }: OnlineNode, node: number): NodePart => {
-    const isOverloaded = figures.memoryUsedBytes >= figures.memoryTotalBytes || figures.cpuUsedShare >= 1;
+  const outcomeOf = ({ stats }: OnlineNode, node: number): NodeOutcome => {
+    const isOverloaded = stats.memoryUsedBytes >= stats.memoryTotalBytes || stats.cpuUsedShare >= 1;
     const role = sources.has(node) ? 'Source' : targets.has(node) ? 'Target' : 'Neutral';
     const part = { role: isOverloaded ? 'Overloaded' : role, weight: undefined } as const;
     if (role === 'Neutral') return part;
-    const shares = sharesOf(reached, node);
-    const shareOf = (resource: Resource) => shares[resources.findIndex(({ name }) => name === resource)];
+    const fractions = utilizationOf(reached, node);
+    const fractionOf = (resource: Resource) =>
+      fractions[resources.findIndex(({ name }) => name === resource)];
     return {
       ...part,
-      planned: { cpuUsedShare: shareOf('cpu'), memoryUsedShare: shareOf('memory'), weight: undefined },
+      planned: { cpuUsedShare: fractionOf('cpu'), memoryUsedShare: fractionOf('memory'), weight: undefined },
     };
   };
-  return new Map(nodes.map((node, position) => [node.name, partOf(node, position)]));
+  return new Map(nodes.map((node, position) => [node.name, outcomeOf(node, position)]));
 }

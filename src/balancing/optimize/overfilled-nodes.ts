@@ -1,11 +1,11 @@
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { RESOURCE_NAMES } from '../load-sentences.ts';
 import type { FullNode, PlacementProblem } from '../plan.ts';
 import { type Assignment, isMisplaced } from './assignment.ts';
 import { at } from './figures.ts';
 import { fullNodes } from './full-nodes.ts';
-import { sharesOf } from './spread.ts';
+import { utilizationOf } from './spread.ts';
 
 /**
  * Reports a drain that pushes other nodes above `relieveAbove`, and suggests guests to shut down to free
@@ -13,17 +13,17 @@ import { sharesOf } from './spread.ts';
  */
 export function overfillProblems(now: Assignment, end: Assignment): readonly PlacementProblem[] {
   const { problem, place } = end;
-  if (problem.counts.every((counts) => counts)) return [];
+  if (problem.isCounted.every((counts) => counts)) return [];
   const nodeOf = new Map(problem.nodes.map(({ name }, node) => [name, node]));
   const position = ({ name }: FullNode) => nodeOf.get(name) ?? -1;
   const resourceOf = ({ resource }: FullNode) => problem.resources.findIndex(({ name }) => name === resource);
   const filled = fullNodes(end).filter(
-    (full) => full.usedShare > (sharesOf(now, position(full))[resourceOf(full)] ?? 0) + 1e-6,
+    (full) => full.usedShare > (utilizationOf(now, position(full))[resourceOf(full)] ?? 0) + 1e-6,
   );
   if (filled.length === 0) return [];
   const count = problem.resources.length;
   const chosen = new Set(
-    [...problem.units.keys()].filter((unit) => isMisplaced(end, unit) && !problem.room.stopped[unit]),
+    [...problem.units.keys()].filter((unit) => isMisplaced(end, unit) && !problem.memoryBudget.stopped[unit]),
   );
   for (const full of filled) {
     const [node, resource] = [position(full), resourceOf(full)];
@@ -49,7 +49,7 @@ export function overfillProblems(now: Assignment, end: Assignment): readonly Pla
     {
       subject: 'drainNodes',
       kind: filled.some(({ resource }) => resource === 'memory') ? 'Overfill' : 'Overload',
-      reason: `fills ${someOf(nodes)}, which is above relieveAbove; to make room, shut down ${someOf(guests.map(String))}`,
+      reason: `fills ${abbreviateList(nodes)}, which is above relieveAbove; to make room, shut down ${abbreviateList(guests.map(String))}`,
     },
   ];
 }

@@ -1,17 +1,17 @@
 import type { Cluster, OnlineNode } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
 import { isDrained, isExcludedNode } from '../exclusions.ts';
-import { memoryDemandBytes, roomDemandBytes } from '../load.ts';
+import { memoryDemandBytes, requiredFreeBytes } from '../load.ts';
 import { compareGuests, compareNames } from '../order.ts';
 import { measureOvercommitment } from '../overcommitment.ts';
 import type { BalanceSettings } from '../plan.ts';
 import { type ExcessPressure, excessPressure } from '../pressure.ts';
-import { memoryRoomBytes, whyNotATarget } from '../target-block.ts';
+import { availableMemoryBytes, whyNotATarget } from '../target-block.ts';
 import { type AllowedTargets, findAllowedTargets } from './allowed-targets.ts';
 import { type CopiedDisks, findCopiedDisks } from './copied-disks.ts';
 import { at, interleaved } from './figures.ts';
 import { countMisplaced, ruleAgainst } from './must-leave.ts';
-import { loadsWithStopped, type ResourceLoad, reliefMarks, resourceLoads } from './resource-load.ts';
+import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
 import { findRules, type Rules } from './rules.ts';
 import { smallestSpread } from './smallest-spread.ts';
 import { migrationCostBytes, sumsOf, type Unit, unitGuests } from './unit.ts';
@@ -26,7 +26,7 @@ export interface Problem {
   /** The online nodes that are not excluded, sorted by name. */
   readonly nodes: readonly OnlineNode[];
   /** Whether each node counts towards the spread. Drained nodes do not. */
-  readonly counts: readonly boolean[];
+  readonly isCounted: readonly boolean[];
   readonly units: readonly Unit[];
   /** The initial node of each unit. */
   readonly origin: Int16Array;
@@ -38,10 +38,10 @@ export interface Problem {
   readonly migrationCost: Float64Array;
   /** 1 for each unit that must stay because its migration would hardly help. */
   readonly held: Uint8Array;
-  readonly room: Room;
+  readonly memoryBudget: MemoryBudget;
   readonly copiedDisks: CopiedDisks;
-  readonly claimedMemory: Claims;
-  readonly claimedCpus: Claims;
+  readonly committedMemory: Commitments;
+  readonly committedCpus: Commitments;
   readonly resources: readonly CountedResource[];
   /** The capacity by node and resource, interleaved. Every value is positive. */
   readonly capacity: Float64Array;
@@ -50,7 +50,7 @@ export interface Problem {
   /** The usage by unit and resource. */
   readonly demand: Float64Array;
   /** The usage above which a node is relieved even if balanced, by node and resource. It may be Infinity. */
-  readonly mark: Float64Array;
+  readonly threshold: Float64Array;
   /**
    * The excess pressure by node and resource. A node under pressure takes guests only for a rule or a drain.
    */
@@ -87,11 +87,11 @@ export interface CountedResource extends Pick<ResourceLoad, 'name' | 'share'> {
   /** The desired spread (see `wantedSpreads`). */
   readonly wanted: number;
   /** The target spread: `wanted`, or slightly above the lowest reachable spread if that is higher. */
-  readonly aim: number;
+  readonly targetSpread: number;
 }
 
 /** The memory that nodes have available and that units need, in bytes. */
-export interface Room {
+export interface MemoryBudget {
   /** The available memory of each node. It is negative if the node is using its reserve. */
   readonly free: Float64Array;
   /** The memory that must be free on a target before each unit arrives. */
@@ -103,7 +103,7 @@ export interface Room {
 }
 
 /** The memory in bytes, or the CPUs, committed to running guests (see `Overcommitment`). */
-export interface Claims {
+export interface Commitments {
   /** The amount that each node may still commit, or Infinity without a limit. */
   readonly left: Float64Array;
   /** The amount committed to each unit. */
@@ -115,7 +115,7 @@ export function buildProblem(
   movable: readonly Unit[],
   index: ClusterIndex,
   settings: BalanceSettings & { readonly ignoresCpuSpread?: boolean },
-  keepsConfigured = false,
+  isStrictMode = false,
 ): Problem {
   const nodes = countedNodes(cluster, settings);
   const names = nodes.map(({ name }) => name);
@@ -124,41 +124,40 @@ export function buildProblem(
     .filter(({ guest }) => nodeOf.has(guest.node))
     .sort((left, right) => compareGuests(left.guest, right.guest));
   const origin = Int16Array.from(units, ({ guest }) => nodeOf.get(guest.node) ?? 0);
-  const counts = names.map((name) => !isDrained(name, settings.placement));
+  const isCounted = names.map((name) => !isDrained(name, settings.placement));
   const mayReceive = nodes.map((node) => whyNotATarget(node, settings) === undefined);
   const loads = resourceLoads(nodes, units, settings);
-  const shares = loads.map((load) => countedShares(load, counts));
+  const fractions = loads.map((load) => countedUtilizations(load, isCounted));
   const ignored = loads.map(({ name }) => name === 'cpu' && settings.ignoresCpuSpread === true);
-  const wanted = wantedSpreads(shares, ignored, settings);
+  const wanted = wantedSpreads(fractions, ignored, settings);
   const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
-  const { claimBytes, claimedBytes, limitBytes, claimCpus, leftCpus, isStrict } = measureOvercommitment(
-    cluster,
-    index,
-    settings,
-    keepsConfigured,
-  );
+  const { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus, isStrict } =
+    measureOvercommitment(cluster, index, settings, isStrictMode);
   return {
     isStrict,
     nodes,
-    counts,
+    isCounted,
     units,
     origin,
     misplaced: Int16Array.from(units, (unit) => countMisplaced(unit, index, settings)),
     forbiddenBy: units.map((unit) => ruleAgainst(unit, index)),
     migrationCost: sumsOf(units, (guest) => migrationCostBytes(guest, index)),
     held: new Uint8Array(units.length),
-    room: {
-      free: Float64Array.from(nodes, (node) => memoryRoomBytes(node, index, settings.placement)),
-      demand: sumsOf(units, roomDemandBytes),
+    memoryBudget: {
+      free: Float64Array.from(nodes, (node) => availableMemoryBytes(node, index, settings.placement)),
+      demand: sumsOf(units, requiredFreeBytes),
       taken: sumsOf(units, memoryDemandBytes),
       stopped: units.map((unit) => unitGuests(unit).every(({ status }) => status === 'stopped')),
     },
     copiedDisks: findCopiedDisks(units, nodes, origin, index),
-    claimedMemory: {
-      left: Float64Array.from(nodes, (node) => limitBytes(node) - claimedBytes(node.name)),
-      demand: sumsOf(units, claimBytes),
+    committedMemory: {
+      left: Float64Array.from(nodes, (node) => limitBytes(node) - nodeCommittedBytes(node.name)),
+      demand: sumsOf(units, guestCommittedBytes),
     },
-    claimedCpus: { left: Float64Array.from(nodes, leftCpus), demand: sumsOf(units, claimCpus) },
+    committedCpus: {
+      left: Float64Array.from(nodes, remainingCpus),
+      demand: sumsOf(units, guestCommittedCpus),
+    },
     resources: loads.map(({ name, share, ...load }, resource) => {
       const spread = wanted[resource] ?? settings.tolerance;
       return {
@@ -166,17 +165,17 @@ export function buildProblem(
         share,
         isIgnored: ignored[resource] === true,
         wanted: spread,
-        aim: aimAbove(smallestSpread(load, counts, mayReceive, origin), spread),
+        targetSpread: reachableTarget(smallestSpread(load, isCounted, mayReceive, origin), spread),
       };
     }),
     capacity: interleaved(loads.map(({ capacity }) => capacity)),
     used: interleaved(loads.map(({ used }) => used)),
     demand: interleaved(loads.map(({ demand }) => demand)),
-    mark: interleaved(
-      loads.map((load, resource) => reliefMarks(load, counts, settings, pressures[resource] ?? [])),
+    threshold: interleaved(
+      loads.map((load, resource) => reliefThresholds(load, isCounted, settings, pressures[resource] ?? [])),
     ),
     pressure: nodes.flatMap((_, node) => pressures.map((ofNodes) => ofNodes[node])),
-    ignoreBelow: ignoredLoad(cluster, shares, settings),
+    ignoreBelow: ignoredLoad(cluster, fractions, settings),
     ceiling: Number.POSITIVE_INFINITY,
     tolerance: settings.tolerance,
     minimumGain: settings.minimumGain,
@@ -193,11 +192,11 @@ export function buildProblem(
 
 function ignoredLoad(
   { unsettledLoad }: Cluster,
-  shares: readonly (readonly number[])[],
+  fractions: readonly (readonly number[])[],
   { ignoreBelow }: BalanceSettings,
 ): number {
   if (unsettledLoad !== undefined) return Number.POSITIVE_INFINITY;
-  return shares.flat().every((share) => share < ignoreBelow) ? ignoreBelow : 0;
+  return fractions.flat().every((share) => share < ignoreBelow) ? ignoreBelow : 0;
 }
 
 /** Returns the nodes of `Problem.nodes`. */
@@ -209,18 +208,18 @@ export function countedNodes({ nodes }: Cluster, { exclusions }: BalanceSettings
 }
 
 /** Whether the node reports both memory and CPUs. Otherwise its stats cannot be trusted. */
-export function hasCapacity({ figures }: OnlineNode): boolean {
-  return figures.memoryTotalBytes > 0 && figures.cpuThreads > 0;
+export function hasCapacity({ stats }: OnlineNode): boolean {
+  return stats.memoryTotalBytes > 0 && stats.cpuThreads > 0;
 }
 
 /**
  * The margin above the lowest reachable spread. Perfect balance is expensive, and any load change undoes it.
  */
-const AIM_SLACK = 0.005;
+const TARGET_SPREAD_SLACK = 0.005;
 
 /** Returns the target spread, given the `smallest` spread that any plan could reach. */
-export function aimAbove(smallest: number, tolerance: number): number {
-  return Math.max(tolerance, smallest + AIM_SLACK);
+export function reachableTarget(smallest: number, tolerance: number): number {
+  return Math.max(tolerance, smallest + TARGET_SPREAD_SLACK);
 }
 
 /** An ignored spread may widen by this much, because holding it constant would need extra migrations. */
@@ -232,21 +231,24 @@ const IGNORED_SPREAD_SLACK = 0.03;
  * and a plan for a rule or a drain only avoids widening them.
  */
 function wantedSpreads(
-  shares: readonly (readonly number[])[],
+  fractions: readonly (readonly number[])[],
   ignored: readonly boolean[],
-  { tolerance, aim, continues, minimumGain }: BalanceSettings,
+  { tolerance, targetSpread, continues, minimumGain }: BalanceSettings,
 ): readonly number[] {
-  const spreads = shares.map((ofNodes) => Math.max(...ofNodes) - Math.min(...ofNodes));
+  const spreads = fractions.map((ofNodes) => Math.max(...ofNodes) - Math.min(...ofNodes));
   const widest = Math.max(...spreads.filter((_, resource) => !ignored[resource]));
   return spreads.map((spread, resource) => {
     if (ignored[resource]) return Math.max(tolerance, spread + IGNORED_SPREAD_SLACK);
-    if (widest > tolerance) return Math.min(aim, widest - minimumGain);
-    return continues ? aim : Math.max(aim, spread);
+    if (widest > tolerance) return Math.min(targetSpread, widest - minimumGain);
+    return continues ? targetSpread : Math.max(targetSpread, spread);
   });
 }
 
 /** Returns the utilisation of each node that counts towards the spread. */
-function countedShares({ used, capacity }: ResourceLoad, counts: readonly boolean[]): readonly number[] {
+function countedUtilizations(
+  { used, capacity }: ResourceLoad,
+  counts: readonly boolean[],
+): readonly number[] {
   return Array.from(used, (amount, node) => amount / at(capacity, node)).filter(
     (_, node) => counts[node] === true,
   );

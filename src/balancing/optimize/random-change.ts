@@ -6,10 +6,10 @@ import type { Step } from './migration-order.ts';
 import { type Random, randomBelow } from './search.ts';
 
 /** The probabilities of a level change and of an exchange. All other changes move a single unit. */
-const SHARE_OF_LEVELS = 0.02;
-const SHARE_OF_EXCHANGES = 0.3;
+const LEVEL_CHANGE_PROBABILITY = 0.02;
+const EXCHANGE_PROBABILITY = 0.3;
 /** The probability of gathering the guests of an Affinity, if any Affinity is broken. */
-const SHARE_OF_GATHERINGS = 0.1;
+const GATHER_PROBABILITY = 0.1;
 
 /** The state of a random walk over assignments. Prices are in bytes, like migration costs. */
 export interface Walk {
@@ -25,7 +25,7 @@ export interface Walk {
   /** The price of a guest that breaks a rule or must leave its node. */
   readonly unmetPrice: number;
   /** The price of loads outside of the goal. */
-  pressure: number;
+  penaltyPrice: number;
   /** How much worse an accepted change typically is. */
   temperature: number;
 }
@@ -34,17 +34,17 @@ export interface Walk {
 export function changeAtRandom(walk: Walk): boolean {
   const { random, units, moved, assignment } = walk;
   const kind = random();
-  if (kind < SHARE_OF_LEVELS) {
+  if (kind < LEVEL_CHANGE_PROBABILITY) {
     changeLevel(walk);
     return false;
   }
   const { rules } = assignment.problem.rules.affinities;
-  if (rules.length > 0 && random() < SHARE_OF_GATHERINGS) {
+  if (rules.length > 0 && random() < GATHER_PROBABILITY) {
     return gather(walk, rules[randomBelow(rules.length, random)]?.units ?? []);
   }
   const unit =
     moved.units.length > 0 && random() < 0.5 ? drawFrom(moved.units, random) : drawFrom(units, random);
-  return kind < SHARE_OF_LEVELS + SHARE_OF_EXCHANGES ? exchange(walk, unit) : migrate(walk, unit);
+  return kind < LEVEL_CHANGE_PROBABILITY + EXCHANGE_PROBABILITY ? exchange(walk, unit) : migrate(walk, unit);
 }
 
 function drawFrom(units: readonly number[], random: Random): number {
@@ -62,8 +62,14 @@ function changeLevel(walk: Walk): void {
   const resource = randomBelow(problem.resources.length, random);
   const level = at(goal.level, resource);
   const before = totalPenalty(walk);
-  setLevel(problem, goal, resource, level + (random() - 0.5) * 0.5 * (problem.resources[resource]?.aim ?? 0));
-  if (!accepts(walk, (totalPenalty(walk) - before) * walk.pressure)) setLevel(problem, goal, resource, level);
+  setLevel(
+    problem,
+    goal,
+    resource,
+    level + (random() - 0.5) * 0.5 * (problem.resources[resource]?.targetSpread ?? 0),
+  );
+  if (!accepts(walk, (totalPenalty(walk) - before) * walk.penaltyPrice))
+    setLevel(problem, goal, resource, level);
 }
 
 /** Tries to move the unit to a random node, with a bias towards its origin. */
@@ -81,7 +87,7 @@ function migrate(walk: Walk, unit: number): boolean {
 
 /** Returns the net price of a move: its effect on migration cost, rules and loads. */
 function priceOf(walk: Walk, unit: number, target: number): number {
-  const { assignment, unmetPrice, pressure } = walk;
+  const { assignment, unmetPrice, penaltyPrice } = walk;
   const { problem, place } = assignment;
   const home = at(problem.origin, unit);
   const migrations = Number(at(place, unit) === home) - Number(target === home);
@@ -89,7 +95,7 @@ function priceOf(walk: Walk, unit: number, target: number): number {
     migrations * at(problem.migrationCost, unit) +
     unmetChange(assignment, unit, target) * unmetPrice +
     unpreferredChange(assignment, unit, target) * (unmetPrice / 2) -
-    reliefOf(walk, unit, target) * pressure
+    reliefOf(walk, unit, target) * penaltyPrice
   );
 }
 
@@ -104,7 +110,7 @@ function gather(walk: Walk, units: readonly number[]): boolean {
 }
 
 /** The maximum number of random draws to find enough units to swap with a large unit. */
-const MOST_DRAWS = 30;
+const MAX_DRAWS = 30;
 
 /** Tries to swap a unit with another unit, or with several units of a similar total size. */
 function exchange(walk: Walk, unit: number): boolean {
@@ -113,13 +119,13 @@ function exchange(walk: Walk, unit: number): boolean {
   const other = drawFrom(units, random);
   const [source, target] = [at(place, unit), at(place, other)];
   if (source === target) return false;
-  const sizes = problem.claimedMemory.demand;
+  const sizes = problem.committedMemory.demand;
   const moves = [
     { unit, source, target },
     { unit: other, source: target, target: source },
   ];
   let missing = random() < 0.5 ? at(sizes, unit) / 2 - at(sizes, other) : 0;
-  for (let draw = 0; draw < MOST_DRAWS && missing > 0; draw += 1) {
+  for (let draw = 0; draw < MAX_DRAWS && missing > 0; draw += 1) {
     const next = drawFrom(units, random);
     if (at(place, next) !== target || moves.some((move) => move.unit === next)) continue;
     moves.push({ unit: next, source: target, target: source });

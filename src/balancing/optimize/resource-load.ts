@@ -35,14 +35,14 @@ export function resourceLoads(
   const cpu: ResourceLoad = {
     name: 'cpu',
     share: weights.cpu / total,
-    capacity: Float64Array.from(nodes, ({ name, figures }) => figures.cpuThreads * speedOf(name)),
+    capacity: Float64Array.from(nodes, ({ name, stats }) => stats.cpuThreads * speedOf(name)),
     used: Float64Array.from(nodes, (node) => comparedNodeLoad(node).busyCpus * speedOf(node.name)),
     demand: sumsOf(units, (guest) => comparedLoad(guest).busyCpus * speedOf(guest.node)),
   };
   const memory: ResourceLoad = {
     name: 'memory',
     share: weights.memory / total,
-    capacity: Float64Array.from(nodes, ({ figures }) => figures.memoryTotalBytes),
+    capacity: Float64Array.from(nodes, ({ stats }) => stats.memoryTotalBytes),
     used: Float64Array.from(nodes, (node) => comparedNodeLoad(node).memoryBytes),
     demand: sumsOf(units, (guest) => comparedLoad(guest).memoryBytes),
   };
@@ -60,19 +60,21 @@ const PRESSURE_RELIEF = 0.05;
  *
  * @param pressures The excess pressure of each node.
  */
-export function reliefMarks(
+export function reliefThresholds(
   { name, capacity, used }: ResourceLoad,
   counts: readonly boolean[],
   { relieveAbove, relievesNone }: BalanceSettings,
   pressures: readonly (ExcessPressure | undefined)[],
 ): Float64Array {
-  const mark = relieveAbove[name];
+  const threshold = relieveAbove[name];
   // A threshold of 100 % becomes Infinity, because predicted loads can exceed 100 %.
   return capacity.map((amount, node) => {
     if (counts[node] !== true) return Number.POSITIVE_INFINITY;
     const now = at(used, node);
     const full =
-      mark >= 1 ? Number.POSITIVE_INFINITY : Math.max(mark * amount, relievesNone?.includes(name) ? now : 0);
+      threshold >= 1
+        ? Number.POSITIVE_INFINITY
+        : Math.max(threshold * amount, relievesNone?.includes(name) ? now : 0);
     const pressure = pressures[node];
     if (pressure === undefined) return full;
     return Math.min(full, pressure.needsRelief ? Math.max(0, now - PRESSURE_RELIEF * amount) : now);

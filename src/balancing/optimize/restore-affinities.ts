@@ -1,10 +1,10 @@
 import { isMisplaced, moveUnit } from './assignment.ts';
 import { type CountedRule, countBroken, guestsOf } from './counted-rules.ts';
 import { at } from './figures.ts';
-import type { Completion } from './greedy-move.ts';
+import type { GreedyState } from './greedy-move.ts';
 import { reliefOf } from './load-goal.ts';
-import { gatherByMakingRoom } from './make-room.ts';
-import { mayBeWithoutRoom, mayMoveUnit } from './may-move.ts';
+import { gatherByFreeingCapacity } from './make-room.ts';
+import { isAllowedIgnoringMemory, mayMoveUnit } from './may-move.ts';
 import type { Rule } from './rules.ts';
 
 /**
@@ -12,8 +12,8 @@ import type { Rule } from './rules.ts';
  * then held, because single moves could only separate them again. Guests that are alone on their node may
  * still move.
  */
-export function restoreAffinities(completion: Completion): void {
-  const { assignment, held, search } = completion;
+export function restoreAffinities(state: GreedyState): void {
+  const { assignment, held, search } = state;
   const waiting = new Set(assignment.rules.affinities.rules);
   while (waiting.size > 0) {
     const [first] = waiting;
@@ -21,8 +21,8 @@ export function restoreAffinities(completion: Completion): void {
     const affinity = [...waiting].find((each) => isAnchored(each, held)) ?? first;
     if (affinity === undefined) return;
     waiting.delete(affinity);
-    const best = bestCommonNode(completion, affinity);
-    if (best === undefined) gatherInPieces(completion, affinity);
+    const best = bestCommonNode(state, affinity);
+    if (best === undefined) gatherOnFullNode(state, affinity);
     else for (const unit of best.units) moveUnit(assignment, unit, best.node);
     const most = Math.max(...affinity.counts);
     for (const unit of affinity.rule.units) {
@@ -33,16 +33,16 @@ export function restoreAffinities(completion: Completion): void {
 }
 
 /** Gathers all guests of the Affinity on a node that lacks memory for them, by moving other guests away. */
-function gatherInPieces(completion: Completion, affinity: CountedRule): void {
-  const { assignment, held } = completion;
+function gatherOnFullNode(state: GreedyState, affinity: CountedRule): void {
+  const { assignment, held } = state;
   const { units } = affinity.rule;
   if (countBroken(affinity) === 0) return;
   for (const node of hostsFirst(affinity).slice(0, units.length)) {
     const coming = units.filter((unit) => at(assignment.place, unit) !== node);
-    if (coming.some((unit) => held[unit] === 1 || !mayBeWithoutRoom(assignment, unit, node))) continue;
+    if (coming.some((unit) => held[unit] === 1 || !isAllowedIgnoringMemory(assignment, unit, node))) continue;
     const together = Uint8Array.from(held);
     for (const unit of units) together[unit] = 1;
-    if (gatherByMakingRoom({ ...completion, held: together }, coming, node)) return;
+    if (gatherByFreeingCapacity({ ...state, held: together }, coming, node)) return;
   }
 }
 
@@ -62,18 +62,18 @@ interface CommonNode {
   readonly relief: number;
 }
 
-function bestCommonNode(completion: Completion, affinity: CountedRule): CommonNode | undefined {
+function bestCommonNode(state: GreedyState, affinity: CountedRule): CommonNode | undefined {
   const { rule, counts } = affinity;
   if (countBroken(affinity) === 0) return undefined;
   const most = Math.max(...counts);
-  const largest = Math.max(1, ...rule.several.values());
+  const largest = Math.max(1, ...rule.memberCounts.values());
   let best: CommonNode | undefined;
   for (const node of hostsFirst(affinity)) {
-    if (best !== undefined && completion.search.isStopped()) break;
+    if (best !== undefined && state.search.isStopped()) break;
     // Skip a node with so few members that the first move to it would make the rule worse.
     if (at(counts, node) < most - largest) continue;
-    if (best !== undefined && !mayBeBetter(completion, rule, node, best)) continue;
-    const found = commonNodeAt(completion, rule, node);
+    if (best !== undefined && !mayBeBetter(state, rule, node, best)) continue;
+    const found = commonNodeAt(state, rule, node);
     if (found.together > most && (best === undefined || isBetterNode(found, best))) best = found;
   }
   return best;
@@ -90,7 +90,7 @@ function hostsFirst({ counts }: CountedRule): readonly number[] {
  * than checking each unit.
  */
 function mayBeBetter(
-  { assignment: { problem, place }, held }: Completion,
+  { assignment: { problem, place }, held }: GreedyState,
   rule: Rule,
   node: number,
   best: CommonNode,
@@ -115,8 +115,8 @@ function isBetterNode(one: CommonNode, than: CommonNode): boolean {
 }
 
 /** Returns which of the rule's units can move to the node, and at what cost. */
-function commonNodeAt(completion: Completion, rule: Rule, node: number): CommonNode {
-  const { assignment, held } = completion;
+function commonNodeAt(state: GreedyState, rule: Rule, node: number): CommonNode {
+  const { assignment, held } = state;
   const { place, cost } = assignment;
   const sources = new Map<number, number>();
   let relief = 0;
@@ -129,7 +129,7 @@ function commonNodeAt(completion: Completion, rule: Rule, node: number): CommonN
     }
     if (held[unit] === 1 || !mayMoveUnit(assignment, unit, node)) continue;
     together += guestsOf(rule, unit);
-    relief += reliefOf(completion, unit, node);
+    relief += reliefOf(state, unit, node);
     sources.set(unit, from);
     moveUnit(assignment, unit, node);
   }

@@ -10,16 +10,16 @@ import { type Unit, unitGuests } from './unit.ts';
  */
 export interface Rules {
   /** Required AntiAffinities and Spreads of the policy, and negative resource affinities of HA. */
-  readonly separations: RulesOfKind;
+  readonly separations: RuleGroup;
   /**
    * The required Affinities with movable guests. These are all broken, because the guests of a satisfied
    * Affinity cannot move.
    */
-  readonly affinities: RulesOfKind;
-  readonly preferred: RulesOfKind;
+  readonly affinities: RuleGroup;
+  readonly preferred: RuleGroup;
 }
 
-export interface RulesOfKind {
+export interface RuleGroup {
   readonly rules: readonly Rule[];
   /** The indexes of the rules that apply to each unit. */
   readonly ofUnit: readonly (readonly number[])[];
@@ -43,27 +43,27 @@ export interface Rule {
   /** The units that contain at least one of the rule's guests. */
   readonly units: readonly number[];
   /** The number of the rule's guests in each unit that contains more than one. */
-  readonly several: ReadonlyMap<number, number>;
+  readonly memberCounts: ReadonlyMap<number, number>;
   /** The number of immovable guests that are in each domain or migrating into it. */
   readonly fixed: Int16Array;
 }
 
 export function findRules(units: readonly Unit[], nodeNames: readonly string[], index: ClusterIndex): Rules {
   const ruleOf = ruleFinder(units, nodeNames, index);
-  const itself = new Map(nodeNames.map((name) => [name, name]));
+  const byNode = new Map(nodeNames.map((name) => [name, name]));
   const ofPolicy = index.placementRules
     .filter((rule) => dependsOnOtherGuests(rule) || rule.enforcement === 'Preferred')
     .map((rule) => ({
       enforcement: rule.enforcement,
       ...ruleOf(
-        { ...rule, domainOf: RULE_TYPES[rule.type].searchDomains(rule, itself) },
+        { ...rule, domainOf: RULE_TYPES[rule.type].searchDomains(rule, byNode) },
         `rule '${rule.name}'`,
       ),
     }));
   const ofHa = index.ha.rules
     .filter((rule) => rule.kind === 'ResourceAffinity' && rule.affinity === 'Negative')
     .map(({ name, vmids }) => {
-      const rule = ruleOf({ type: 'AntiAffinity', vmids, domainOf: itself, maxSkew: 0 }, `HA rule '${name}'`);
+      const rule = ruleOf({ type: 'AntiAffinity', vmids, domainOf: byNode, maxSkew: 0 }, `HA rule '${name}'`);
       const allMayMove = rule.fixed.every((count) => count === 0);
       return { ...rule, restore: allMayMove && vmids.every((vmid) => mayBeManaged(vmid, index)) };
     });
@@ -117,8 +117,8 @@ function ruleFinder(
       }
     }
     // An exclusive rule cannot separate guests that HA keeps together, so they count as one.
-    const several = isExclusive({ type }) ? [] : [...members].filter(([, count]) => count > 1);
-    const found = { units: [...members.keys()], several: new Map(several), fixed };
+    const memberCounts = isExclusive({ type }) ? [] : [...members].filter(([, count]) => count > 1);
+    const found = { units: [...members.keys()], memberCounts: new Map(memberCounts), fixed };
     return { behavior: RULE_TYPES[type], title, restore: true, maxSkew, ...domains, ...found };
   };
 }
@@ -142,7 +142,7 @@ function numberDomains(domainOf: DomainOfNode, nodeNames: readonly string[], cou
 
 const NO_RULES: readonly number[] = [];
 
-function byUnit(rules: readonly Rule[], unitCount: number): RulesOfKind {
+function byUnit(rules: readonly Rule[], unitCount: number): RuleGroup {
   const found = new Map<number, number[]>();
   rules.forEach(({ units }, rule) => {
     for (const unit of units) {

@@ -1,34 +1,34 @@
 import { anneal } from './annealing.ts';
 import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from './assignment.ts';
-import { complete } from './complete.ts';
-import { searchEveryAssignment } from './every-assignment.ts';
+import { searchGreedily } from './complete.ts';
+import { searchExhaustively } from './every-assignment.ts';
 import { at } from './figures.ts';
 import { relievedBy } from './full-nodes.ts';
 import { findLoadGoal, type LoadGoal, totalPenalty } from './load-goal.ts';
 import { mayMoveUnit } from './may-move.ts';
 import { type MigrationOrder, orderMigrations, reachedIfPossible } from './migration-order.ts';
-import { isBetter, isBetterWhateverItCosts, isSatisfied, type Worth, worthOf } from './objective.ts';
+import { isBetter, isBetterIgnoringCost, isSatisfied, type Score, scoreOf } from './objective.ts';
 import type { Problem } from './problem.ts';
 import { restoreAffinities } from './restore-affinities.ts';
 import type { Search } from './search.ts';
 import { spreadOf } from './spread.ts';
-import { searchStepByStep } from './step-by-step.ts';
+import { beamSearch } from './step-by-step.ts';
 
 /** The maximum number of attempts in a round. Each retry holds the units that could not reach their node. */
-const MOST_ATTEMPTS = 4;
+const MAX_ATTEMPTS = 4;
 
 /**
  * Runs one search round and returns its migrations, or undefined if the result is no better than the start.
  */
-export function searchRound(posed: Problem, search: Search): MigrationOrder | undefined {
-  const before = worthOf(currentAssignment(posed));
+export function searchRound(original: Problem, search: Search): MigrationOrder | undefined {
+  const before = scoreOf(currentAssignment(original));
   if (isSatisfied(before)) return undefined;
-  const problem = withCeiling(posed);
+  const problem = withCeiling(original);
   const goal = findLoadGoal(problem);
   const order =
-    searchEveryAssignment(problem, goal, search) ??
-    orStepByStep(problem, searchWithinReach(problem, goal, search), search);
-  const helps = isBetterWhateverItCosts(worthOf(order.reached), before);
+    searchExhaustively(problem, goal, search) ??
+    orBeamSearch(problem, searchWithinReach(problem, goal, search), search);
+  const helps = isBetterIgnoringCost(scoreOf(order.reached), before);
   return helps || (order.isPartial && isCloser(order.reached, goal)) ? order : undefined;
 }
 
@@ -39,15 +39,15 @@ export function searchRound(posed: Problem, search: Search): MigrationOrder | un
 function isCloser(reached: Assignment, goal: LoadGoal): boolean {
   const start = currentAssignment(reached.problem);
   return (
-    !isBetterWhateverItCosts(worthOf(start), worthOf(reached)) &&
+    !isBetterIgnoringCost(scoreOf(start), scoreOf(reached)) &&
     totalPenalty({ assignment: reached, goal }) < totalPenalty({ assignment: start, goal })
   );
 }
 
 /** Falls back to a beam search if some guests must leave their node and `order` leaves requirements unmet. */
-function orStepByStep(problem: Problem, order: MigrationOrder, search: Search): MigrationOrder {
+function orBeamSearch(problem: Problem, order: MigrationOrder, search: Search): MigrationOrder {
   if (!problem.misplaced.some((count) => count > 0) || order.reached.unmet === 0) return order;
-  const other = searchStepByStep(problem, search);
+  const other = beamSearch(problem, search);
   return other !== undefined && other.reached.unmet < order.reached.unmet ? other : order;
 }
 
@@ -64,16 +64,20 @@ function withCeiling(problem: Problem): Problem {
  * holds them and retries. If a rule or a drain is affected, it first retries without the `relieveAbove`
  * thresholds.
  */
-function searchWithinReach(posed: Problem, goal: LoadGoal, search: Search): MigrationOrder {
-  const held = Uint8Array.from(posed.held);
-  let problem = posed;
+function searchWithinReach(original: Problem, goal: LoadGoal, search: Search): MigrationOrder {
+  const held = Uint8Array.from(original.held);
+  let problem = original;
   let best: MigrationOrder | undefined;
-  for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt += 1) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
     const { order: found, wanted } = searchOnce(held, problem, goal, search);
     const order = withoutNeedlessReturns(problem, found);
-    if (best === undefined || isBetter(worthOfOrder(order), worthOfOrder(best))) best = order;
-    if (wanted.unmet < order.reached.unmet && problem === posed && !search.isStopped()) {
-      problem = { ...posed, mark: posed.mark.map(() => Number.POSITIVE_INFINITY), pressure: [] };
+    if (best === undefined || isBetter(scoreOfOrder(order), scoreOfOrder(best))) best = order;
+    if (wanted.unmet < order.reached.unmet && problem === original && !search.isStopped()) {
+      problem = {
+        ...original,
+        threshold: original.threshold.map(() => Number.POSITIVE_INFINITY),
+        pressure: [],
+      };
       continue;
     }
     const outOfReach = problem.units.flatMap((_, unit) =>
@@ -83,7 +87,7 @@ function searchWithinReach(posed: Problem, goal: LoadGoal, search: Search): Migr
     if (outOfReach.length + detours.length === 0 || search.isStopped()) break;
     for (const unit of [...outOfReach, ...detours]) held[unit] = 1;
   }
-  return best ?? { migrations: [], reached: currentAssignment(posed), complete: true };
+  return best ?? { migrations: [], reached: currentAssignment(original), complete: true };
 }
 
 /** Drops the second leg of a detour if the temporary node is as good as the desired one. */
@@ -97,16 +101,16 @@ function withoutNeedlessReturns(problem: Problem, order: MigrationOrder): Migrat
     const reached = reachedIfPossible(problem, migrations);
     if (reached === undefined) continue;
     const shorter = { ...best, migrations, reached };
-    if (isBetter(worthOfOrder(shorter), worthOfOrder(best))) best = shorter;
+    if (isBetter(scoreOfOrder(shorter), scoreOfOrder(best))) best = shorter;
   }
   return best;
 }
 
 /** Scores a migration order. Unlike `Assignment.cost`, the cost includes detours. */
-function worthOfOrder({ migrations, reached }: MigrationOrder): Worth {
+function scoreOfOrder({ migrations, reached }: MigrationOrder): Score {
   const { migrationCost } = reached.problem;
   return {
-    ...worthOf(reached),
+    ...scoreOf(reached),
     cost: migrations.reduce((sum, { unit }) => sum + at(migrationCost, unit), 0),
   };
 }
@@ -120,7 +124,7 @@ interface Found {
 /** Makes the one migration that relieves full nodes best, if there is any. */
 function relieveOne(assignment: Assignment, held: Uint8Array): void {
   const { problem, place } = assignment;
-  let most = worthOf(assignment);
+  let most = scoreOf(assignment);
   let best: { readonly unit: number; readonly target: number } | undefined;
   if (most.overfull === 0) return;
   for (const unit of problem.units.keys()) {
@@ -129,10 +133,10 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
     for (const target of problem.nodes.keys()) {
       if (target === source || !mayMoveUnit(assignment, unit, target)) continue;
       moveUnit(assignment, unit, target);
-      const worth = worthOf(assignment);
+      const score = scoreOf(assignment);
       moveUnit(assignment, unit, source);
-      if (!isBetter(worth, most)) continue;
-      most = worth;
+      if (!isBetter(score, most)) continue;
+      most = score;
       best = { unit, target };
     }
   }
@@ -143,10 +147,10 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
 function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: Search): Found {
   const greedy = currentAssignment(problem);
   const together = Uint8Array.from(held);
-  const completion = { assignment: greedy, goal, held: together, search };
-  restoreAffinities(completion);
-  complete(completion);
-  const wasInterrupted = search.isStopped() && !isSatisfied(worthOf(greedy));
+  const state = { assignment: greedy, goal, held: together, search };
+  restoreAffinities(state);
+  searchGreedily(state);
+  const wasInterrupted = search.isStopped() && !isSatisfied(scoreOf(greedy));
   const best = cloneAssignment(greedy);
   anneal(best, held, goal, search);
   // Annealing is guided by the load goal, so it can miss a relief that makes the loads less even.
@@ -159,5 +163,5 @@ function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: 
   if (found.order.complete || search.isOver()) return found;
   // The greedy assignment was built move by move, so it may be reachable even if the cheaper one is not.
   const other = orderTo(greedy);
-  return isBetter(worthOf(other.order.reached), worthOf(found.order.reached)) ? other : found;
+  return isBetter(scoreOf(other.order.reached), scoreOf(found.order.reached)) ? other : found;
 }

@@ -12,10 +12,10 @@ export interface Search {
 }
 
 /** Returns whether the given fraction of the planning timeout has elapsed. The default is 1. */
-export type TimeCheck = (share?: number) => boolean;
+export type TimeCheck = (fraction?: number) => boolean;
 
 /** The fraction of the planning timeout for searching. The remainder is for ordering the migrations. */
-const SEARCH_SHARE = 0.8;
+const SEARCH_TIME_FRACTION = 0.8;
 
 /**
  * Creates a search with a fixed seed, so that repeated planning gives the same result.
@@ -26,7 +26,7 @@ const SEARCH_SHARE = 0.8;
 export function createSearch(isTimeUp: TimeCheck): Search {
   return {
     random: createRandom(SEED),
-    isStopped: () => isTimeUp(SEARCH_SHARE),
+    isStopped: () => isTimeUp(SEARCH_TIME_FRACTION),
     isOver: () => isTimeUp(),
   };
 }

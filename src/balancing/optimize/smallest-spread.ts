@@ -5,13 +5,13 @@ import type { ResourceLoad } from './resource-load.ts';
 interface Bounds {
   readonly capacity: number;
   /** The usage after all movable guests have left. */
-  readonly least: number;
+  readonly lowest: number;
   /** The current usage if the node accepts no guests, and otherwise Infinity. */
-  readonly most: number;
+  readonly highest: number;
 }
 
 /** How many of the largest units are treated as indivisible. A single large unit can keep the spread wide. */
-const LARGEST = 3;
+const INDIVISIBLE_UNITS = 3;
 const BISECTIONS = 30;
 
 /**
@@ -39,10 +39,10 @@ export function smallestSpread(
     const [here, leaving] = [at(used, node), at(movable, node)];
     total += counted ? here : leaving;
     if (!counted) return;
-    const most = mayReceive[node] === true ? Number.POSITIVE_INFINITY : here;
-    bounds.push({ capacity: capacity[node] ?? 1, least: Math.max(0, here - leaving), most });
+    const highest = mayReceive[node] === true ? Number.POSITIVE_INFINITY : here;
+    bounds.push({ capacity: capacity[node] ?? 1, lowest: Math.max(0, here - leaving), highest });
   });
-  const largest = [...demand].sort((left, right) => right - left).slice(0, LARGEST);
+  const largest = [...demand].sort((left, right) => right - left).slice(0, INDIVISIBLE_UNITS);
   return largest.reduce(
     (spread, amount) => Math.max(spread, spreadWith(bounds, total, amount)),
     spreadAt(bounds, total),
@@ -52,9 +52,9 @@ export function smallestSpread(
 /** Returns the lowest spread if one indivisible unit of the given size is placed on the best node. */
 function spreadWith(bounds: readonly Bounds[], total: number, amount: number): number {
   const spreads = bounds
-    .map(({ capacity, least, most }) => ({ capacity, least: least + amount, most }))
+    .map(({ capacity, lowest, highest }) => ({ capacity, lowest: lowest + amount, highest }))
     .flatMap((lifted, node) =>
-      lifted.least > lifted.most ? [] : [spreadAt(bounds.with(node, lifted), total)],
+      lifted.lowest > lifted.highest ? [] : [spreadAt(bounds.with(node, lifted), total)],
     );
   return spreads.length === 0 ? 0 : Math.min(...spreads);
 }
@@ -62,15 +62,15 @@ function spreadWith(bounds: readonly Bounds[], total: number, amount: number): n
 /**
  * Returns a node's usage at a level. This is the innermost loop, and comparisons are faster than `Math.min`.
  */
-function amountAt({ capacity, least, most }: Bounds, level: number): number {
-  const amount = level * capacity < least ? least : level * capacity;
-  return amount > most ? most : amount;
+function amountAt({ capacity, lowest, highest }: Bounds, level: number): number {
+  const amount = level * capacity < lowest ? lowest : level * capacity;
+  return amount > highest ? highest : amount;
 }
 
 /** Returns the spread after distributing `total` as evenly as the nodes' bounds allow. */
 function spreadAt(bounds: readonly Bounds[], total: number): number {
   if (bounds.length < 2) return 0;
-  let [low, high] = [0, Math.max(1, ...bounds.map(({ capacity, least }) => least / capacity)) + 1];
+  let [low, high] = [0, Math.max(1, ...bounds.map(({ capacity, lowest }) => lowest / capacity)) + 1];
   for (let step = 0; step < BISECTIONS; step += 1) {
     const level = (low + high) / 2;
     let placed = 0;
@@ -78,6 +78,6 @@ function spreadAt(bounds: readonly Bounds[], total: number): number {
     if (placed < total) low = level;
     else high = level;
   }
-  const shares = bounds.map((each) => amountAt(each, high) / each.capacity);
-  return Math.max(...shares) - Math.min(...shares);
+  const fractions = bounds.map((each) => amountAt(each, high) / each.capacity);
+  return Math.max(...fractions) - Math.min(...fractions);
 }

@@ -1,13 +1,13 @@
-import { describeSlightGain, isSlightGain } from '../minimum-gain.ts';
+import { describeSlightGain, isBelowMinimumGain } from '../minimum-gain.ts';
 import type { BalanceSettings, FullNode } from '../plan.ts';
 import { type Assignment, currentAssignment } from './assignment.ts';
 import { type FoundAssignment, findBestAssignment } from './best-assignment.ts';
 import { type CpuAssessment, withPeaks } from './cpu/cpu-assessment.ts';
 import { contendedNodes, narrowLastingGaps, relieveContention } from './cpu/cpu-migrations.ts';
 import type { Timeline } from './cpu/timeline.ts';
-import { withoutSlightRelief, withoutSmallGuests, withWorthwhileAims } from './eased-problem.ts';
+import { withoutSlightRelief, withoutSmallGuests, withRelaxedTargets } from './eased-problem.ts';
 import { fullNodes } from './full-nodes.ts';
-import { isBetterWhateverItCosts, isSatisfied, withoutBalance, worthOf } from './objective.ts';
+import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './objective.ts';
 import type { Problem } from './problem.ts';
 import { createSearch, type TimeCheck } from './search.ts';
 import { isIdle, searchedImbalance } from './spread.ts';
@@ -25,7 +25,7 @@ export interface Solution {
 
 export interface SolveOptions {
   /** Builds the problem. `measureOvercommitment` explains `keepsConfigured`. */
-  readonly pose: (keepsConfigured: boolean) => Problem;
+  readonly createProblem: (isStrictMode: boolean) => Problem;
   readonly settings: BalanceSettings;
   readonly cpu: CpuAssessment | undefined;
   readonly isTimeUp: TimeCheck;
@@ -36,19 +36,19 @@ export interface SolveOptions {
  * drains and memory shortage come first, then CPU contention, then the memory spread, then lasting CPU gaps.
  */
 export function solve(options: SolveOptions): Solution {
-  const { pose, settings, cpu, isTimeUp } = options;
+  const { createProblem, settings, cpu, isTimeUp } = options;
   if (cpu === undefined) return search(options);
   const { timeline, isSteady, isLasting } = cpu;
-  const present = currentAssignment(pose(true));
+  const present = currentAssignment(createProblem(true));
   const relieve = (): Solution | undefined => {
     if (contendedNodes(timeline, settings).length === 0) return undefined;
-    const problem = pose(false);
+    const problem = createProblem(false);
     const found = relieveContention({ problem, timeline, settings, isTimeUp });
     return found && { problem, found, relieved: found.relieved };
   };
   const narrow = (): Solution | undefined => {
     if (isSteady || !isLasting || isIdle(present)) return undefined;
-    const problem = pose(false);
+    const problem = createProblem(false);
     const found = narrowLastingGaps({ problem, timeline, settings, isTimeUp });
     return found && { problem, found };
   };
@@ -58,7 +58,7 @@ export function solve(options: SolveOptions): Solution {
   }
   const relief = relieve();
   if (relief) return relief;
-  const searched = isSatisfied(worthOf(present))
+  const searched = isSatisfied(scoreOf(present))
     ? { problem: present.problem, found: undefined }
     : searchAmongBursts(options, timeline);
   return searched.found ? searched : (narrow() ?? searched);
@@ -76,11 +76,14 @@ function isUrgent(present: Assignment, { contentionThreshold }: BalanceSettings)
  * relief would undo any fine-tuning.
  */
 function searchAmongBursts(options: SolveOptions, timeline: Timeline): Solution {
-  const pose = (keepsConfigured: boolean) => withPeaks(options.pose(keepsConfigured), timeline);
-  const coarse = search({ ...options, pose: (keepsConfigured) => withoutSmallGuests(pose(keepsConfigured)) });
+  const createProblem = (isStrictMode: boolean) => withPeaks(options.createProblem(isStrictMode), timeline);
+  const coarse = search({
+    ...options,
+    createProblem: (isStrictMode) => withoutSmallGuests(createProblem(isStrictMode)),
+  });
   if (coarse.found) return coarse;
-  const { intolerable, unpreferred } = worthOf(currentAssignment(coarse.problem));
-  return intolerable + unpreferred === 0 ? coarse : search({ ...options, pose });
+  const { intolerable, unpreferred } = scoreOf(currentAssignment(coarse.problem));
+  return intolerable + unpreferred === 0 ? coarse : search({ ...options, createProblem });
 }
 
 /**
@@ -89,22 +92,22 @@ function searchAmongBursts(options: SolveOptions, timeline: Timeline): Solution 
  */
 const STRICT_TIME_FRACTION = 0.6;
 
-function search({ pose, settings, isTimeUp }: SolveOptions): Solution {
+function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
   const attempt = (problem: Problem, timeFraction = 1): Solution => ({
     problem,
-    found: findPlan(problem, settings, (share = 1) => isTimeUp(share * timeFraction)),
+    found: findPlan(problem, settings, (fraction = 1) => isTimeUp(fraction * timeFraction)),
   });
   const { isStopped } = createSearch(isTimeUp);
-  const posed = pose(true);
-  const strict = attempt(posed, posed.isStrict ? STRICT_TIME_FRACTION : 1);
-  const isEnough = isSatisfied(worthOf(strict.found?.whole ?? currentAssignment(strict.problem)));
+  const initial = createProblem(true);
+  const strict = attempt(initial, initial.isStrict ? STRICT_TIME_FRACTION : 1);
+  const isEnough = isSatisfied(scoreOf(strict.found?.whole ?? currentAssignment(strict.problem)));
   // A search that the timeout has cut short does not replace one that was completed.
   const retry = (earlier: Solution, problem: () => Problem): Solution => {
     if (earlier.found && isStopped()) return earlier;
     const later = attempt(problem());
     return earlier.found && isStopped() && later.found?.isPartial !== false ? earlier : later;
   };
-  const first = isEnough || !strict.problem.isStrict ? strict : retry(strict, () => pose(false));
+  const first = isEnough || !strict.problem.isStrict ? strict : retry(strict, () => createProblem(false));
   const eased = first.found ? withoutSlightRelief(first.problem, first.found.whole) : first.problem;
   return withoutSlightGain(eased === first.problem ? first : retry(first, () => eased), settings);
 }
@@ -121,9 +124,9 @@ function findPlan(
   const find = (wanted: Problem) => findBestAssignment(wanted, isTimeUp, maxMigrations);
   const closest = find(problem);
   if (closest === undefined || closest.isPartial) return closest;
-  const worthwhile = withWorthwhileAims(problem, closest.whole);
+  const worthwhile = withRelaxedTargets(problem, closest.whole);
   if (worthwhile === undefined) return closest;
-  if (isSatisfied(worthOf(currentAssignment(worthwhile)))) return undefined;
+  if (isSatisfied(scoreOf(currentAssignment(worthwhile)))) return undefined;
   const cheaper = createSearch(isTimeUp).isStopped() ? undefined : find(worthwhile);
   return cheaper === undefined || cheaper.isPartial ? closest : cheaper;
 }
@@ -135,8 +138,8 @@ function withoutSlightGain(solution: Solution, { minimumGain }: BalanceSettings)
   const present = currentAssignment(problem);
   const [before, after] = [searchedImbalance(present), searchedImbalance(found.whole)];
   const isSlight =
-    !isBetterWhateverItCosts(withoutBalance(worthOf(found.whole)), withoutBalance(worthOf(present))) &&
-    isSlightGain(before, after, minimumGain);
+    !isBetterIgnoringCost(withoutBalance(scoreOf(found.whole)), withoutBalance(scoreOf(present))) &&
+    isBelowMinimumGain(before, after, minimumGain);
   if (!isSlight) return solution;
   return { problem, found: undefined, slightGain: describeSlightGain(before, after, minimumGain) };
 }

@@ -4,39 +4,39 @@ import type { Assignment } from './assignment.ts';
 import { at } from './figures.ts';
 
 /** The rounding tolerance for comparing spreads. */
-export const ROUNDING = 1e-9;
+export const EPSILON = 1e-9;
 
 /** Returns the difference between the highest and the lowest node utilisation, ignoring drained nodes. */
 export function spreadOf({ problem, used }: Assignment, resource: number): number {
-  const { capacity, counts, resources } = problem;
+  const { capacity, isCounted, resources } = problem;
   let highest = Number.NEGATIVE_INFINITY;
   let lowest = Number.POSITIVE_INFINITY;
-  for (let node = 0; node < counts.length; node += 1) {
-    if (counts[node] !== true) continue;
-    const figure = node * resources.length + resource;
-    const share = at(used, figure) / at(capacity, figure);
-    if (share > highest) highest = share;
-    if (share < lowest) lowest = share;
+  for (let node = 0; node < isCounted.length; node += 1) {
+    if (isCounted[node] !== true) continue;
+    const slot = node * resources.length + resource;
+    const fraction = at(used, slot) / at(capacity, slot);
+    if (fraction > highest) highest = fraction;
+    if (fraction < lowest) lowest = fraction;
   }
   return highest > lowest ? highest - lowest : 0;
 }
 
 /** Whether all nodes except drained ones are below `ignoreBelow` for every resource. */
 export function isIdle({ problem, used }: Assignment): boolean {
-  const { capacity, counts, resources, ignoreBelow } = problem;
+  const { capacity, isCounted, resources, ignoreBelow } = problem;
   if (ignoreBelow === 0) return false;
-  const isBelow = (figure: number) => at(used, figure) < ignoreBelow * at(capacity, figure);
-  return counts.every(
+  const isBelow = (slot: number) => at(used, slot) < ignoreBelow * at(capacity, slot);
+  return isCounted.every(
     (counted, node) =>
       !counted || resources.every((_, resource) => isBelow(node * resources.length + resource)),
   );
 }
 
 /** Returns the node's utilisation of each resource. */
-export function sharesOf({ problem, used }: Assignment, node: number): readonly number[] {
+export function utilizationOf({ problem, used }: Assignment, node: number): readonly number[] {
   return problem.resources.map((_, resource) => {
-    const figure = node * problem.resources.length + resource;
-    return Math.max(0, at(used, figure)) / at(problem.capacity, figure);
+    const slot = node * problem.resources.length + resource;
+    return Math.max(0, at(used, slot)) / at(problem.capacity, slot);
   });
 }
 
@@ -47,7 +47,7 @@ export function spreadImbalance(assignment: Assignment): Imbalance {
     name,
     spread: spreadOf(assignment, resource),
   }));
-  const counted = problem.counts.filter((counts) => counts).length;
+  const counted = problem.isCounted.filter((counts) => counts).length;
   return {
     value: counted < 2 ? undefined : resources.reduce((most, { spread }) => Math.max(most, spread), 0),
     tolerance: problem.tolerance,
@@ -65,7 +65,7 @@ export function searchedImbalance(assignment: Assignment): Imbalance {
 }
 
 export function isWithinTolerance({ value, tolerance }: Imbalance): boolean {
-  return value === undefined || value <= tolerance + ROUNDING;
+  return value === undefined || value <= tolerance + EPSILON;
 }
 
 /**

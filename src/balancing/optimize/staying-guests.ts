@@ -1,6 +1,6 @@
 import type { TargetBlock } from '../block.ts';
 import { describeTargetBlock } from '../block.ts';
-import { type Cluster, type ClusterNode, type Guest, withFigures } from '../cluster.ts';
+import { type Cluster, type ClusterNode, type Guest, withStats } from '../cluster.ts';
 import { type ClusterIndex, indexCluster } from '../cluster-index.ts';
 import { skippedGuest } from '../movable-guests.ts';
 import { compareNames } from '../order.ts';
@@ -12,11 +12,11 @@ import { rulesOf } from './counted-rules.ts';
 import { at } from './figures.ts';
 import { fullNodes } from './full-nodes.ts';
 import type { Problem } from './problem.ts';
-import { sharesOf } from './spread.ts';
+import { utilizationOf } from './spread.ts';
 import { unitGuests } from './unit.ts';
 
 /** The maximum number of units to explain. Each explanation checks every node. */
-const MOST_EXPLAINED = 1_000;
+const MAX_EXPLAINED = 1_000;
 
 /**
  * Explains why movable guests stay on hot nodes, or stay although a rule or `drainNodes` wants them
@@ -35,7 +35,7 @@ export function explainStayingGuests(
     .map((moved, unit) => ({ moved, unit }))
     .filter(({ unit }) => at(place, unit) === at(problem.origin, unit))
     .filter(({ unit }) => hot.has(at(place, unit)) || isUnmet(reached, unit))
-    .slice(0, MOST_EXPLAINED);
+    .slice(0, MAX_EXPLAINED);
   if (staying.length === 0) return [];
   const after = clusterAfter(cluster, reached);
   const guests = new Map(after.guests.map((guest) => [guest.vmid, guest]));
@@ -92,7 +92,7 @@ const UNDER_PRESSURE: Reason = {
   text: 'every node with capacity for it is under memory or CPU pressure, or was within the last hour',
 };
 
-const NO_ROOM_BELOW_MARK: Reason = {
+const NO_CAPACITY_BELOW_THRESHOLD: Reason = {
   kind: 'NoRoom',
   text: 'wherever it went, that node would be above relieveAbove',
 };
@@ -130,7 +130,7 @@ function whyItStays(
   if (!isFree) return undefined;
   const free = blocks.filter(({ block }) => block === undefined);
   if (free.every(({ position }) => isUnderPressure(reached.problem, position))) return UNDER_PRESSURE;
-  if (isFull()) return NO_ROOM_BELOW_MARK;
+  if (isFull()) return NO_CAPACITY_BELOW_THRESHOLD;
   return reached.problem.resources.some(({ isIgnored }) => isIgnored) ? NO_PAYOFF : NO_GAIN;
 }
 
@@ -165,15 +165,15 @@ function mostWantedFirst(
 
 /** Returns the nodes that are too full, or exceed the least utilised node by more than the tolerance. */
 function hotNodes(reached: Assignment): ReadonlySet<number> {
-  const { resources, nodes, counts, tolerance } = reached.problem;
+  const { resources, nodes, isCounted, tolerance } = reached.problem;
   const full = new Set(fullNodes(reached).map(({ name }) => name));
-  const shares = nodes.map((_, node) => sharesOf(reached, node));
-  const counted = shares.filter((_, node) => counts[node] === true);
+  const fractions = nodes.map((_, node) => utilizationOf(reached, node));
+  const counted = fractions.filter((_, node) => isCounted[node] === true);
   const limits = resources.map(
     (_, resource) => Math.min(...counted.map((ofNode) => ofNode[resource] ?? 0)) + tolerance,
   );
   const isUneven = (node: number) =>
-    counts[node] === true && limits.some((limit, resource) => (shares[node]?.[resource] ?? 0) > limit);
+    isCounted[node] === true && limits.some((limit, resource) => (fractions[node]?.[resource] ?? 0) > limit);
   return new Set(nodes.flatMap(({ name }, node) => (full.has(name) || isUneven(node) ? [node] : [])));
 }
 
@@ -199,11 +199,11 @@ function clusterAfter(cluster: Cluster, { problem, place, free }: Assignment): C
     }),
   );
   const moreBytes = new Map(
-    problem.nodes.map(({ name }, node) => [name, at(problem.room.free, node) - at(free, node)]),
+    problem.nodes.map(({ name }, node) => [name, at(problem.memoryBudget.free, node) - at(free, node)]),
   );
   const guests = cluster.guests.map((guest) => ({ ...guest, node: places.get(guest.vmid) ?? guest.node }));
-  return withFigures({ ...cluster, guests }, ({ name, figures }) => ({
-    memoryUsedBytes: Math.max(0, figures.memoryUsedBytes + (moreBytes.get(name) ?? 0)),
+  return withStats({ ...cluster, guests }, ({ name, stats }) => ({
+    memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + (moreBytes.get(name) ?? 0)),
   }));
 }
 
@@ -213,7 +213,7 @@ function emptiestFirst({ nodes }: Cluster, reached: Assignment): readonly Target
   return nodes
     .map((node) => {
       const position = positions.get(node.name) ?? -1;
-      const fullness = position === -1 ? Number.MAX_VALUE : Math.max(0, ...sharesOf(reached, position));
+      const fullness = position === -1 ? Number.MAX_VALUE : Math.max(0, ...utilizationOf(reached, position));
       return { node, position, fullness };
     })
     .sort((one, other) => one.fullness - other.fullness || compareNames(one.node.name, other.node.name));

@@ -3,29 +3,29 @@ import { at } from './figures.ts';
 import { mayMoveUnit } from './may-move.ts';
 import { type Migration, reachedBy, reachedIfPossible } from './migration-order.ts';
 import type { Problem } from './problem.ts';
-import { sharesOf } from './spread.ts';
+import { utilizationOf } from './spread.ts';
 
 /**
  * Redirects stopped guests to the nodes that would have the most headroom if all stopped guests were running.
  * The search itself has no preference, because stopped guests use no resources.
  */
-export function withStoppedWherePlentiful(
+export function redistributeStoppedGuests(
   problem: Problem,
   migrations: readonly Migration[],
 ): readonly Migration[] {
-  const isFree = ({ unit, detour }: Migration) => problem.room.stopped[unit] === true && !detour;
+  const isFree = ({ unit, detour }: Migration) => problem.memoryBudget.stopped[unit] === true && !detour;
   if (!migrations.some(isFree)) return migrations;
   const reached = reachedBy(problem, migrations);
   const later = reachedBy({ ...problem, ...problem.withStopped }, migrations);
   const fullnessOn = (node: number, unit: number) => {
     moveUnit(later, unit, node);
-    return Math.max(...sharesOf(later, node));
+    return Math.max(...utilizationOf(later, node));
   };
   const count = problem.resources.length;
   const sizeOf = (unit: number) =>
     problem.resources.reduce((sum, _, resource) => {
-      const figure = unit * count + resource;
-      return sum + at(problem.withStopped.demand, figure) / at(problem.capacity, resource);
+      const slot = unit * count + resource;
+      return sum + at(problem.withStopped.demand, slot) / at(problem.capacity, resource);
     }, 0);
   const targets = new Map<number, number>();
   const largestFirst = migrations.filter(isFree).sort((one, other) => sizeOf(other.unit) - sizeOf(one.unit));

@@ -1,6 +1,6 @@
 import type { Guest } from '../cluster.ts';
 import type { ClusterIndex } from '../cluster-index.ts';
-import { MOST_BYTES, memoryDemandBytes } from '../load.ts';
+import { MAX_BYTES, memoryDemandBytes } from '../load.ts';
 import { compareGuests } from '../order.ts';
 import { copiedBytes } from '../volumes.ts';
 
@@ -47,12 +47,12 @@ export function mustRestart({ type, status }: Guest): boolean {
 export function migrationCostBytes(guest: Guest, index: ClusterIndex): number {
   const diskBytes = [...copiedBytes([guest], index).values()].reduce((sum, bytes) => sum + bytes, 0);
   const downtime = mustRestart(guest) ? RESTART_COST_BYTES : 0;
-  return memoryDemandBytes(guest) + Math.min(MOST_BYTES, diskBytes) + downtime + MIGRATION_COST_BYTES;
+  return memoryDemandBytes(guest) + Math.min(MAX_BYTES, diskBytes) + downtime + MIGRATION_COST_BYTES;
 }
 
 /** Sums a value over the guests of each unit. */
-export function sumsOf(units: readonly Unit[], figureOf: (guest: Guest) => number): Float64Array {
+export function sumsOf(units: readonly Unit[], amountOf: (guest: Guest) => number): Float64Array {
   return Float64Array.from(units, (unit) =>
-    unitGuests(unit).reduce((sum, guest) => sum + figureOf(guest), 0),
+    unitGuests(unit).reduce((sum, guest) => sum + amountOf(guest), 0),
   );
 }

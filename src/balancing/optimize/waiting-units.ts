@@ -1,13 +1,13 @@
 import { unmetChange } from './assignment.ts';
 import { rulesOf } from './counted-rules.ts';
 import { at } from './figures.ts';
-import { keepsMarks, relievedBy } from './full-nodes.ts';
-import { type Balancing, reliefOf } from './load-goal.ts';
+import { relievedBy, staysWithinThresholds } from './full-nodes.ts';
+import { type BalancingState, reliefOf } from './load-goal.ts';
 import { mayMigrate } from './may-move.ts';
 
 /** The units that have not reached their desired node yet, with the current effect of migrating each. */
-export interface WaitingUnits {
-  readonly units: ReadonlyMap<number, Prospect>;
+export interface PendingUnits {
+  readonly units: ReadonlyMap<number, MoveEffect>;
   /**
    * Returns the most useful unit that can migrate now: relief comes first, then rules and drains, then
    * balance. If that unit would push its target above a threshold, a unit that leaves the target goes first.
@@ -17,7 +17,7 @@ export interface WaitingUnits {
   migrated(unit: number, source: number, target: number): void;
 }
 
-interface Prospect {
+interface MoveEffect {
   readonly possible: boolean;
   /** How much the unit's departure relieves a full node. */
   readonly relieved: number;
@@ -32,15 +32,15 @@ interface Prospect {
  *
  * @param wanted The desired node of each unit.
  */
-export function createWaitingUnits(balancing: Balancing, wanted: Int16Array): WaitingUnits {
+export function createPendingUnits(balancing: BalancingState, wanted: Int16Array): PendingUnits {
   const { assignment: reached } = balancing;
   const { problem, place } = reached;
-  const units = new Map<number, Prospect>();
+  const units = new Map<number, MoveEffect>();
   wanted.forEach((target, unit) => {
-    if (target !== at(problem.origin, unit)) look(unit);
+    if (target !== at(problem.origin, unit)) evaluate(unit);
   });
 
-  function look(unit: number): void {
+  function evaluate(unit: number): void {
     const target = at(wanted, unit);
     units.set(unit, {
       possible: mayMigrate(reached, unit, target),
@@ -52,12 +52,12 @@ export function createWaitingUnits(balancing: Balancing, wanted: Int16Array): Wa
 
   function bestOf(isCandidate: (unit: number) => boolean): number | undefined {
     let best: number | undefined;
-    let most: Prospect | undefined;
-    for (const [unit, prospect] of units) {
-      if (!prospect.possible || (most !== undefined && !isMore(prospect, most)) || !isCandidate(unit))
+    let most: MoveEffect | undefined;
+    for (const [unit, effect] of units) {
+      if (!effect.possible || (most !== undefined && !isMoreUseful(effect, most)) || !isCandidate(unit))
         continue;
       best = unit;
-      most = prospect;
+      most = effect;
     }
     return best;
   }
@@ -66,7 +66,7 @@ export function createWaitingUnits(balancing: Balancing, wanted: Int16Array): Wa
     const best = bestOf(() => true);
     if (best === undefined) return undefined;
     const target = at(wanted, best);
-    if (keepsMarks(reached, best, target)) return best;
+    if (staysWithinThresholds(reached, best, target)) return best;
     return bestOf((unit) => at(place, unit) === target) ?? best;
   }
 
@@ -77,14 +77,14 @@ export function createWaitingUnits(balancing: Balancing, wanted: Int16Array): Wa
     const related = new Set(rules.flatMap(({ rule }) => rule.units));
     const isChanged = (node: number) => node === source || node === target;
     for (const other of units.keys()) {
-      if (isChanged(at(place, other)) || isChanged(at(wanted, other)) || related.has(other)) look(other);
+      if (isChanged(at(place, other)) || isChanged(at(wanted, other)) || related.has(other)) evaluate(other);
     }
   }
 
   return { units, next, migrated };
 }
 
-function isMore(one: Prospect, than: Prospect): boolean {
+function isMoreUseful(one: MoveEffect, than: MoveEffect): boolean {
   if (one.relieved !== than.relieved) return one.relieved > than.relieved;
   return one.restored !== than.restored ? one.restored > than.restored : one.relief > than.relief;
 }

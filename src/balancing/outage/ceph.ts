@@ -1,4 +1,4 @@
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { replicasLeft } from './ceph-replicas.ts';
 import { type CephDaemon, type CephPool, type CephState, daemonsOn } from './ceph-state.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';
@@ -113,7 +113,7 @@ function assessRedundancy(ceph: CephState, nodes: readonly string[]): readonly F
       ];
     }
     if (unlocated.length === 0 || !count((daemon) => isDown(daemon) || daemon.host === undefined)) return [];
-    const message = `The host of ${someOf(unlocated.map(({ name }) => name))} is unknown`;
+    const message = `The host of ${abbreviateList(unlocated.map(({ name }) => name))} is unknown`;
     return [{ verdict: 'Unknown', message, remedy: 'connect to a node on which Ceph is installed' }];
   });
 }
@@ -125,7 +125,7 @@ function monitorFinding(
 ): Finding | undefined {
   const left = monitors.filter((monitor) => !isDown(monitor)).length;
   if (left * 2 > monitors.length) return undefined;
-  const message = `Without ${someOf(nodes)}, Ceph would have ${left} of ${monitors.length} monitors, and stop`;
+  const message = `Without ${abbreviateList(nodes)}, Ceph would have ${left} of ${monitors.length} monitors, and stop`;
   return { verdict: 'Unsafe', message, remedy: 'add monitors on other nodes' };
 }
 

@@ -1,4 +1,4 @@
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';
 
 /** A Kubernetes cluster that has nodes among the guests. */
@@ -74,8 +74,8 @@ function assessRole(outage: Outage, cluster: string, { role, members, needed }: 
   const left = others.length - away.length;
   if (lost.length === 0 || left >= needed) return [];
   const isPermanent = others.length < needed;
-  const names = someOf(lost.map(({ name }) => name));
-  const detail = away.length > 0 ? ` (${someOf(away, 2, '; ')})` : '';
+  const names = abbreviateList(lost.map(({ name }) => name));
+  const detail = away.length > 0 ? ` (${abbreviateList(away, 2, '; ')})` : '';
   return [
     {
       subject: 'Kubernetes',
@@ -92,7 +92,7 @@ function assessRole(outage: Outage, cluster: string, { role, members, needed }: 
 function assessOperator(outage: Outage, { node, alternatives }: OperatorPod): OutageFinding[] {
   if (!goesDown(node, outage) || alternatives.some(({ obstacle }) => obstacle === undefined)) return [];
   const reasons = alternatives.map(({ name, obstacle }) => `${name} ${obstacle}`);
-  const detail = reasons.length > 0 ? ` (${someOf(reasons, 2, '; ')})` : '';
+  const detail = reasons.length > 0 ? ` (${abbreviateList(reasons, 2, '; ')})` : '';
   return [
     {
       subject: 'Kubernetes',

@@ -1,4 +1,4 @@
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';
 
 /** Corosync's votes (docs/development/proxmox-api.md §14.6). */
@@ -24,11 +24,11 @@ export function assessQuorum({ nodes }: Outage, reading: Reading<Quorum>): reado
   const quorum = reading.value;
   const unlisted = nodes.filter((name) => !quorum.members.some(({ node }) => node === name));
   if (unlisted.length > 0) {
-    return [unreadableFinding('Quorum', 'The votes', `corosync does not list ${someOf(unlisted)}`)];
+    return [unreadableFinding('Quorum', 'The votes', `corosync does not list ${abbreviateList(unlisted)}`)];
   }
   const { left, needed } = countVotes(quorum, nodes);
   if (left >= needed) return [];
-  const message = `Without ${someOf(nodes)} the cluster would have ${left} of the ${needed} votes that it needs`;
+  const message = `Without ${abbreviateList(nodes)} the cluster would have ${left} of the ${needed} votes that it needs`;
   return [{ subject: 'Quorum', verdict: 'Unsafe', message, ...findRemedy(quorum, nodes) }];
 }
 
@@ -49,7 +49,7 @@ function findRemedy(quorum: Quorum, down: readonly string[]): Pick<OutageFinding
     return left >= needed;
   };
   const offline = quorum.members.filter(({ node, isOnline }) => !isOnline && !down.includes(node));
-  const bringBack = `bring ${someOf(offline.map(({ node }) => node))} back`;
+  const bringBack = `bring ${abbreviateList(offline.map(({ node }) => node))} back`;
   const members = quorum.members.map((member) => ({ ...member, isOnline: true }));
   const qdevice = quorum.qdevice && { ...quorum.qdevice, isConnected: true };
   if (helps({ qdevice })) return { remedy: 'reconnect the QDevice' };

@@ -1,4 +1,4 @@
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import type { BoundRule } from '../placement.ts';
 import type { ConflictContext, NodesBehavior } from './rule-behavior.ts';
 
@@ -29,5 +29,5 @@ function noAllowedNode(
   const stuck = vmids.filter((vmid) => usable.every((node) => ruleAgainst(vmid, node) !== undefined));
   return stuck.length === 0
     ? undefined
-    : `pins guest ${someOf(stuck.map(String))} to ${someOf(nodes)}, where drainNodes, exclusions, HA or other rules do not allow it`;
+    : `pins guest ${abbreviateList(stuck.map(String))} to ${abbreviateList(nodes)}, where drainNodes, exclusions, HA or other rules do not allow it`;
 }

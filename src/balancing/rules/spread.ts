@@ -1,4 +1,4 @@
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { countUneven, staysEven, unevenChange } from '../even-counts.ts';
 import type { BoundRule } from '../placement.ts';
 import { domainBlock, groupByDomain } from './domains.ts';
@@ -13,7 +13,7 @@ export const spread: ApartBehavior = {
     domainBlock(rule, move, (there) =>
       keepsSkew(rule, move, index) ? undefined : { kind: 'LessEven', rule: rule.name, there },
     ),
-  findConflict: neverEven,
+  findConflict: findSkewConflict,
   findOffenders(rule, members) {
     const groups = groupByDomain(rule, members);
     const limit = Math.min(...groups.map(({ length }) => length)) + rule.maxSkew;
@@ -50,13 +50,15 @@ interface Confinement {
   readonly why: string;
 }
 
-function neverEven(rule: BoundRule, context: ConflictContext): string | undefined {
+function findSkewConflict(rule: BoundRule, context: ConflictContext): string | undefined {
   const together = Map.groupBy(rule.vmids, (vmid) => context.groupOf.get(vmid));
   const groups = [...together].flatMap(([group, vmids]) =>
     group === undefined ? [] : [{ vmids, domains: 1, why: `${group} wants some of them together` }],
   );
   const conflict = [...groups, ...confinements(rule, context)].find((each) => !mayBeEven(rule, each));
-  return conflict && `spreads guests evenly, but ${conflict.why}: ${someOf(conflict.vmids.map(String))}`;
+  return (
+    conflict && `spreads guests evenly, but ${conflict.why}: ${abbreviateList(conflict.vmids.map(String))}`
+  );
 }
 
 /** Whether the skew can be met if the confined guests share their domains, and the others the rest. */
@@ -84,7 +86,7 @@ function confinements(
     if (by === undefined || domains.size === 0) continue;
     const key = [...domains].join(' ');
     const others = found.get(key)?.vmids ?? [];
-    const why = `${by} allows some of them only on ${someOf(allowed.map(({ node }) => node))}`;
+    const why = `${by} allows some of them only on ${abbreviateList(allowed.map(({ node }) => node))}`;
     found.set(key, { vmids: [...others, vmid], domains: domains.size, why });
   }
   return [...found.values()];

@@ -7,7 +7,7 @@ import {
 } from '../connection/connection-options.ts';
 import {
   mergeOptions,
-  type OptionForm,
+  type OptionFormat,
   type OptionValues,
   optionsInEnvironment,
   parseOptions,
@@ -16,10 +16,10 @@ import { FRACTION } from '../option-values.ts';
 import { PROXLB_OPTION } from '../proxlb-option.ts';
 import { optionsInFile } from './config-file.ts';
 
-function wholeNumber(least: number, most: number): OptionForm {
+function wholeNumber(min: number, max: number): OptionFormat {
   return {
-    name: `a whole number from ${least} to ${most}`,
-    matches: (text) => /^\d{1,9}$/.test(text) && Number(text) >= least && Number(text) <= most,
+    name: `a whole number from ${min} to ${max}`,
+    matches: (text) => /^\d{1,9}$/.test(text) && Number(text) >= min && Number(text) <= max,
   };
 }
 
@@ -29,7 +29,7 @@ function oneOf<const T extends readonly string[]>(...choices: T) {
   return { choices, form: { name: choices.join(' or '), matches } };
 }
 
-function including(kind: 'node' | 'vmid' | 'type') {
+function includeOption(kind: 'node' | 'vmid' | 'type') {
   return {
     variables: [`CSLB_INCLUDE_${kind.toUpperCase()}S`],
     help: `cancels --exclude-${kind} of the file or the environment, and what a policy excludes`,
@@ -111,9 +111,9 @@ export const BALANCE_OPTIONS = {
     variables: ['CSLB_EXCLUDE_TYPES'],
     help: 'never migrate guests of this type, qemu or lxc',
   },
-  'include-node': { value: 'NODE', many: true, ...including('node') },
-  'include-vmid': { ...VMIDS, ...including('vmid') },
-  'include-type': { ...TYPES, ...including('type') },
+  'include-node': { value: 'NODE', many: true, ...includeOption('node') },
+  'include-vmid': { ...VMIDS, ...includeOption('vmid') },
+  'include-type': { ...TYPES, ...includeOption('type') },
 } as const;
 
 /** Options that exist only on the command line. */

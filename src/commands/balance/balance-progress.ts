@@ -8,7 +8,7 @@ import {
   describeMigration,
   type PolicyAnnouncer,
 } from '../../controllers/balance-policy/policy-announcer.ts';
-import { describeUnnamed } from '../../controllers/balance-policy/status/placement-sentences.ts';
+import { describeSpecWarnings } from '../../controllers/balance-policy/status/placement-sentences.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
@@ -32,49 +32,52 @@ export const BALANCE_TERMS: SettingTerms = {
 export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
 
 export interface ProgressOutput {
-  readonly news: TextSink;
+  readonly info: TextSink;
   /** Receives a line for each step of a migration. Undefined if a live table shows the steps. */
   readonly steps: TextSink | undefined;
   readonly warnings: TextSink;
 }
 
 /** Prints what happens in a run, and collects the parts of its result. */
-export function createBalanceProgress({ news, steps, warnings }: ProgressOutput, logger: Logger) {
+export function createBalanceProgress({ info, steps, warnings }: ProgressOutput, logger: Logger) {
   const ended: (MigrationEnd & { readonly entry: MigrationEntry })[] = [];
   const shown = new Map<string, string>();
   let plan: Plan | undefined;
-  const say = (sink: TextSink | undefined, text: string) => sink?.write(`${printable(text)}\n`);
+  const print = (sink: TextSink | undefined, text: string) => sink?.write(`${printable(text)}\n`);
   const announce: PolicyAnnouncer = {
     ...createPolicyAnnouncer(
-      ({ type, message }) => say(type === 'Warning' ? warnings : news, message),
+      ({ type, message }) => print(type === 'Warning' ? warnings : info, message),
       logger,
     ),
     planned(made) {
       plan = made;
-      for (const sentence of describeUnnamed(made, BALANCE_TERMS)) say(warnings, `cslb: ${sentence}`);
-      const course = `${formatPercent(made.imbalance.value)} → ${formatPercent(made.predicted.value)}`;
-      say(news, `Plan, imbalance ${course}:`);
+      for (const message of describeSpecWarnings(made, BALANCE_TERMS)) print(warnings, `cslb: ${message}`);
+      const change = `${formatPercent(made.imbalance.value)} → ${formatPercent(made.predicted.value)}`;
+      print(info, `Plan, imbalance ${change}:`);
       for (const { type, vmid, name, source, target, reason } of made.migrations) {
-        say(news, `  ${type}/${vmid} '${name}' ${source} → ${target}: ${reason}`);
+        print(info, `  ${type}/${vmid} '${name}' ${source} → ${target}: ${reason}`);
       }
-      if (made.evensOut === 'InPart') say(news, 'More follow in the next run.');
+      if (made.evensOut === 'InPart') print(info, 'More follow in the next run.');
     },
     ended(entry, end) {
       ended.push({ ...end, entry });
       const what = describeMigration(entry);
-      if (end.outcome === 'Succeeded') say(steps, `${what}: ${describeEnd(end)}`);
-      else say(warnings, `${what}: ${end.outcome}: ${describeEnd(end)}`);
+      if (end.outcome === 'Succeeded') print(steps, `${what}: ${describeEnd(end)}`);
+      else print(warnings, `${what}: ${end.outcome}: ${describeEnd(end)}`);
       const warning = describeLongDowntime(entry, end);
-      if (warning !== undefined) say(warnings, warning);
+      if (warning !== undefined) print(warnings, warning);
     },
     overdue(entry) {
       const task = entry.upid ?? 'its task was not found yet';
-      say(warnings, `${describeMigration(entry)} has exceeded its timeout and is left running (${task})`);
+      print(warnings, `${describeMigration(entry)} has exceeded its timeout and is left running (${task})`);
     },
-    tieOverridden: (warning) => say(warnings, warning),
+    tieOverridden: (warning) => print(warnings, warning),
     containerStopped(entry) {
       const what = `${describeMigration(entry)}: the container was shut down for a migration that failed`;
-      say(warnings, `${what}. cslb does not start it. Run this on ${entry.source}: pct start ${entry.vmid}`);
+      print(
+        warnings,
+        `${what}. cslb does not start it. Run this on ${entry.source}: pct start ${entry.vmid}`,
+      );
     },
     // The summary at the end of the run reports these three outcomes.
     balanced: () => undefined,
@@ -88,13 +91,13 @@ export function createBalanceProgress({ news, steps, warnings }: ProgressOutput,
     },
     ended,
     /** Prints the migrations that have started or made progress since the last call. */
-    underWay(entries: readonly MigrationEntry[]): void {
+    reportInFlight(entries: readonly MigrationEntry[]): void {
       for (const entry of entries) {
         const progress = entry.notConverging ? describeNotConverging(entry) : entry.progress;
         const state = progress ?? (entry.upid === undefined ? 'requested' : 'started');
         if (shown.get(entry.id) === state) continue;
         shown.set(entry.id, state);
-        say(steps, `${describeMigration(entry)}: ${state}`);
+        print(steps, `${describeMigration(entry)}: ${state}`);
       }
     },
   };

@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus, MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { PolicyStore } from '../../controllers/balance-policy/policy.ts';
 import { countOf, present } from '../../lib/listing.ts';
-import { isOfPlan } from '../../migrations/record/migration-record.ts';
+import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { planReport } from '../plan/plan-report.ts';
 import type { BalanceProgress } from './balance-progress.ts';
 
@@ -12,20 +12,20 @@ export function balanceResult(status: BalancePolicyStatus, { ended }: BalancePro
   const { migrations = [], conditions = [] } = status;
   const succeeded = ended.filter(({ outcome }) => outcome === 'Succeeded').length;
   const hasFailed = succeeded < ended.length;
-  const result = (isGood: boolean, sentence: string | false | undefined) => {
+  const result = (isGood: boolean, detail: string | false | undefined) => {
     const summary = ended.length > 0 && `${succeeded} of ${countOf(ended.length, 'migration')} succeeded.`;
-    return { isGood: isGood && !hasFailed, message: present([summary, sentence]).join(' ') };
+    return { isGood: isGood && !hasFailed, message: present([summary, detail]).join(' ') };
   };
   if (migrations.length > 0) {
-    const isLate = migrations.some(({ state }) => state === 'Overdue');
+    const isOverdue = migrations.some(({ state }) => state === 'Overdue');
     const [they, them] = migrations.length === 1 ? ['it', 'it'] : ['they', 'them'];
-    const why = isLate ? `, longer than ${they} should be` : '';
-    const underWay = `${countOf(migrations.length, 'migration')} in flight${why}`;
-    return result(!isLate, `${underWay}; the next run follows ${them}.`);
+    const why = isOverdue ? `, longer than ${they} should be` : '';
+    const inFlight = `${countOf(migrations.length, 'migration')} in flight${why}`;
+    return result(!isOverdue, `${inFlight}; the next run follows ${them}.`);
   }
   if (status.activity === 'Migrating') {
-    const isBegun = ended.some(({ entry }) => status.plan && isOfPlan(entry, status.plan.id));
-    return result(isBegun, !isBegun && 'None of the planned migrations could be started.');
+    const hasStarted = ended.some(({ entry }) => status.plan && belongsToPlan(entry, status.plan.id));
+    return result(hasStarted, !hasStarted && 'None of the planned migrations could be started.');
   }
   const ready = conditions.find(({ type }) => type === 'Ready');
   return result(ready?.status === 'True', ready?.message);

@@ -14,13 +14,13 @@ export function createBalanceScreen(
   style: Style,
 ) {
   const screen = createLiveScreen(io);
-  const former = new Set(record.status.history?.map(({ id }) => id));
+  const earlierIds = new Set(record.status.history?.map(({ id }) => id));
   let observation = observe(undefined, record.policy, io.clock.now());
   const now = () => io.clock.now();
 
-  function look(waiting: readonly { readonly vmid: number }[]): void {
+  function refresh(waiting: readonly { readonly vmid: number }[]): void {
     const { status } = record;
-    const history = (status.history ?? []).filter(({ id }) => !former.has(id));
+    const history = (status.history ?? []).filter(({ id }) => !earlierIds.has(id));
     const policy = { ...record.policy, status: { ...status, history } };
     observation = {
       ...observe(observation, policy, now()),
@@ -35,12 +35,12 @@ export function createBalanceScreen(
     stderr: screen.above(io.stderr),
     /** Redraws the table from the current record. */
     update(waiting: readonly { readonly vmid: number }[]): void {
-      look(waiting);
-      screen.show((size) => balancePage(observation, { ...size, now: now(), style }));
+      refresh(waiting);
+      screen.show((size) => renderScreen(observation, { ...size, now: now(), style }));
     },
     /** Leaves the whole table on the terminal. */
     end(): void {
-      look([]);
+      refresh([]);
       // The node loads are omitted, because they were measured before the run.
       screen.end((size) => withGap(migrationTable(observation, { ...size, now: now(), style })));
     },
@@ -52,16 +52,16 @@ function withGap(lines: readonly string[]): readonly string[] {
 }
 
 /** Renders the migration table, below the loads of the nodes involved if those fit on the screen. */
-function balancePage(observation: StatusObservation, view: View): readonly string[] {
-  const { policy, waiting, largestWeight } = observation;
+function renderScreen(observation: StatusObservation, view: View): readonly string[] {
+  const { policy, waiting, maxWeight } = observation;
   const { status = {} } = policy;
   const moves = [...(status.migrations ?? []), ...waiting, ...(status.history ?? [])];
   const nodes = (status.nodes ?? []).filter(({ name }) =>
     moves.some(({ source, target }) => name === source || name === target),
   );
   const migrations = migrationTable(observation, { ...view, rows: view.rows - 2 });
-  const loads = nodeTable({ ...status, nodes }, largestWeight, view);
-  const hasRoom =
+  const loads = nodeTable({ ...status, nodes }, maxWeight, view);
+  const loadsFit =
     nodes.length > 0 && loads.length + migrations.length + 3 < view.rows && fit(loads, view.columns);
-  return withGap(hasRoom && migrations.length > 0 ? [...loads, '', ...migrations] : migrations);
+  return withGap(loadsFit && migrations.length > 0 ? [...loads, '', ...migrations] : migrations);
 }

@@ -7,7 +7,7 @@ import { mergeOptions } from '../option-table.ts';
 import { BALANCE_OPTIONS, type BalanceOptions, type BalanceValues } from './balance-options.ts';
 
 /** The overrides of a BalancePolicy's defaults that reproduce pve-cslb's decisions. */
-const AS_PVE_CSLB = {
+const PVE_CSLB_DEFAULTS = {
   stabilization: { window: '0s', guestCooldown: '0s', minimumGain: '0%' },
   placement: { overcommit: { memory: 'Unlimited' } },
 };
@@ -28,7 +28,7 @@ export function balanceSpec(
   const { strategy, tolerance, containers, 'max-migrations': maxMigrations } = options;
   // Any source can ask for a dry run.
   const isDryRun = policy?.mode === 'DryRun' || sources.some((source) => source['dry-run']);
-  const weighing = sources.findLast((source) => source['percent-cpu'] ?? source['percent-mem']);
+  const weightSource = sources.findLast((source) => source['percent-cpu'] ?? source['percent-mem']);
   const chosen = strategy === undefined ? policy?.strategy : strategyOf(strategy);
   const base: Partial<BalancePolicySpec> = chosen === 'Optimize' ? (policy ?? {}) : withoutOptimize(policy);
   const ignored = [...(base.migration?.ignoreTies ?? []), ...(options['ignore-tie'] ?? [])];
@@ -36,14 +36,14 @@ export function balanceSpec(
     ignored.some((each) => each.toLowerCase() === kind.toLowerCase()),
   );
   const spec = {
-    ...AS_PVE_CSLB,
+    ...PVE_CSLB_DEFAULTS,
     ...base,
     clusterRef: { name: 'cslb' },
     mode: isDryRun ? 'DryRun' : 'Automatic',
     interval: INTERVAL,
     ...(chosen === undefined ? {} : { strategy: chosen }),
     ...(tolerance === undefined ? {} : { tolerance: `${Math.round(Number(tolerance) * 10_000) / 100}%` }),
-    ...(weighing === undefined ? {} : { weights: weightsOf(weighing) }),
+    ...(weightSource === undefined ? {} : { weights: weightsOf(weightSource) }),
     ...(maxMigrations === undefined ? {} : { maxMigrations: Number(maxMigrations) }),
     migration: {
       ...base.migration,
@@ -51,13 +51,13 @@ export function balanceSpec(
       ...(ignoreTies.length > 0 && { ignoreTies }),
     },
     ...(options['proxlb-tags'] && {
-      placement: { ...(base.placement ?? AS_PVE_CSLB.placement), proxlbTags: true },
+      placement: { ...(base.placement ?? PVE_CSLB_DEFAULTS.placement), proxlbTags: true },
     }),
     exclusions: {
       ...base.exclusions,
-      nodes: excludedNow(base.exclusions?.nodes, sources, 'node', String),
-      vmids: excludedNow(base.exclusions?.vmids, sources, 'vmid', Number),
-      types: excludedNow(base.exclusions?.types, sources, 'type', (type) => type.toLowerCase()),
+      nodes: effectiveExclusions(base.exclusions?.nodes, sources, 'node', String),
+      vmids: effectiveExclusions(base.exclusions?.vmids, sources, 'vmid', Number),
+      types: effectiveExclusions(base.exclusions?.types, sources, 'type', (type) => type.toLowerCase()),
     },
   };
   const manifest = { apiVersion: API_VERSION, kind: 'BalancePolicy', metadata: { name: 'cslb' }, spec };
@@ -77,7 +77,7 @@ function withoutOptimize(policy: Partial<BalancePolicySpec> = {}): Partial<Balan
  * Returns the effective exclusions of one kind. Starting from the policy's, each source in turn adds what it
  * excludes and removes what it includes.
  */
-function excludedNow<T>(
+function effectiveExclusions<T>(
   byPolicy: readonly T[] = [],
   sources: readonly BalanceValues[],
   kind: 'node' | 'vmid' | 'type',
@@ -101,8 +101,8 @@ function weightsOf(values: BalanceValues): BalancePolicySpec['weights'] {
   const byCpu = Math.round(Number(cpu) * 1_000);
   const byMemory = 1_000 - Math.round(Number(memory) * 1_000);
   const lead = Math.abs(byCpu - 500) - Math.abs(byMemory - 500);
-  const share = lead === 0 ? (byCpu + byMemory) / 2 : lead > 0 ? byCpu : byMemory;
-  return { cpu: share, memory: 1_000 - share };
+  const cpuWeight = lead === 0 ? (byCpu + byMemory) / 2 : lead > 0 ? byCpu : byMemory;
+  return { cpu: cpuWeight, memory: 1_000 - cpuWeight };
 }
 
 /**

@@ -2,7 +2,13 @@ import { invalidInput } from '../../lib/errors.ts';
 import { isRecord } from '../../lib/is-record.ts';
 import type { CommandIo } from '../command.ts';
 import { nameOf, readManifestFile } from '../files/manifest-file.ts';
-import { type Option, type OptionTable, type OptionValues, valueIn, variablesOf } from '../option-table.ts';
+import {
+  type Option,
+  type OptionTable,
+  type OptionValues,
+  parseOptionValue,
+  variablesOf,
+} from '../option-table.ts';
 
 /**
  * Returns an option's keys in a configuration file: `exclude_nodes` for the variable `CSLB_EXCLUDE_NODES`.
@@ -41,7 +47,7 @@ export async function optionsInFile<T extends OptionTable>(
       throw invalidInput(`${nameOf(file)}: ${key} must be ${expected}.`);
     }
     const text = texts.join(' ');
-    return text === '' ? [] : [[name, valueIn(text, `${nameOf(file)}: ${key}`, option)] as const];
+    return text === '' ? [] : [[name, parseOptionValue(text, `${nameOf(file)}: ${key}`, option)] as const];
   });
   return Object.fromEntries(entries) as OptionValues<T>;
 }

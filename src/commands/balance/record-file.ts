@@ -1,7 +1,7 @@
 import { open, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { orInvalidInput } from '../../lib/errors.ts';
-import { makeFolder, readIfPresent } from '../files/state-directory.ts';
+import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
 import type { RecordStore } from './run-record.ts';
 
 /**
@@ -12,9 +12,9 @@ import type { RecordStore } from './run-record.ts';
 export function recordFile(file: string, isDryRun: boolean): RecordStore {
   return {
     name: file,
-    read: () => orInvalidInput(readIfPresent(file), refusal(file, 'read')),
+    read: () => orInvalidInput(readIfPresent(file), fileErrorMessage(file, 'read')),
     async write(text) {
-      if (!isDryRun) await orInvalidInput(replaceFile(file, text), refusal(file, 'written'));
+      if (!isDryRun) await orInvalidInput(replaceFile(file, text), fileErrorMessage(file, 'written'));
     },
   };
 }
@@ -23,11 +23,11 @@ export function recordFile(file: string, isDryRun: boolean): RecordStore {
  * Creates the directory that contains `file`.
  * @throws OperatorError `InvalidInput`
  */
-export function makeFolderOf(file: string): Promise<void> {
-  return orInvalidInput(makeFolder(dirname(file)), refusal(file, 'written'));
+export function makeParentDirectory(file: string): Promise<void> {
+  return orInvalidInput(makePrivateDirectory(dirname(file)), fileErrorMessage(file, 'written'));
 }
 
-function refusal(file: string, what: 'read' | 'written'): (why: string) => string {
+function fileErrorMessage(file: string, what: 'read' | 'written'): (why: string) => string {
   return (why) => `${file}: cannot be ${what}: ${why}. --state takes another file.`;
 }
 

@@ -5,17 +5,17 @@ import type { EvaluationContext } from '../../controllers/balance-policy/evaluat
 import type { PolicyStore } from '../../controllers/balance-policy/policy.ts';
 import { migrationLimits } from '../../controllers/balance-policy/settings.ts';
 import { specDigest } from '../../controllers/balance-policy/spec-digest.ts';
-import { whyStopped } from '../../controllers/why-stopped.ts';
+import { runStopReason } from '../../controllers/why-stopped.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
-import { type Leadership, NO_OTHERS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
+import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createMigrationMemory } from '../../migrations/migration-memory.ts';
-import { untilStatistics } from '../../migrations/outcome/settled-statistics.ts';
-import { carryOnRun } from '../../migrations/run/carry-on-run.ts';
+import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import { continueRun } from '../../migrations/run/carry-on-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
-import { plannerInThisThread } from '../../planning/planner.ts';
-import { refuseMisspelled } from '../files/policy-file.ts';
+import { blockingPlanner } from '../../planning/planner.ts';
+import { rejectMisspelledExclusions } from '../files/policy-file.ts';
 import { BALANCE_TERMS } from './balance-progress.ts';
 
 /** The inputs of one run. Aborting `signal` leaves the migrations in flight to the next run. */
@@ -31,7 +31,7 @@ export interface BalanceRun
   /** Returns why the policy is out of date, if it is. The run then starts no further migration. */
   readonly checkPolicy?: (() => string | undefined) | undefined;
   /** Called once for each new failure that does not end the run. */
-  readonly onTrouble: (message: string) => void;
+  readonly onRetry: (message: string) => void;
   /** Called before each plan with the exclusions that match nothing but resemble something that exists. */
   readonly onNearMisses?: (entries: readonly string[]) => void;
   /** Called after each poll, with the planned migrations that have not started yet. */
@@ -41,8 +41,8 @@ export interface BalanceRun
 }
 
 // With the backoff below, the retries take about five minutes.
-const MOST_FAILURES = 9;
-const PAUSE_MS = { first: 2_000, longest: 60_000 } as const;
+const MAX_FAILURES = 9;
+const RETRY_DELAY_MS = { first: 2_000, longest: 60_000 } as const;
 /** How often the migrations in flight and the statistics are polled. */
 const POLL_MS = 2_000;
 
@@ -52,33 +52,33 @@ const POLL_MS = 2_000;
  * all other errors are thrown.
  */
 export async function runBalance(run: BalanceRun): Promise<void> {
-  const cycle = standaloneCycle(run);
+  const context = standaloneContext(run);
   const { record, clock, signal } = run;
   for (let failures = 0; ; ) {
-    let pauseMs = POLL_MS;
+    let delayMs = POLL_MS;
     try {
-      await followMigrations(cycle);
-      if (!isBusy(cycle) && !hasEvaluated(record)) {
-        if ((await untilStatistics(cycle)) > 0) run.onSettling();
+      await followMigrations(context);
+      if (!isBusy(context) && !hasEvaluated(record)) {
+        if ((await statisticsDelayMs(context)) > 0) run.onSettling();
         else {
-          const inventory = await evaluatePolicy(cycle, { presentLoads: true, terms: BALANCE_TERMS });
-          await carryOnRun(cycle, inventory);
+          const inventory = await evaluatePolicy(context, { presentLoads: true, terms: BALANCE_TERMS });
+          await continueRun(context, inventory);
         }
       }
-      run.onStep(cycle.memory.run?.remaining ?? []);
-      if (isOver(cycle, run.wait)) return;
+      run.onStep(context.memory.run?.remaining ?? []);
+      if (isOver(context, run.wait)) return;
       failures = 0;
     } catch (error) {
-      if (signal.aborted) dropRun(cycle, 'the run was stopped');
-      const underWay = record.status.migrations?.length ?? 0;
-      const mayPass = isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
-      if (signal.aborted || underWay === 0 || failures >= MOST_FAILURES || !mayPass) throw error;
-      dropRun(cycle, messageOf(error));
-      if (failures === 0) run.onTrouble(messageOf(error));
-      pauseMs = exponentialBackoff(failures, PAUSE_MS.first, PAUSE_MS.longest);
+      if (signal.aborted) dropRun(context, 'the run was stopped');
+      const inFlight = record.status.migrations?.length ?? 0;
+      const isTransient = isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
+      if (signal.aborted || inFlight === 0 || failures >= MAX_FAILURES || !isTransient) throw error;
+      dropRun(context, messageOf(error));
+      if (failures === 0) run.onRetry(messageOf(error));
+      delayMs = exponentialBackoff(failures, RETRY_DELAY_MS.first, RETRY_DELAY_MS.longest);
       failures += 1;
     }
-    await clock.sleep(pauseMs, signal);
+    await clock.sleep(delayMs, signal);
   }
 }
 
@@ -86,8 +86,8 @@ export async function runBalance(run: BalanceRun): Promise<void> {
  * Creates a run's evaluation context. The lock excludes all other runs, so the context has no other owners to
  * coordinate with.
  */
-export function standaloneCycle(
-  run: Omit<BalanceRun, 'wait' | 'onTrouble' | 'onStep' | 'onSettling'>,
+export function standaloneContext(
+  run: Omit<BalanceRun, 'wait' | 'onRetry' | 'onStep' | 'onSettling'>,
 ): EvaluationContext {
   const { proxmox, record, identity, clock } = run;
   const never = new AbortController().signal;
@@ -97,20 +97,20 @@ export function standaloneCycle(
     memory: createMigrationMemory(),
     readInventory: (signal, until) => proxmox.readInventory(signal, until),
     limits: () => migrationLimits(record.policy.spec),
-    others: () => NO_OTHERS,
-    whyStopped(begun) {
+    others: () => NO_OTHER_MIGRATIONS,
+    stopReason(started) {
       const { policy } = record;
       return (
         run.checkPolicy?.() ??
-        whyStopped(policy, begun, { identity, specDigest: specDigest(policy.spec) }, clock.now())
+        runStopReason(policy, started, { identity, specDigest: specDigest(policy.spec) }, clock.now())
       );
     },
     leadership: run.leadership ?? SOLE_LEADERSHIP,
     planner: {
       async makePlan(cluster, settings, ...rest) {
-        refuseMisspelled(cluster, settings.exclusions);
+        rejectMisspelledExclusions(cluster, settings.exclusions);
         run.onNearMisses?.(misspelledExclusions(cluster, settings.exclusions));
-        return plannerInThisThread.makePlan(cluster, settings, ...rest);
+        return blockingPlanner.makePlan(cluster, settings, ...rest);
       },
     },
     random: Math.random,
@@ -124,12 +124,12 @@ function hasEvaluated({ policy, status }: PolicyStore): boolean {
   return status.observedGeneration === policy.generation;
 }
 
-function isOver(cycle: EvaluationContext, wait: boolean): boolean {
-  const { migrations = [] } = cycle.record.status;
+function isOver(context: EvaluationContext, wait: boolean): boolean {
+  const { migrations = [] } = context.record.status;
   if (migrations.some(({ state }) => state === 'Overdue')) return true;
   if (migrations.length > 0 && !wait) {
-    dropRun(cycle, 'they are left to the next run');
+    dropRun(context, 'they are left to the next run');
     return true;
   }
-  return hasEvaluated(cycle.record) && !isBusy(cycle);
+  return hasEvaluated(context.record) && !isBusy(context);
 }

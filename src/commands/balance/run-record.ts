@@ -4,7 +4,7 @@ import { readPolicyStatus } from '../../api/validation/validate-manifest.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../controllers/balance-policy/policy.ts';
 import { statusEquals } from '../../kubernetes/status-writer.ts';
 import { invalidInput } from '../../lib/errors.ts';
-import { fieldsIn } from '../../lib/fields.ts';
+import { parseFields } from '../../lib/fields.ts';
 
 /** Where a record is kept between two runs. */
 export interface RecordStore {
@@ -40,9 +40,9 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
   const runs = (known?.runs ?? 0) + 1;
   const uid = known?.uid ?? randomUUID();
   // A plan is valid for one run only.
-  const { plan: _, migrations: underWay, ...last } = known?.status ?? {};
+  const { plan: _, migrations: inFlight, ...last } = known?.status ?? {};
   // A dry run follows nothing, so that it never has to wait for another run.
-  const status = { ...last, ...(underWay && spec.mode !== 'DryRun' ? { migrations: underWay } : {}) };
+  const status = { ...last, ...(inFlight && spec.mode !== 'DryRun' ? { migrations: inFlight } : {}) };
   let policy: Policy = { uid, generation: runs, spec, status, requests: {} };
 
   const write: PolicyStore['store'] = async (change) => {
@@ -61,14 +61,14 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
       return policy.status;
     },
     store: write,
-    storeSurely: write,
+    storeWithRetry: write,
   };
 }
 
 /** Parses a cluster's state file. `runs` counts the runs so far. */
 function parseRuns(text: string | undefined, name: string) {
   if (!text) return undefined;
-  const { version, identity, uid, runs, status: stored } = fieldsIn(text);
+  const { version, identity, uid, runs, status: stored } = parseFields(text);
   const status = readPolicyStatus(stored);
   const isRecord = version === 1 && typeof identity === 'string' && typeof uid === 'string';
   if (isRecord && typeof runs === 'number' && status) return { version, identity, uid, runs, status };

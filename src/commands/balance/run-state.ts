@@ -7,7 +7,7 @@ import type { CommandIo } from '../command.ts';
 import { stateDirectory } from '../files/state-directory.ts';
 import { type RunLock, takeClusterLock } from './cluster-lock.ts';
 import { takeFileLock } from './file-lock.ts';
-import { makeFolderOf, recordFile } from './record-file.ts';
+import { makeParentDirectory, recordFile } from './record-file.ts';
 import type { RecordStore } from './run-record.ts';
 import { isMounted, sharedRecordFile } from './shared-state.ts';
 
@@ -53,7 +53,7 @@ export async function openRunState(
   const store = recordFile(file, isDryRun);
   if (isDryRun) return { store, lock: NO_LOCK };
   if (location.kind === 'Local') {
-    await makeFolderOf(file);
+    await makeParentDirectory(file);
     const lock = takeFileLock(file);
     return lock && { store, lock: { ...NO_LOCK, ...lock } };
   }

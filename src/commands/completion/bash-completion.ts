@@ -1,7 +1,7 @@
 import {
   type CompletedCommand,
   type CompletedProgram,
-  functionOf,
+  completionFunctionName,
   valuePatterns,
   valueScript,
 } from './completed-program.ts';
@@ -13,7 +13,7 @@ const VALUES = { files: 'files=1', words: (words: string) => `words='${words}'`,
  * 3.2.
  */
 export function bashCompletion({ name, commands, aliases }: CompletedProgram): string {
-  const complete = functionOf(name);
+  const complete = completionFunctionName(name);
   return `# Completion of ${name} for bash, written by \`${name} completion bash\`.
 
 ${complete}() {
@@ -69,12 +69,12 @@ function commandCase({ name, options, operand }: CompletedCommand): string {
 }
 
 function aliasFunction([alias, command]: readonly [string, string], program: string): string {
-  const complete = functionOf(alias);
+  const complete = completionFunctionName(alias);
   return `
 ${complete}() {
   COMP_WORDS=(${program} ${command} "\${COMP_WORDS[@]:1}")
   COMP_CWORD=$((COMP_CWORD + 1))
-  ${functionOf(program)}
+  ${completionFunctionName(program)}
 }
 complete -F ${complete} ${alias}
 `;

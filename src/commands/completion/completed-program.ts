@@ -53,6 +53,6 @@ export function valuePatterns({ name: command, options }: CompletedCommand) {
 }
 
 /** Returns the name of a program's completion function, such as `_kubectl_cslb`. */
-export function functionOf(program: string): string {
+export function completionFunctionName(program: string): string {
   return `_${program.replace(/\W/g, '_')}`;
 }

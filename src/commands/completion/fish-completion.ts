@@ -17,14 +17,14 @@ export function fishCompletion({ name, commands, aliases }: CompletedProgram): s
 }
 
 function argumentsOf({ name, options, operand }: CompletedCommand, program: string): readonly string[] {
-  const begin = `complete -c ${program} -n '__fish_seen_subcommand_from ${name}'`;
+  const prefix = `complete -c ${program} -n '__fish_seen_subcommand_from ${name}'`;
   const operands = valueScript(operand, VALUES);
   return [
-    ...(operands === VALUES.any ? [] : [`${begin} ${operands}`]),
+    ...(operands === VALUES.any ? [] : [`${prefix} ${operands}`]),
     ...options.map((option) => {
       const short = option.short === undefined ? '' : ` -s ${option.short}`;
       const value = option.value === undefined ? '' : ` -r ${valueScript(option, VALUES)}`;
-      return `${begin} -l ${option.name}${short}${value} -d ${quoted(option.help)}`;
+      return `${prefix} -l ${option.name}${short}${value} -d ${quoted(option.help)}`;
     }),
   ];
 }

@@ -1,7 +1,7 @@
 import {
   type CompletedCommand,
   type CompletedProgram,
-  functionOf,
+  completionFunctionName,
   valuePatterns,
   valueScript,
 } from './completed-program.ts';
@@ -10,7 +10,7 @@ const VALUES = { files: '_files', words: (words: string) => `compadd -- ${words}
 
 /** Returns the completion script for zsh. It can be sourced or placed in `$fpath`. */
 export function zshCompletion({ name, commands, aliases }: CompletedProgram): string {
-  const complete = functionOf(name);
+  const complete = completionFunctionName(name);
   const programs = [name, ...Object.keys(aliases)].join(' ');
   return `#compdef ${programs}
 # Completion of ${name} for zsh, written by \`${name} completion zsh\`.

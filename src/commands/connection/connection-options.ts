@@ -83,9 +83,9 @@ export type ConnectionSettings = OptionValues<typeof CONNECTION_OPTIONS>;
 export type Backend = (typeof CONNECTION_OPTIONS)['proxmox-backend']['choices'][number];
 
 /** pve-cslb's names for the `ssh` backend. */
-const SSH_OF_PVE_CSLB = /^(openssh|ssh_paramiko)$/;
+const SSH_BACKEND_ALIASES = /^(openssh|ssh_paramiko)$/;
 
-const ONLY_HTTPS = [
+const HTTPS_ONLY_OPTIONS = [
   'proxmox-proxy',
   'token-id',
   'token-secret',
@@ -97,7 +97,7 @@ const ONLY_HTTPS = [
   'insecure',
 ] as const;
 
-const THIS_MACHINE = ['localhost', '127.0.0.1', '::1'];
+const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1'];
 
 const SECRETS = ['token-secret', 'proxmox-pass'] as const;
 
@@ -114,7 +114,7 @@ export function connectionSettings(
   const environment = optionsInEnvironment(CONNECTION_OPTIONS, io.env);
   const settings = mergeOptions(CONNECTION_OPTIONS, ...earlier, environment, commandLine);
   const backend = backendOf(settings);
-  if (backend !== 'https') refuseUseless(commandLine, backend);
+  if (backend !== 'https') rejectUnusedOptions(commandLine, backend);
   for (const name of SECRETS.filter((secret) => commandLine[secret] !== undefined)) {
     const advice =
       backend === 'https'
@@ -130,7 +130,7 @@ export function connectionSettings(
  * @throws OperatorError `Usage`
  */
 export function backendOf({ 'proxmox-backend': name = 'https' }: ConnectionSettings): Backend {
-  const wanted = name.toLowerCase().replace(SSH_OF_PVE_CSLB, 'ssh');
+  const wanted = name.toLowerCase().replace(SSH_BACKEND_ALIASES, 'ssh');
   const backend = CONNECTION_OPTIONS['proxmox-backend'].choices.find((each) => each === wanted);
   if (backend) return backend;
   throw usageError(`--proxmox-backend is https, local or ssh, not '${name}'.`);
@@ -142,13 +142,13 @@ export function backendOf({ 'proxmox-backend': name = 'https' }: ConnectionSetti
  * working.
  * @throws OperatorError `Usage`
  */
-function refuseUseless(typed: ConnectionSettings, backend: 'local' | 'ssh'): void {
-  const name = ONLY_HTTPS.find((each) => typed[each] !== undefined && typed[each] !== false);
+function rejectUnusedOptions(typed: ConnectionSettings, backend: 'local' | 'ssh'): void {
+  const name = HTTPS_ONLY_OPTIONS.find((each) => typed[each] !== undefined && typed[each] !== false);
   if (name !== undefined) {
     const message = `--${name} only applies to --proxmox-backend https, and this is ${backend}: leave it out.`;
     throw usageError(message);
   }
-  const other = (typed['proxmox-node'] ?? []).find((host) => !THIS_MACHINE.includes(host));
+  const other = (typed['proxmox-node'] ?? []).find((host) => !LOCAL_HOSTS.includes(host));
   if (backend === 'local' && other !== undefined) {
     const message = `--proxmox-backend local connects to this machine, not ${other}: leave out --proxmox-node, or use ssh.`;
     throw usageError(message);

@@ -13,7 +13,7 @@ import { knownFingerprints } from './known-certificates.ts';
 export type Connection = Awaited<ReturnType<typeof readConnection>>;
 
 /** The port of pveproxy on every node. */
-const PORT_OF_HTTPS = '8006';
+const API_PORT = '8006';
 
 /**
  * Resolves connection settings: reads the referenced files, prompts for a missing secret, and prints newly
@@ -70,14 +70,14 @@ export function sshDestinations(settings: ConnectionSettings): readonly string[]
     const address = isIPv6(host) ? `[${host}]` : host.replace(/^\w+:\/\//, '');
     const [, bare, own = port] = /^(\w[\w.-]*|\[[\da-f:]+\])(?::(\d{1,5}))?\/?$/i.exec(address) ?? [];
     if (bare !== undefined) {
-      return `ssh://${name}@${bare}${own === '' || own === PORT_OF_HTTPS ? '' : `:${own}`}`;
+      return `ssh://${name}@${bare}${own === '' || own === API_PORT ? '' : `:${own}`}`;
     }
     throw usageError(`--proxmox-node is a host or HOST:PORT, not '${host}'.`);
   });
 }
 
 /** Converts a host, HOST:PORT or URL to an endpoint. `source` names the argument in error messages. */
-export function endpointOf(host: string, port = PORT_OF_HTTPS, source = '--proxmox-node'): string {
+export function endpointOf(host: string, port = API_PORT, source = '--proxmox-node'): string {
   const address = isIPv6(host) ? `[${host}]` : host.replace(/\/$/, '');
   const url = host.includes('://') ? host : `https://${address}${/:\d+$/.test(address) ? '' : `:${port}`}`;
   if (URL.canParse(url)) return parseEndpoint(url);
@@ -88,31 +88,31 @@ async function credentialsOf(settings: ConnectionSettings, io: CommandIo): Promi
   const { 'token-id': id, 'proxmox-user': username } = settings;
   if (id !== undefined) {
     if (!isTokenId(id)) {
-      const message = `--token-id is user, realm and name of a token, such as balancer@pve!cslb, not '${withoutSecret(id)}'.`;
+      const message = `--token-id is user, realm and name of a token, such as balancer@pve!cslb, not '${redactSecret(id)}'.`;
       throw usageError(message);
     }
     const { 'token-secret': given, 'token-secret-file': file } = settings;
-    const secret = given ?? (await secretIn(file, '--token-secret-file', `Secret of ${id}`, io));
+    const secret = given ?? (await readSecret(file, '--token-secret-file', `Secret of ${id}`, io));
     return { kind: 'Token', id, secret: secret.trim() };
   }
   if (username !== undefined) {
     const { 'proxmox-pass': given, 'password-file': file } = settings;
-    const password = given ?? (await secretIn(file, '--password-file', `Password of ${username}`, io));
+    const password = given ?? (await readSecret(file, '--password-file', `Password of ${username}`, io));
     return { kind: 'Password', username, password };
   }
   throw usageError('No credentials are given: use an API token (--token-id) or a user (--proxmox-user).');
 }
 
 /** Redacts a secret that was passed as the token ID, either alone or as `ID=SECRET`. */
-function withoutSecret(id: string): string {
+function redactSecret(id: string): string {
   return id.replace(/=.*/s, '=…').replace(/[\da-f]{8}-[\da-f-]+/gi, '…');
 }
 
 /** Reads a secret from `file`, or prompts for it if no file is given. */
-async function secretIn(file: string | undefined, flag: string, what: string, io: CommandIo) {
+async function readSecret(file: string | undefined, flag: string, what: string, io: CommandIo) {
   // Strip the file's trailing newline.
   if (file !== undefined) return (await readText(file, io)).replace(/\r?\n$/, '');
-  const answer = await io.askSecret(`${what}: `);
+  const answer = await io.prompt(`${what}: `);
   if (answer) return answer;
   throw usageError(`${what} is missing: give it with ${flag}.`);
 }

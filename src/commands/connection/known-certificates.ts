@@ -1,9 +1,9 @@
 import { appendFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { orInvalidInput } from '../../lib/errors.ts';
-import { shownFingerprint } from '../../proxmox/client/tls-agent.ts';
+import { fetchFingerprint } from '../../proxmox/client/tls-agent.ts';
 import type { CommandIo } from '../command.ts';
-import { makeFolder, readIfPresent } from '../files/state-directory.ts';
+import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
 
 const ANY_ENDPOINT = '';
 
@@ -27,7 +27,7 @@ export async function knownFingerprints(
   });
   const unknown = endpoints.filter((endpoint) => !known.some((entry) => entry.endpoint === endpoint));
   const shown = await Promise.all(
-    unknown.map(async (endpoint) => ({ endpoint, fingerprint: await shownFingerprint(endpoint) })),
+    unknown.map(async (endpoint) => ({ endpoint, fingerprint: await fetchFingerprint(endpoint) })),
   );
   const added = shown.flatMap(({ endpoint, fingerprint }) =>
     fingerprint === undefined ? [] : [{ endpoint, fingerprint }],
@@ -35,7 +35,7 @@ export async function knownFingerprints(
   if (added.length > 0) {
     const newLines = added.map(({ endpoint, fingerprint }) => `${endpoint} ${fingerprint}\n`).join('');
     await orInvalidInput(
-      makeFolder(dirname(file)).then(() => appendFile(file, newLines, { mode: 0o600 })),
+      makePrivateDirectory(dirname(file)).then(() => appendFile(file, newLines, { mode: 0o600 })),
       (why) => `${file}: cannot be written, so no certificate can be remembered: ${why}.`,
     );
   }

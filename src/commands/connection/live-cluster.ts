@@ -10,7 +10,7 @@ import {
   type ProxmoxClient,
   type ProxmoxClientOptions,
 } from '../../proxmox/client/client.ts';
-import { shownFingerprint } from '../../proxmox/client/tls-agent.ts';
+import { fetchFingerprint } from '../../proxmox/client/tls-agent.ts';
 import { createLocalShell } from '../../proxmox/pvesh/node-shell.ts';
 import { createPveshClient } from '../../proxmox/pvesh/pvesh-client.ts';
 import { createSshShell } from '../../proxmox/pvesh/ssh-shell.ts';
@@ -53,7 +53,7 @@ export async function withLiveCluster<T>(
     return await use({ client, probe: probed }, signal);
   } catch (error) {
     // Behind a proxy, the nodes' certificates and DNS names cannot be checked directly.
-    throw connection && connection.proxy === undefined ? await explained(error, connection) : error;
+    throw connection && connection.proxy === undefined ? await withAdvice(error, connection) : error;
   } finally {
     await client.close();
   }
@@ -90,9 +90,9 @@ function loggerOf(io: CommandIo) {
 }
 
 /** Adds command-line advice to a connection error. */
-async function explained(error: unknown, { endpoints, fingerprints = [] }: Connection): Promise<unknown> {
+async function withAdvice(error: unknown, { endpoints, fingerprints = [] }: Connection): Promise<unknown> {
   if (isOperatorError(error, 'CertificateUntrusted') && fingerprints.length === 0) {
-    const shown = await Promise.all(endpoints.map(shownFingerprint));
+    const shown = await Promise.all(endpoints.map(fetchFingerprint));
     const pins = [...new Set(shown)].flatMap((fingerprint) =>
       fingerprint ? [`--fingerprint ${fingerprint}`] : [],
     );

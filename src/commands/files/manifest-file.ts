@@ -14,9 +14,9 @@ export interface ManifestDocument {
  * Matches Unicode spaces that YAML does not treat as whitespace. They are often pasted from web pages and
  * word processors.
  */
-const FALSE_BLANK = /[\u00a0\u2000-\u200b\u202f\u3000]/u;
+const UNICODE_SPACE = /[\u00a0\u2000-\u200b\u202f\u3000]/u;
 /** Matches a key without a space after its colon, but not a URL. */
-const NO_BLANK = /^\s*(?:- )?([\w.-]{1,64}):(?!\/\/)[^\s:]/;
+const MISSING_SPACE = /^\s*(?:- )?([\w.-]{1,64}):(?!\/\/)[^\s:]/;
 
 // Like kubectl, read YAML 1.1, where `yes` is true, but without its timestamps and its base-60 numbers (`1:30`).
 const KUBERNETES_YAML = { version: '1.1', customTags: withoutTimes } as const;
@@ -63,13 +63,13 @@ export async function readText(file: string, io: CommandIo): Promise<string> {
 }
 
 function toValue(document: Document.Parsed, file: string, text: string): unknown {
-  const [mistake] = document.errors;
+  const [parseError] = document.errors;
   try {
-    if (mistake) throw mistake;
+    if (parseError) throw parseError;
     return document.toJS();
   } catch (error) {
     const [line = ''] = messageOf(error).split('\n');
-    const why = (mistake && yamlMistake(text)) ?? line.replace(/:$/, '');
+    const why = (parseError && describeYamlTypo(text)) ?? line.replace(/:$/, '');
     throw invalidInput(`${nameOf(file)}: is not valid YAML: ${why}.`, error);
   }
 }
@@ -85,12 +85,12 @@ function withoutTimes(tags: Tags): Tags {
  * Describes the first common YAML typo in `text`, if there is one. The description never quotes a value,
  * which could be a secret.
  */
-function yamlMistake(text: string): string | undefined {
+function describeYamlTypo(text: string): string | undefined {
   for (const [index, line] of text.split('\n').entries()) {
-    if (FALSE_BLANK.test(line)) {
+    if (UNICODE_SPACE.test(line)) {
       return `line ${index + 1} has a character that only looks like a space, so type a space there`;
     }
-    const [, key] = NO_BLANK.exec(line) ?? [];
+    const [, key] = MISSING_SPACE.exec(line) ?? [];
     if (key !== undefined) return `line ${index + 1} needs a space after \`${key}:\``;
   }
   return undefined;

@@ -7,7 +7,7 @@ import { misspelledExclusions } from '../../balancing/unmatched-exclusions.ts';
 import { windowProblem } from '../../controllers/windows.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import type { CommandIo } from '../command.ts';
 import { nameOf, readManifestFile } from './manifest-file.ts';
 
@@ -56,10 +56,10 @@ export function defaultPolicy(): BalancePolicy {
  * node, since that node was probably removed.
  * @throws OperatorError `InvalidInput`
  */
-export function refuseMisspelled(cluster: Cluster, exclusions: Exclusions): void {
+export function rejectMisspelledExclusions(cluster: Cluster, exclusions: Exclusions): void {
   const misspelled = misspelledExclusions(cluster, { ...exclusions, names: [], pools: [], tags: [] });
   if (misspelled.length === 0) return;
   throw invalidInput(
-    `The exclusions have entries that match nothing: ${someOf(misspelled)}. Correct or remove them.`,
+    `The exclusions have entries that match nothing: ${abbreviateList(misspelled)}. Correct or remove them.`,
   );
 }

@@ -26,9 +26,9 @@ export function stateDirectory(env: Environment, home = homedir): string {
  * Creates a directory and its parents, accessible only to this user. Node's `recursive` option is avoided
  * because it hangs if the directory cannot be created, for example in a deleted working directory.
  */
-export async function makeFolder(folder: string): Promise<void> {
+export async function makePrivateDirectory(folder: string): Promise<void> {
   if (existsSync(folder)) return;
-  await makeFolder(dirname(folder));
+  await makePrivateDirectory(dirname(folder));
   try {
     await mkdir(folder, { mode: 0o700 });
   } catch (error) {

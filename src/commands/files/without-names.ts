@@ -9,7 +9,7 @@ import type { Snapshot } from '../../proxmox/snapshots/snapshot.ts';
 import { checkPolicy } from './policy-file.ts';
 
 /** Anonymises a snapshot and its policy for a bug report. They yield the same plan, apart from the names. */
-export function withoutNames(recorded: Snapshot, policy: BalancePolicy | undefined): Snapshot {
+export function anonymiseWithPolicy(recorded: Snapshot, policy: BalancePolicy | undefined): Snapshot {
   const { snapshot, names } = anonymise(recorded);
   const caseSensitiveTags = hasCaseSensitiveTags(recorded.responses['/cluster/options']);
   return { ...snapshot, policy: policy && anonymousPolicy(policy, names, { caseSensitiveTags }) };
@@ -32,12 +32,12 @@ function anonymousPolicy(
     tag: (globs: readonly string[], tag: string) => matchesAnyTag(globs, tag, style),
   };
   const replaced = (kind: keyof typeof matchers, patterns: readonly string[]) => {
-    const meant = patterns.flatMap((pattern, index) => {
-      const isMeant = (name: string) => matchers[kind]([pattern], name);
-      const found = names.names(kind).flatMap(([name, replacement]) => (isMeant(name) ? [replacement] : []));
+    const matched = patterns.flatMap((pattern, index) => {
+      const isMatch = (name: string) => matchers[kind]([pattern], name);
+      const found = names.names(kind).flatMap(([name, replacement]) => (isMatch(name) ? [replacement] : []));
       return found.length > 0 ? found : [`no-${kind}-${index + 1}`];
     });
-    return [...new Set(meant)];
+    return [...new Set(matched)];
   };
   const { exclusions, placement, clusterRef: _cluster, windows: _windows, ...others } = spec;
   const ruleNames = placement.rules.map(({ name }) => name).sort(compareNames);
@@ -50,13 +50,13 @@ function anonymousPolicy(
       return tags.map((tag) => ({ ...rule, name: `${name}-${tag}`, guests: { tags: [tag] }, nodes }));
     }
     const { vmids = [], tags = [], pools = [] } = guests ?? {};
-    const meant = {
+    const matched = {
       vmids,
       tags: replaced('tag', tags),
       pools: replaced('pool', pools),
       ...(guests?.names && { names: replaced('guest', guests.names) }),
     };
-    return [{ ...rule, name, guests: meant, nodes }];
+    return [{ ...rule, name, guests: matched, nodes }];
   });
   const domains = placement.domains?.map(({ nodes }, index) => ({
     name: `domain-${index + 1}`,

@@ -1,4 +1,4 @@
-import { present, someOf } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
 import { type Accounts, pveumCommand, userOfToken } from '../../proxmox/access/account.ts';
 import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
@@ -17,9 +17,9 @@ export function accountWarnings({ users, acl }: Accounts, plan: AccountPlan): re
     .map(({ roleid, path }) => `${roleid} on ${path}`);
   return present([
     otherTokens.length > 0 &&
-      `another installation may balance this cluster with ${someOf(otherTokens)}; let only one migrate, because they share neither rules nor limits`,
+      `another installation may balance this cluster with ${abbreviateList(otherTokens)}; let only one migrate, because they share neither rules nor limits`,
     ungranted.length > 0 &&
-      `the new token does not get ${someOf(ungranted)}, which ${user} has; reboots need --maintenance`,
+      `the new token does not get ${abbreviateList(ungranted)}, which ${user} has; reboots need --maintenance`,
   ]);
 }
 

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { invalidInput } from '../../lib/errors.ts';
-import { present, someOf } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
 import type { ClusterCertificates, NodeCertificate } from '../../proxmox/access/node-certificates.ts';
 import { endpointOf } from '../connection/connection.ts';
 
@@ -55,7 +55,7 @@ export function discoverEndpoints(input: DiscoveryInput) {
     ca,
     warnings: present([
       skipped.length > 0 &&
-        `found no endpoint for ${someOf(skipped)} (offline, or another kind of certificate); all nodes are still balanced`,
+        `found no endpoint for ${abbreviateList(skipped)} (offline, or another kind of certificate); all nodes are still balanced`,
     ]),
   };
 }

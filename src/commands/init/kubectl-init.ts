@@ -2,7 +2,7 @@ import { parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
 import type { Command } from '../command.ts';
 import { KUBERNETES_OPTIONS, withKubernetes } from '../kubectl/kubernetes-options.ts';
-import { explainRefusal } from '../kubectl/refusal.ts';
+import { explainAuthError } from '../kubectl/refusal.ts';
 import { describeOptions, parseOptions } from '../option-table.ts';
 import { openExport } from './export-destination.ts';
 import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from './init-options.ts';
@@ -98,7 +98,7 @@ Examples:
       });
       return 0;
     } catch (error) {
-      throw explainRefusal(error);
+      throw explainAuthError(error);
     }
   },
 };

@@ -6,7 +6,7 @@ import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/listing.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
-import { presentPlan } from '../kubectl/present-plan.ts';
+import { currentPlan } from '../kubectl/present-plan.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
 import { type KubernetesTarget, orForbidden } from './kubernetes-checks.ts';
 import { accessInSecret, CREATED_FOR, manifestsFor, requireValid } from './manifests.ts';
@@ -90,7 +90,7 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
       report(io, 'waiting', `waiting for BalancePolicy ${namespace}/${name}`);
       const { spec } = await waitForPlan({ ...options, name });
       io.stderr.write('\n');
-      await presentPlan.run([name, ...flags], io);
+      await currentPlan.run([name, ...flags], io);
       if (spec.mode !== 'DryRun') return;
       printSection(io, 'Nothing migrates in mode DryRun. Next, let plans run once you approve them:', [
         commandLine(

@@ -92,7 +92,7 @@ function createTotpResponder(given: string | undefined, io: CommandIo) {
           "This user's second factor is not TOTP, or TOTP is locked: use --proxmox-backend ssh, an admin's --token-id, or the commands that --dry-run prints.",
         );
       }
-      const code = (given ?? (await io.askSecret('TOTP code: ')) ?? '').replaceAll(' ', '');
+      const code = (given ?? (await io.prompt('TOTP code: ')) ?? '').replaceAll(' ', '');
       if (!/^\d{6,8}$/.test(code))
         throw usageError(
           'The login needs a TOTP code of 6 to 8 digits: type it at the prompt, or pass --totp.',

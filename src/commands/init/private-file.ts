@@ -4,7 +4,7 @@ import { realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
 import { type Document, parseDocument } from 'yaml';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
-import { makeFolder, readIfPresent } from '../files/state-directory.ts';
+import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
 import type { Environment } from '../option-table.ts';
 
 /**
@@ -55,7 +55,7 @@ export async function writePrivateFile(file: string, text: string): Promise<void
   const write = async () => {
     const target = existsSync(file) ? await realpath(file) : file;
     const temporary = `${target}.${randomUUID()}`;
-    await makeFolder(dirname(target));
+    await makePrivateDirectory(dirname(target));
     try {
       await writeFile(temporary, text, { mode: 0o600, flag: 'wx', flush: true });
       await rename(temporary, target);

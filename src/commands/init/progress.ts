@@ -23,7 +23,7 @@ export function printSection(io: CommandIo, heading: string, lines: readonly str
  * @throws OperatorError `Usage` unless the user agrees
  */
 export async function confirm(io: CommandIo, question: string, unattended: string): Promise<void> {
-  const reply = await io.askSecret(`\n${question} [y/N] `, { echo: true });
+  const reply = await io.prompt(`\n${question} [y/N] `, { echo: true });
   if (reply === undefined) throw usageError(unattended);
   if (!/^y(es)?$/i.test(reply.trim())) throw usageError('Cancelled; nothing was changed.');
 }

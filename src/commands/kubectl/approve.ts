@@ -1,5 +1,5 @@
 import { APPROVE } from '../../api/resource.ts';
-import { frozenPlan } from '../../controllers/balance-policy/evaluation/approval.ts';
+import { planAwaitingApproval } from '../../controllers/balance-policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../../controllers/resources.ts';
 import { policyOf } from '../../controllers/stored-policy.ts';
 import { invalidInput } from '../../lib/errors.ts';
@@ -10,9 +10,9 @@ export const approve = policyCommand({
   about: `Approves the pending plan for one run. \`kubectl cslb plan\` shows it.`,
   options: { plan: { value: 'ID', help: 'approve only this plan; default: the pending one' } },
   examples: ['approve', 'approve lab --plan 1-31fe5a8bf287'],
-  async answer({ policies, values, io, commandFor }) {
+  async execute({ policies, values, io, commandFor }) {
     const policy = await policies.one();
-    const { id, migrationCount } = waitingPlan(policy, io.clock.now());
+    const { id, migrationCount } = pendingPlan(policy, io.clock.now());
     if (values.plan !== undefined && values.plan !== id) {
       const advice = `Look at it: ${commandFor('plan', policy)}`;
       throw invalidInput(`another plan waits now, ${id}. ${advice}`);
@@ -32,12 +32,12 @@ export const approve = policyCommand({
  * Returns the plan that awaits approval.
  * @throws OperatorError `InvalidInput` if an approval would have no effect
  */
-function waitingPlan(policy: StoredPolicy, now: number) {
+function pendingPlan(policy: StoredPolicy, now: number) {
   const { mode, suspend } = policy.spec;
-  const refuse = (why: string) => invalidInput(`${titleOf(policy)} ${why}`);
-  if (mode !== 'Approve') throw refuse(`has the mode ${mode}: plans wait for approval only in mode Approve.`);
-  if (suspend) throw refuse('is suspended. Resume it first, and it makes a new plan.');
-  const plan = frozenPlan(policyOf(policy), now)?.plan;
-  if (!plan || plan.migrationCount === 0) throw refuse('has no plan that waits for approval.');
+  const reject = (why: string) => invalidInput(`${titleOf(policy)} ${why}`);
+  if (mode !== 'Approve') throw reject(`has the mode ${mode}: plans wait for approval only in mode Approve.`);
+  if (suspend) throw reject('is suspended. Resume it first, and it makes a new plan.');
+  const plan = planAwaitingApproval(policyOf(policy), now)?.plan;
+  if (!plan || plan.migrationCount === 0) throw reject('has no plan that waits for approval.');
   return plan;
 }

@@ -1,12 +1,12 @@
-import { answerOf } from '../../balancing/capacity/verdict.ts';
+import { worstAnswer } from '../../balancing/capacity/verdict.ts';
 import type { StoredPolicy } from '../../controllers/resources.ts';
 import { factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import { failoverHeadline, viewFailover } from '../../presentation/view-failover.ts';
-import { FAILOVER_ANSWERS } from '../terminal/failover-answer.ts';
+import { FAILOVER_RESULTS } from '../terminal/failover-answer.ts';
 import { printable } from '../terminal/table.ts';
-import { answerEach, policyCommand } from './policy-command.ts';
+import { outputPerPolicy, policyCommand } from './policy-command.ts';
 
-const NOT_ASKED = {
+const NOT_CONFIGURED = {
   answer: 'Unknown',
   message: 'The policy asks for no failover check: set spec.placement.failures to 1.',
 } as const;
@@ -16,17 +16,17 @@ export const check = policyCommand({
   about: `Reports whether the guests can restart if a node is lost, as of the operator's last evaluation.
 Exit code: 0 yes, 3 no, 1 unknown.`,
   examples: ['check', 'check lab --output json'],
-  async answer({ clusters, style, io }) {
+  async execute({ clusters, style, io }) {
     const now = io.clock.now();
     const objects = await clusters.forStatus(now);
     const all = objects.policies;
     const verdictOn = (policy: StoredPolicy) =>
-      viewFailover({ ...factsOfPolicy(policy, objects), policy }, now) ?? NOT_ASKED;
-    const answers = answerEach(all, style, (policy) => {
+      viewFailover({ ...factsOfPolicy(policy, objects), policy }, now) ?? NOT_CONFIGURED;
+    const answers = outputPerPolicy(all, style, (policy) => {
       const verdict = verdictOn(policy);
       const { answer, message } = verdict;
       return {
-        lines: [style(FAILOVER_ANSWERS[answer].colour, printable(failoverHeadline(verdict)))],
+        lines: [style(FAILOVER_RESULTS[answer].colour, printable(failoverHeadline(verdict)))],
         report: {
           answer: answer.toLowerCase(),
           message,
@@ -34,6 +34,6 @@ Exit code: 0 yes, 3 no, 1 unknown.`,
         },
       };
     });
-    return { ...answers, exitCode: FAILOVER_ANSWERS[answerOf(all.map(verdictOn))].exitCode };
+    return { ...answers, exitCode: FAILOVER_RESULTS[worstAnswer(all.map(verdictOn))].exitCode };
   },
 });

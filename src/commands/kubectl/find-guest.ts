@@ -1,5 +1,5 @@
 import { usageError } from '../../lib/errors.ts';
-import { present, someOf } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
 import { similarName } from '../../lib/similar-name.ts';
 import type { ExplainedGuest, ExplainedGuests } from '../../presentation/guest-reasons.ts';
 
@@ -29,7 +29,7 @@ export function findVmid(text: string, guests: readonly NamedGuest[], isComplete
     throw usageError(`'${text}' is not a VMID: name the guest by its number, such as 104.`);
   }
   const similar = similarNames(text, guests);
-  const advice = similar.length === 0 ? '' : ` Did you mean ${someOf(similar)}?`;
+  const advice = similar.length === 0 ? '' : ` Did you mean ${abbreviateList(similar)}?`;
   throw usageError(`no guest is called '${text}'.${advice}`);
 }
 

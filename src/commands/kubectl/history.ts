@@ -19,8 +19,8 @@ Times are those of the Proxmox VE cluster, in UTC.`,
     since: { value: 'DURATION', help: 'only those that ended in this time, such as 7d or 12h; default: all' },
   },
   examples: ['history --since 7d', 'history lab --output json'],
-  async answer({ clusters, values, io, style }) {
-    const since = values.since === undefined ? 0 : io.clock.now() - durationIn(values.since);
+  async execute({ clusters, values, io, style }) {
+    const since = values.since === undefined ? 0 : io.clock.now() - parseSince(values.since);
     const all = await clusters.withMaintenances();
     const isWanted = ({ endTime }: PastMigration) => Date.parse(endTime) >= since;
     const report = (object: StoredPolicy | StoredMaintenance) =>
@@ -63,7 +63,7 @@ function historyLines(ended: readonly PastMigration[], style: Style): readonly s
 }
 
 /** Parses a Go duration into milliseconds. Unlike Go, it also accepts days. */
-function durationIn(text: string): number {
+function parseSince(text: string): number {
   const [, days = '0', rest = ''] = /^(?:(\d+)d)?(.*)$/.exec(text) ?? [];
   const milliseconds = rest === '' && text !== '' ? 0 : parseDuration(rest);
   if (milliseconds !== undefined) return Number(days) * DAY_MS + milliseconds;

@@ -26,7 +26,7 @@ export const KUBECTL_COMMANDS = commandEntries({
   },
   plan: {
     summary: 'shows the current plan, and which guests may not migrate',
-    load: async () => (await import('./present-plan.ts')).presentPlan,
+    load: async () => (await import('./present-plan.ts')).currentPlan,
   },
   check: {
     summary: 'reports whether the cluster survives a node loss',

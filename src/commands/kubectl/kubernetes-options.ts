@@ -1,6 +1,6 @@
-import { hasRight, type Right } from '../../kubernetes/access-review.ts';
+import { hasPermission, type Permission } from '../../kubernetes/access-review.ts';
 import { type ApiClient, createApiClient } from '../../kubernetes/api-client.ts';
-import { type ApiClientOptions, createApiExchange } from '../../kubernetes/api-exchange.ts';
+import { type ApiClientOptions, createApiTransport } from '../../kubernetes/api-exchange.ts';
 import { disownFields } from '../../kubernetes/disown-fields.ts';
 import type { KubeConnection } from '../../kubernetes/kubeconfig/kube-connection.ts';
 import { loadKubeConfig } from '../../kubernetes/kubeconfig/load-kubeconfig.ts';
@@ -38,7 +38,7 @@ export interface CommandClient extends ApiClient {
   /** Gives up ownership of the fields that this command changed. See `disownFields`. */
   disown(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void>;
   /** Whether the user has an RBAC permission. */
-  may(right: Right, signal: AbortSignal): Promise<boolean>;
+  may(right: Permission, signal: AbortSignal): Promise<boolean>;
 }
 
 export type KubernetesValues = OptionValues<typeof KUBERNETES_OPTIONS>;
@@ -76,13 +76,13 @@ export async function withKubernetes<T>(
     clock: systemClock,
     logger: io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger,
   };
-  const exchange = createApiExchange(options);
+  const exchange = createApiTransport(options);
   const client: CommandClient = {
     ...createApiClient(options),
     context: kubeConfig.context,
     server: kubeConfig.server,
     disown: (kind, object, signal) => disownFields(exchange, kind, object, MANAGER, signal),
-    may: (right, signal) => hasRight(exchange, right, signal),
+    may: (right, signal) => hasPermission(exchange, right, signal),
   };
   try {
     await logIn(kubeConfig);

@@ -13,7 +13,7 @@ import { listAll } from '../../kubernetes/reflector.ts';
 import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import type { CommandClient } from './kubernetes-options.ts';
-import { explainRefusal } from './refusal.ts';
+import { explainAuthError } from './refusal.ts';
 
 /** Access to the objects of one kind. Every method throws `Forbidden` if the user lacks the permission. */
 export interface Objects<T> {
@@ -33,9 +33,9 @@ export function createObjects<T extends KubernetesObject>(
   const { signal } = new AbortController();
   const scope = namespace === undefined ? {} : { namespace };
   const change = ({ metadata }: T, patch: object) =>
-    explained(client.patch<T>(kind, metadata, patch, signal));
+    withAuthErrors(client.patch<T>(kind, metadata, patch, signal));
   return {
-    list: async () => (await explained(listAll<T>(client, kind, scope, signal))).items,
+    list: async () => (await withAuthErrors(listAll<T>(client, kind, scope, signal))).items,
     change,
     async setSuspend(object, suspend) {
       const changed = await change(object, { spec: { suspend } });
@@ -47,11 +47,11 @@ export function createObjects<T extends KubernetesObject>(
   };
 }
 
-async function explained<T>(answer: Promise<T>): Promise<T> {
+async function withAuthErrors<T>(response: Promise<T>): Promise<T> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
-    throw explainRefusal(error);
+    throw explainAuthError(error);
   }
 }
 
@@ -119,6 +119,6 @@ export async function listGuestReports(
     return (await client.list<StoredReport>(GUEST_REPORTS, { namespace, labelSelector }, signal)).items;
   } catch (error) {
     if (error instanceof ApiError && (error.status === 403 || error.status === 404)) return [];
-    throw explainRefusal(error);
+    throw explainAuthError(error);
   }
 }

@@ -9,7 +9,7 @@ import {
   describeOptions,
   type OptionTable,
   type OptionValues,
-  outputForm,
+  outputFormat,
   parseOptions,
 } from '../option-table.ts';
 import { type Style, styleFor } from '../terminal/style.ts';
@@ -52,7 +52,7 @@ export interface PolicyRequest<T extends OptionTable> {
 }
 
 /** The output of a subcommand. */
-export interface Answer {
+export interface CommandOutput {
   readonly lines: readonly string[];
   /** The items of `policies` in the JSON output. */
   readonly reports: readonly PolicyReport[];
@@ -73,7 +73,7 @@ interface Definition<T extends OptionTable> {
   readonly about: string;
   readonly options?: T;
   readonly examples: readonly string[];
-  answer(request: PolicyRequest<T>): Promise<Answer>;
+  execute(request: PolicyRequest<T>): Promise<CommandOutput>;
 }
 
 /** Defines a subcommand of `kubectl cslb`. */
@@ -96,9 +96,11 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
       const parsed = parseOptions<OptionTable>(args, options, { allowPositionals: true });
       const values = parsed.values as OptionValues<T>;
       const { output, ...access } = parsed.values as OptionValues<typeof SHARED_OPTIONS>;
-      const form = outputForm(output, ['text', 'json']);
+      const form = outputFormat(output, ['text', 'json']);
       const clusterOptions = (['context', 'kubeconfig'] as const)
-        .flatMap((option) => (access[option] === undefined ? [] : ` --${option} ${quoted(access[option])}`))
+        .flatMap((option) =>
+          access[option] === undefined ? [] : ` --${option} ${shellQuote(access[option])}`,
+        )
         .join('');
       const given = parsed.positionals;
       const needed = words.filter((word) => !word.startsWith('['));
@@ -112,7 +114,7 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
         (client, namespace) => {
           const { signal } = new AbortController();
           const scope = access['all-namespaces'] ? undefined : namespace;
-          return definition.answer({
+          return definition.execute({
             guest: given[words.indexOf('GUEST')],
             values,
             policies: createPolicies(client, scope, policyName),
@@ -139,11 +141,11 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
 }
 
 /** Combines the output for each policy, with a title above each if there are several. */
-export function answerEach(
+export function outputPerPolicy(
   policies: readonly StoredPolicy[],
   style: Style,
   answer: (policy: StoredPolicy) => { readonly lines: readonly string[]; readonly report: object },
-): Answer {
+): CommandOutput {
   const answers = policies.map((policy) => ({ policy, ...answer(policy) }));
   return {
     lines: joinSections(
@@ -172,6 +174,6 @@ export function titleOf({ kind, metadata }: Pick<KubernetesObject, 'kind' | 'met
 }
 
 /** Quotes text for a POSIX shell. */
-function quoted(text: string): string {
+function shellQuote(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

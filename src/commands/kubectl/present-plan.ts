@@ -12,20 +12,20 @@ import type { OptionTable } from '../option-table.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import type { Style } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table.ts';
-import { answerEach, type PolicyRequest, policyCommand } from './policy-command.ts';
+import { outputPerPolicy, type PolicyRequest, policyCommand } from './policy-command.ts';
 
 const MAX_MIGRATIONS = 12;
 
-export const presentPlan = policyCommand({
+export const currentPlan = policyCommand({
   name: 'plan',
   about: `Shows the plan that the operator made at its last evaluation, and why other guests may not migrate.`,
   examples: ['plan', 'plan lab --output json'],
-  async answer(request) {
+  async execute(request) {
     const [policies, clusters] = await Promise.all([
       request.policies.all(),
       request.clusters.withMaintenances(),
     ]);
-    return answerEach(policies, request.style, (policy) => ({
+    return outputPerPolicy(policies, request.style, (policy) => ({
       lines: [
         ...clusters
           .filter((facts) => facts.policy && objectKey(facts.policy) === objectKey(policy))

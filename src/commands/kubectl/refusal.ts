@@ -2,7 +2,7 @@ import { ApiError } from '../../kubernetes/api-error.ts';
 import { OperatorError } from '../../lib/errors.ts';
 
 /** Matches an RBAC denial, such as `… cannot patch resource "balancepolicies" in API group "pve-cslb.io"`. */
-const MISSING_RIGHT = / cannot ([a-z]{1,20}) resource "([a-z]{1,40})/;
+const RBAC_DENIAL = / cannot ([a-z]{1,20}) resource "([a-z]{1,40})/;
 const KINDS: Readonly<Record<string, string>> = {
   balancepolicies: 'BalancePolicies',
   guestreports: 'GuestReports',
@@ -15,28 +15,28 @@ const REQUEST = /^[A-Z]{1,10} \S{1,500} returned HTTP \d{3}: /;
 /**
  * Turns a 401 or 403 response into an error that tells the user what to do. Returns other errors unchanged.
  */
-export function explainRefusal(error: unknown): unknown {
+export function explainAuthError(error: unknown): unknown {
   if (!(error instanceof ApiError)) return error;
-  const refuse = (message: string) => new OperatorError('Forbidden', message, { cause: error });
+  const forbidden = (message: string) => new OperatorError('Forbidden', message, { cause: error });
   if (error.status === 401) {
-    return refuse('Kubernetes does not accept your login: log in again, or choose another --context.');
+    return forbidden('Kubernetes does not accept your login: log in again, or choose another --context.');
   }
   if (error.status !== 403) return error;
-  const [isRight, verb, resource = ''] = MISSING_RIGHT.exec(error.message) ?? [];
+  const [rbacMatch, verb, resource = ''] = RBAC_DENIAL.exec(error.message) ?? [];
   const namespace = NAMESPACE.exec(error.message)?.[1];
-  if (isRight === undefined) {
+  if (rbacMatch === undefined) {
     // An admission policy's own message follows the names of the policy and its binding.
     const message = error.message.split(' denied request: ').at(-1) ?? error.message;
-    return refuse(message.replace(REQUEST, ''));
+    return forbidden(message.replace(REQUEST, ''));
   }
-  return refuse(describeLack(verb, resource, namespace));
+  return forbidden(describeMissingPermission(verb, resource, namespace));
 }
 
 /**
  * Describes a missing RBAC permission.
  * @param verb The RBAC verb, such as `list` or `patch`.
  */
-export function describeLack(
+export function describeMissingPermission(
   verb: string | undefined,
   resource: string,
   namespace: string | undefined,

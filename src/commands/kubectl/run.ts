@@ -12,7 +12,7 @@ export const run = policyCommand({
     },
   },
   examples: ['run', 'run lab --retry-nodes'],
-  async answer({ policies, values, io, commandFor }) {
+  async execute({ policies, values, io, commandFor }) {
     const policy = await policies.one();
     const requestedAt = new Date(io.clock.now()).toISOString();
     const retry = values['retry-nodes'] === true;

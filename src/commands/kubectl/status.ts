@@ -18,7 +18,13 @@ import { canRedraw, createLiveScreen, type ScreenSize } from '../terminal/live-s
 import { type Observation, observe } from '../terminal/observation.ts';
 import { plainStyle } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf } from '../terminal/table.ts';
-import { type Answer, type PolicyRequest, policyCommand, reportOf, titleOf } from './policy-command.ts';
+import {
+  type CommandOutput,
+  type PolicyRequest,
+  policyCommand,
+  reportOf,
+  titleOf,
+} from './policy-command.ts';
 
 const OPTIONS = {
   watch: { short: 'w', help: 'keep the screen up to date until Ctrl-C' },
@@ -32,10 +38,10 @@ export const status = policyCommand({
   about: `Shows a cluster's problems, what its policy is doing, the node loads and the latest migrations. Several policies get a line each.`,
   options: OPTIONS,
   examples: ['status', 'status lab --watch', 'status --all-namespaces'],
-  answer: (request) => (request.values.watch ? watch(request) : read(request)),
+  execute: (request) => (request.values.watch ? watch(request) : read(request)),
 });
 
-async function read(request: StatusRequest): Promise<Answer> {
+async function read(request: StatusRequest): Promise<CommandOutput> {
   const objects = await request.clusters.forStatus(request.io.clock.now());
   const size = request.io.screenSize();
   const lines = render(objects, undefined, request, size);
@@ -53,19 +59,19 @@ function repeatedProblems(objects: VisibleObjects, request: StatusRequest): read
   return problemLines(findProblems(factsOfPolicy(policy, objects), request.io.clock.now()), request);
 }
 
-async function watch(request: StatusRequest): Promise<Answer> {
+async function watch(request: StatusRequest): Promise<CommandOutput> {
   const { io } = request;
   if (!canRedraw(io)) {
     throw usageError('--watch needs a terminal: elsewhere use `kubectl get bpol --watch`.');
   }
   let objects = await request.clusters.forStatus(io.clock.now());
   let before: Observation | undefined;
-  let trouble: readonly string[] = [];
+  let staleWarning: readonly string[] = [];
   const signal = io.stopSignal();
   const screen = createLiveScreen(io);
   const draw = (size: ScreenSize) => [
-    ...trouble,
-    ...render(objects, before, request, { ...size, rows: size.rows - trouble.length }),
+    ...staleWarning,
+    ...render(objects, before, request, { ...size, rows: size.rows - staleWarning.length }),
   ];
   try {
     while (!signal.aborted) {
@@ -75,11 +81,11 @@ async function watch(request: StatusRequest): Promise<Answer> {
       try {
         await io.clock.sleep(REFRESH_MS, signal);
         objects = await orAborted(request.clusters.forStatus(io.clock.now()), signal);
-        trouble = [];
+        staleWarning = [];
       } catch (error) {
         if (signal.aborted) break;
         if (!isOperatorError(error, 'ApiServerUnavailable')) throw error;
-        trouble = [request.style('red', printable(`Out of date: ${error.message}`))];
+        staleWarning = [request.style('red', printable(`Out of date: ${error.message}`))];
       }
     }
   } finally {

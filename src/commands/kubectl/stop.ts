@@ -19,7 +19,7 @@ migrations and reboots that still run. If the API server does not respond, it re
 Exit code: 1 when something could not be suspended.`,
   options: OPTIONS,
   examples: ['stop --all'],
-  async answer(request) {
+  async execute(request) {
     if (!request.values.all) {
       throw usageError('give --all to suspend everything, or use `kubectl cslb suspend POLICY`.');
     }

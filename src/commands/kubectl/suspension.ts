@@ -4,7 +4,13 @@ import { invalidInput, isOperatorError, usageError } from '../../lib/errors.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import { type ItemColumn, tableOf } from '../terminal/table.ts';
-import { type Answer, type PolicyRequest, policyCommand, reportOf, titleOf } from './policy-command.ts';
+import {
+  type CommandOutput,
+  type PolicyRequest,
+  policyCommand,
+  reportOf,
+  titleOf,
+} from './policy-command.ts';
 import { setSuspendOnAll } from './suspend-all.ts';
 
 const OPTIONS = {
@@ -18,7 +24,7 @@ export const suspend = policyCommand({
   about: `Suspends a policy or a maintenance, so that it starts no more migrations or reboots. Those in flight finish.`,
   options: OPTIONS,
   examples: ['suspend', 'suspend lab --namespace proxmox', 'suspend --maintenance kernel'],
-  async answer(request) {
+  async execute(request) {
     const object = await setSuspend(request, true);
     const remaining =
       object.kind === 'BalancePolicy'
@@ -42,14 +48,14 @@ With --all, it resumes everything that is suspended, whoever suspended it, and e
     all: { help: 'resume all policies and maintenances, in all namespaces unless --namespace is given' },
   },
   examples: ['resume', 'resume --maintenance kernel', 'resume --all'],
-  async answer(request) {
+  async execute(request) {
     if (request.values.all) return resumeAll(request);
     const object = await setSuspend(request, false);
     return outputFor(object, [`${titleOf(object)} is no longer suspended.`, ...gitAdvice([object])]);
   },
 });
 
-async function resumeAll(request: Request): Promise<Answer> {
+async function resumeAll(request: Request): Promise<CommandOutput> {
   if (request.policyName !== undefined || request.values.maintenance !== undefined) {
     throw usageError('give either --all or a name, not both.');
   }
@@ -78,7 +84,7 @@ async function setSuspend(
   );
 }
 
-function outputFor(object: StoredPolicy | StoredMaintenance, lines: readonly string[]): Answer {
+function outputFor(object: StoredPolicy | StoredMaintenance, lines: readonly string[]): CommandOutput {
   const reports = [suspensionReport(object)];
   return object.kind === 'BalancePolicy' ? { lines, reports } : { lines, reports: [], maintenances: reports };
 }

@@ -3,7 +3,7 @@ import type { ActionResult, PageAction } from '../../presentation/page-data.ts';
 import type { Command, CommandEntry, CommandIo } from '../command.ts';
 import { runCommandLine } from '../command-line.ts';
 import { describeOptions, parseOptions } from '../option-table.ts';
-import { followObjects } from '../ui/kubernetes-feed.ts';
+import { createKubernetesFeed } from '../ui/kubernetes-feed.ts';
 import { PAGE_OPTIONS, portOf, showPage } from '../ui/show-page.ts';
 import { approve } from './approve.ts';
 import {
@@ -37,16 +37,16 @@ Examples:
     const { values } = parseOptions(args, OPTIONS);
     const port = portOf(values);
     await withKubernetes(values, io, async (client, namespace) => {
-      const over = new AbortController();
+      const lifetime = new AbortController();
       try {
-        const feed = await followObjects(client, namespace, values, io.clock, over.signal);
+        const feed = await createKubernetesFeed(client, namespace, values, io.clock, lifetime.signal);
         await showPage(
           { ...feed, act: (action) => act(action, client, values, io) },
           { ...values, port },
           io,
         );
       } finally {
-        over.abort();
+        lifetime.abort();
       }
     });
     return 0;

@@ -3,7 +3,7 @@ import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/listing.ts';
 import type { StoredClusterFacts } from '../../presentation/cluster-facts.ts';
 import type { PastMigration } from '../../presentation/cluster-view.ts';
-import { concerns, undoCommand } from '../../presentation/guest-in-policy.ts';
+import { movesGuest, undoCommand } from '../../presentation/guest-in-policy.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { OptionTable } from '../option-table.ts';
@@ -17,7 +17,7 @@ export const undo = policyCommand({
   about: `Prints the Proxmox VE command that reverts a guest's last migration by a policy or maintenance, and migrates nothing.
 GUEST is a VMID or a name.`,
   examples: ['undo 104', 'undo web-1'],
-  async answer(request) {
+  async execute(request) {
     const { io, wrap, commandFor } = request;
     const { vmid, clusters } = await resolveGuest(request);
     const { facts, entry } = lastMigration(vmid, clusters);
@@ -71,7 +71,7 @@ async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<Op
 function lastMigration(vmid: number, clusters: readonly StoredClusterFacts[]) {
   const [last] = clusters
     .flatMap((facts) => clusterHistory(facts).map((entry) => ({ facts, entry })))
-    .filter(({ entry }) => entry.outcome === 'Succeeded' && concerns(vmid, entry))
+    .filter(({ entry }) => entry.outcome === 'Succeeded' && movesGuest(vmid, entry))
     .toSorted((a, b) => Date.parse(b.entry.endTime) - Date.parse(a.entry.endTime));
   if (last) return last;
   throw invalidInput(
@@ -84,7 +84,7 @@ function warnings(vmid: number, entry: PastMigration, facts: StoredClusterFacts)
   const together = [entry, ...companions].map((each) => each.vmid).filter((other) => other !== vmid);
   const running = statusesOf(facts)
     .flatMap(({ migrations = [] }) => migrations)
-    .find((each) => concerns(vmid, each));
+    .find((each) => movesGuest(vmid, each));
   const role = facts.policy?.status?.nodes?.find(({ name }) => name === source)?.role;
   const isUnavailable = role === 'Offline' || role === 'Maintenance' || role === 'Unknown';
   const holder = facts.maintenances.find(({ status }) =>

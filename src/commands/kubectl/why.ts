@@ -7,21 +7,21 @@ import type {
 } from '../../api/generated/balance-policy.ts';
 import { findCondition } from '../../controllers/conditions.ts';
 import { invalidInput } from '../../lib/errors.ts';
-import { present, someOf } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
-import { isOfPlan } from '../../migrations/record/migration-record.ts';
-import { concerns } from '../../presentation/guest-in-policy.ts';
-import { answerFor, type ExplainedGuest, type ExplainedGuests } from '../../presentation/guest-reasons.ts';
+import { belongsToPlan } from '../../migrations/record/migration-record.ts';
+import { movesGuest } from '../../presentation/guest-in-policy.ts';
+import { type ExplainedGuest, type ExplainedGuests, explainGuest } from '../../presentation/guest-reasons.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { findVmid, isReported } from './find-guest.ts';
-import { answerEach, policyCommand } from './policy-command.ts';
+import { outputPerPolicy, policyCommand } from './policy-command.ts';
 
 export const why = policyCommand({
   name: 'why',
   words: ['GUEST', '[POLICY]'],
   about: `Explains why a guest is migrated, or why it stays, and where else it could go. GUEST is its VMID or its name.`,
   examples: ['why 104', 'why web-1 lab --namespace proxmox'],
-  async answer({ policies, guestsOf, guest = '', io, style, wrap }) {
+  async execute({ policies, guestsOf, guest = '', io, style, wrap }) {
     const asked = await policies.all();
     const explained = new Map(
       await Promise.all(asked.map(async (policy) => [policy, await guestsOf(policy)] as const)),
@@ -40,7 +40,7 @@ export const why = policyCommand({
     if (isComplete && [...facts.values()].flat().every(({ kind }) => kind === 'NotNamed')) {
       throw invalidInput(`there is no guest ${vmid}, or the operator has not seen it yet.`);
     }
-    return answerEach(asked, style, (policy) => {
+    return outputPerPolicy(asked, style, (policy) => {
       const found = facts.get(policy) ?? [];
       return { lines: found.flatMap(({ message }) => wrap(message)), report: { vmid, facts: found } };
     });
@@ -65,20 +65,20 @@ function factsAbout(
 ): readonly GuestFact[] {
   const { guests, nodes } = explained;
   const { migrations = [], plan, cooldowns = [], history = [] } = status;
-  const last = history.find((entry) => concerns(vmid, entry));
-  const isDone = last !== undefined && plan !== undefined && isOfPlan(last, plan.id);
+  const last = history.find((entry) => movesGuest(vmid, entry));
+  const isDone = last !== undefined && plan !== undefined && belongsToPlan(last, plan.id);
   const moving = [
     ...migrations
-      .filter((entry) => concerns(vmid, entry))
+      .filter((entry) => movesGuest(vmid, entry))
       .map((entry) => ({
         kind: 'Migrating',
         message: `Guest ${vmid} is migrating from ${entry.source} to ${entry.target} (${present([entry.state, describeProgress(entry)]).join(', ')}).`,
       })),
     ...(plan?.migrations ?? [])
-      .filter((entry) => !isDone && concerns(vmid, entry))
+      .filter((entry) => !isDone && movesGuest(vmid, entry))
       .map((entry) => ({ kind: 'Planned', message: describePlanned(vmid, entry) })),
   ];
-  const resting = cooldowns
+  const cooldownFacts = cooldowns
     .filter((entry) => entry.vmid === vmid && Date.parse(entry.until) > now)
     .map(({ until, failures }) => ({
       kind: 'Resting',
@@ -90,9 +90,9 @@ function factsAbout(
   const guest = moving.length === 0 && !isDone && guests.find((each) => each.vmid === vmid);
   const staying = guest
     ? // The status explains a cooldown better than the report does.
-      reportedFacts(guest, nodes).slice(resting.length === 0 ? 0 : 1)
+      reportedFacts(guest, nodes).slice(cooldownFacts.length === 0 ? 0 : 1)
     : blockedFacts(vmid, plan);
-  const found = [...moving, ...resting, ...staying];
+  const found = [...moving, ...cooldownFacts, ...staying];
   const isNamed = found.length > 0 || isDone;
   const subject = found.length === 0 && isDone ? `The last migration of guest ${vmid}` : 'Its last migration';
   return [
@@ -106,13 +106,14 @@ const MAX_NODES = 5;
 
 /** Returns two facts from the guest's report: why it stays, and where it could go. */
 function reportedFacts(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): readonly GuestFact[] {
-  const { why, rules, possible, uncertainty, obstacles } = answerFor(guest, nodes, MAX_NODES);
+  const { why, rules, possible, uncertainty, obstacles } = explainGuest(guest, nodes, MAX_NODES);
   const held = rules.length === 0 ? '' : ` Rules that apply to it: ${rules.join(', ')}.`;
   const where =
     possible.length === 0
       ? 'It could go to no other node.'
-      : `It could go to ${someOf(possible)}, if enough memory is free.`;
-  const others = obstacles.length === 0 ? '' : ` Other nodes: ${someOf(obstacles.map((each) => each.why))}.`;
+      : `It could go to ${abbreviateList(possible)}, if enough memory is free.`;
+  const others =
+    obstacles.length === 0 ? '' : ` Other nodes: ${abbreviateList(obstacles.map((each) => each.why))}.`;
   const isFree = guest.reason === 'NotNeeded' || guest.reason === 'Stopped';
   return [
     { kind: guest.reason === 'Planned' ? 'Planned' : isFree ? 'Stays' : 'Blocked', message: `${why}${held}` },
@@ -161,8 +162,8 @@ function describePast(
   { source, target, endTime, outcome, message, reason }: HistoryEntry,
   now: number,
 ): string {
-  const said = outcome === 'Succeeded' || message === undefined ? '' : `: ${message}`;
+  const error = outcome === 'Succeeded' || message === undefined ? '' : `: ${message}`;
   const because = reason === undefined ? '' : `. Reason: ${reason}`;
   const ended = relativeTime(endTime, now, 'ends', 'ended');
-  return `from ${source} to ${target}, ${ended} (${outcome})${said}${because}`;
+  return `from ${source} to ${target}, ${ended} (${outcome})${error}${because}`;
 }

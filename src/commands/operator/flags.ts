@@ -124,7 +124,7 @@ function nodeLabels(values: Values): { readonly nodeLabels?: NodeLabels } {
   const namespaces = namesIn(values['label-nodes']);
   const given = values['zone-label'] || undefined;
   const zone = ZONES.find((known) => known === given);
-  if (zone !== given) refuse('zone-label', given, ZONES.join(' or '));
+  if (zone !== given) rejectFlag('zone-label', given, ZONES.join(' or '));
   return namespaces.length === 0 ? {} : { nodeLabels: { namespaces, zone } };
 }
 
@@ -145,14 +145,14 @@ function readValues(args: readonly string[], env: Environment): Values {
 function leaderElection(values: Values, env: Environment) {
   const { 'leader-elect': elect, 'leader-election-id': name = '' } = values;
   if (elect === 'false') return undefined;
-  if (elect !== 'true') refuse('leader-elect', elect, 'true or false');
+  if (elect !== 'true') rejectFlag('leader-elect', elect, 'true or false');
   if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name)) {
-    refuse('leader-election-id', name, 'the name of a Lease');
+    rejectFlag('leader-election-id', name, 'the name of a Lease');
   }
   const duration = (flag: FlagName, fallbackMs: number) => {
     const text = values[flag];
     if (text === undefined) return fallbackMs;
-    return parseDuration(text) ?? refuse(flag, text, 'a duration such as 15s');
+    return parseDuration(text) ?? rejectFlag(flag, text, 'a duration such as 15s');
   };
   return {
     lease: { namespace: leaseNamespace(values['leader-election-namespace'], env), name },
@@ -168,7 +168,7 @@ function addressIn(values: Values, flag: FlagName): ListenAddress | undefined {
   const { [flag]: text = '0' } = values;
   if (text === '0') return undefined;
   return (
-    parseAddress(text) ?? refuse(flag, text, 'an address such as :8081 or 127.0.0.1:8081, or 0 for none')
+    parseAddress(text) ?? rejectFlag(flag, text, 'an address such as :8081 or 127.0.0.1:8081, or 0 for none')
   );
 }
 
@@ -176,7 +176,7 @@ function addressIn(values: Values, flag: FlagName): ListenAddress | undefined {
  * Rejects a flag's value and names the expected form.
  * @throws OperatorError Usage
  */
-function refuse(flag: FlagName, text: string | undefined, form: string): never {
+function rejectFlag(flag: FlagName, text: string | undefined, form: string): never {
   throw usageError(`--${flag} is ${form}, not '${text}'.`);
 }
 

@@ -1,7 +1,7 @@
 import type { Operator } from '../../controllers/operator.ts';
 import type { LeaderElector } from '../../kubernetes/leader-elector.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { type Page, type Pages, text } from './http-server.ts';
+import { type HttpReply, type HttpRoutes, text } from './http-server.ts';
 
 /** The result of one health check. `problem` is undefined if the check passed. */
 interface HealthCheck {
@@ -24,7 +24,7 @@ export interface HealthSources {
  * The event loop lag above which the liveness check fails. It is generous because a pod throttled to 2 % of a
  * core needs 50 s for one second of work, and a restart would only add work.
  */
-const TOLERATED_LAG_MS = 60_000;
+const MAX_LAG_MS = 60_000;
 /**
  * How long a leader may run with an expired Lease before the liveness check fails. Normally the leader exits
  * much earlier.
@@ -35,7 +35,7 @@ const LEASE_TOLERANCE_MS = 20_000;
  * Returns the health endpoints. `/healthz` fails if the process must be restarted. `/readyz` succeeds if the
  * process is able to work, whether or not it is the leader.
  */
-export function healthPages(sources: HealthSources): Pages {
+export function healthRoutes(sources: HealthSources): HttpRoutes {
   return {
     '/healthz': () => report([eventLoopCheck(sources), leaseCheck(sources)]),
     '/readyz': () =>
@@ -48,7 +48,7 @@ export function healthPages(sources: HealthSources): Pages {
 
 function eventLoopCheck({ eventLoop }: HealthSources): HealthCheck {
   const lag = Math.round(eventLoop.lagMs());
-  const problem = lag > TOLERATED_LAG_MS ? `timers fire ${lag} ms late` : undefined;
+  const problem = lag > MAX_LAG_MS ? `timers fire ${lag} ms late` : undefined;
   return { name: 'event-loop', problem, note: `lag ${lag} ms` };
 }
 
@@ -63,14 +63,14 @@ function leaseCheck({ lease }: HealthSources): HealthCheck {
 }
 
 /** Formats one line per check, like Kubernetes' verbose health endpoints. */
-function report(checks: readonly HealthCheck[]): Page {
+function report(checks: readonly HealthCheck[]): HttpReply {
   const lines = checks.map(({ name, problem, note }) =>
     problem === undefined ? `[+] ${name} ok${note ? `: ${note}` : ''}` : `[-] ${name} failed: ${problem}`,
   );
   return text(checks.every(({ problem }) => problem === undefined) ? 200 : 503, lines.join('\n'));
 }
 
-const BEAT_MS = 1_000;
+const LAG_SAMPLE_INTERVAL_MS = 1_000;
 
 /** Measures the event loop lag, which is how late timers fire, until the signal is aborted. */
 export function monitorEventLoop(clock: Clock, signal: AbortSignal) {
@@ -79,14 +79,14 @@ export function monitorEventLoop(clock: Clock, signal: AbortSignal) {
 
   async function beat(): Promise<void> {
     for (;;) {
-      await clock.sleep(BEAT_MS, signal);
-      const present = clock.monotonic();
-      lastLag = Math.max(0, present - beatAt - BEAT_MS);
-      beatAt = present;
+      await clock.sleep(LAG_SAMPLE_INTERVAL_MS, signal);
+      const now = clock.monotonic();
+      lastLag = Math.max(0, now - beatAt - LAG_SAMPLE_INTERVAL_MS);
+      beatAt = now;
     }
   }
   beat().catch(() => undefined);
 
   /** The lag is the delay of the last timer or of the pending one, whichever is greater. */
-  return { lagMs: () => Math.max(lastLag, clock.monotonic() - beatAt - BEAT_MS) };
+  return { lagMs: () => Math.max(lastLag, clock.monotonic() - beatAt - LAG_SAMPLE_INTERVAL_MS) };
 }

@@ -10,20 +10,20 @@ export interface ListenAddress {
   readonly port: number;
 }
 
-export interface Page {
+export interface HttpReply {
   readonly status: number;
   readonly contentType: string;
   readonly body: string;
 }
 
 /** The request handlers by path, without the query string. */
-export type Pages = Readonly<Record<string, () => Page | Promise<Page>>>;
+export type HttpRoutes = Readonly<Record<string, () => HttpReply | Promise<HttpReply>>>;
 
 export type HttpServer = Awaited<ReturnType<typeof listen>>;
 
 const TEXT = 'text/plain; charset=utf-8';
 /** The timeout for receiving a request. It is short because probes and scrapes send very little. */
-const REQUEST_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 
 /** Parses `127.0.0.1:8081`, `[::1]:8081` or `:8081`. Returns undefined for an invalid address. */
 export function parseAddress(text: string): ListenAddress | undefined {
@@ -40,11 +40,11 @@ export function parseAddress(text: string): ListenAddress | undefined {
  * @param flag The flag that sets the address, for error messages.
  * @throws OperatorError Usage if the address cannot be bound
  */
-export async function serve(flag: string, address: ListenAddress, pages: Pages): Promise<HttpServer> {
+export async function serve(flag: string, address: ListenAddress, routes: HttpRoutes): Promise<HttpServer> {
   const server = createServer(
-    { requestTimeout: REQUEST_MS, headersTimeout: REQUEST_MS },
+    { requestTimeout: REQUEST_TIMEOUT_MS, headersTimeout: REQUEST_TIMEOUT_MS },
     (request, response) => {
-      answer(request, pages).then(
+      handleRequest(request, routes).then(
         (page) => send(request, response, page),
         (error: unknown) => send(request, response, text(500, messageOf(error))),
       );
@@ -73,18 +73,18 @@ export async function listen(server: Server, { host, port }: ListenAddress) {
   };
 }
 
-export function text(status: number, body: string): Page {
+export function text(status: number, body: string): HttpReply {
   return { status, contentType: TEXT, body: `${body}\n` };
 }
 
-async function answer(request: IncomingMessage, pages: Pages): Promise<Page> {
+async function handleRequest(request: IncomingMessage, routes: HttpRoutes): Promise<HttpReply> {
   if (request.method !== 'GET' && request.method !== 'HEAD') return text(405, 'GET and HEAD only');
   const [path = ''] = (request.url ?? '').split('?');
-  const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
-  return page ? await page() : text(404, `There is ${Object.keys(pages).join(', ')}`);
+  const page = Object.hasOwn(routes, path) ? routes[path] : undefined;
+  return page ? await page() : text(404, `There is ${Object.keys(routes).join(', ')}`);
 }
 
-function send(request: IncomingMessage, response: ServerResponse, page: Page): void {
+function send(request: IncomingMessage, response: ServerResponse, page: HttpReply): void {
   response.writeHead(page.status, {
     'content-type': page.contentType,
     'content-length': Buffer.byteLength(page.body),

@@ -3,19 +3,26 @@ import {
   describeMigration,
   describeProblem,
 } from '../../balancing/capacity/failover-summary.ts';
-import { BOUND_BECAUSE } from '../../balancing/capacity/start-obstacle.ts';
+import { BOUND_REASONS } from '../../balancing/capacity/start-obstacle.ts';
 import type { LossVerdict, Restart, WaitingGuest } from '../../balancing/capacity/verdict.ts';
-import { guestRoomBytes } from '../../balancing/cluster.ts';
-import { someOf } from '../../lib/listing.ts';
+import { requiredMemoryBytes } from '../../balancing/cluster.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { failoverHeadline } from '../../presentation/view-failover.ts';
-import { FAILOVER_ANSWERS } from '../terminal/failover-answer.ts';
+import { FAILOVER_RESULTS } from '../terminal/failover-answer.ts';
 import type { Style } from '../terminal/style.ts';
-import { type ItemColumn, noteLines, paragraphs, printable, tableOf, wrapBehind } from '../terminal/table.ts';
+import {
+  type ItemColumn,
+  noteLines,
+  paragraphs,
+  printable,
+  tableOf,
+  wrapWithPrefix,
+} from '../terminal/table.ts';
 import type { ExplainedCheck } from './explained-check.ts';
 
 /** The clauses that explain why a guest stays down until its node is back. */
-const WAITS_BECAUSE: Readonly<Record<WaitingGuest['why'], string>> = {
-  ...BOUND_BECAUSE,
+const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
+  ...BOUND_REASONS,
   KeptApart: 'a rule keeps it apart from guests on all other nodes',
 };
 
@@ -28,10 +35,10 @@ export function formatCheck(check: ExplainedCheck, style: Style): string {
   const { answer, verdicts, worst, notes } = check;
   const details = verdicts.flatMap((verdict) => detailsOf(verdict).slice(verdict === worst ? 1 : 0));
   return paragraphs([
-    [style(FAILOVER_ANSWERS[answer].colour, printable(failoverHeadline(check)))],
+    [style(FAILOVER_RESULTS[answer].colour, printable(failoverHeadline(check)))],
     [...tableOf(verdicts.slice(0, MAX_ROWS), COLUMNS, style), ...more(verdicts.length - MAX_ROWS)],
     [
-      ...details.slice(0, MAX_DETAILS).flatMap((text) => wrapBehind('- ', printable(text))),
+      ...details.slice(0, MAX_DETAILS).flatMap((text) => wrapWithPrefix('- ', printable(text))),
       ...more(details.length - MAX_DETAILS),
     ],
     waitingLines(verdicts.flatMap(({ waiting }) => waiting)),
@@ -68,20 +75,20 @@ function detailsOf(verdict: LossVerdict): readonly string[] {
   if (problems.length > 0 || migrations.length === 0)
     return problems.map((problem) => describeProblem(loss, problem));
   const starts = restartedBy(verdict, 'Admin').map(({ guest, node }) => `${guest.vmid} on ${node}`);
-  const then = starts.length === 0 ? '' : `, then start ${someOf(starts, MAX_DETAILS)}`;
+  const then = starts.length === 0 ? '' : `, then start ${abbreviateList(starts, MAX_DETAILS)}`;
   return [
-    `If ${describeLoss(loss)}, migrate ${someOf(migrations.map(describeMigration), MAX_DETAILS)}${then}.`,
+    `If ${describeLoss(loss)}, migrate ${abbreviateList(migrations.map(describeMigration), MAX_DETAILS)}${then}.`,
   ];
 }
 
 function waitingLines(waiting: readonly WaitingGuest[]): readonly string[] {
   if (waiting.length === 0) return [];
-  const byReason = Map.groupBy(waiting, ({ why }) => WAITS_BECAUSE[why]);
+  const byReason = Map.groupBy(waiting, ({ why }) => DOWN_REASONS[why]);
   return [
     'These stay down until their own node is back:',
     ...[...byReason].flatMap(([reason, guests]) => {
-      const names = someOf([...new Set(guests.map(({ guest }) => String(guest.vmid)))]);
-      return wrapBehind('  ', printable(`${names}: ${reason}`));
+      const names = abbreviateList([...new Set(guests.map(({ guest }) => String(guest.vmid)))]);
+      return wrapWithPrefix('  ', printable(`${names}: ${reason}`));
     }),
   ];
 }
@@ -94,22 +101,22 @@ export function checkReport(check: ExplainedCheck): object {
     assumption: check.assumption ?? null,
     worst: check.worst?.loss.name ?? null,
     losses: check.verdicts.map(
-      ({ loss, answer, guests, homeless, waiting, problems, restarts, migrations }) => ({
+      ({ loss, answer, guests, unplaced, waiting, problems, restarts, migrations }) => ({
         name: loss.name,
         nodes: loss.nodes,
         answer: answer.toLowerCase(),
         guests,
-        withoutPlace: homeless.map(({ guest, haNode, obstacle }) => ({
+        withoutPlace: unplaced.map(({ guest, haNode, obstacle }) => ({
           vmid: guest.vmid,
           name: guest.name,
-          memoryBytes: Math.round(guestRoomBytes(guest)),
+          memoryBytes: Math.round(requiredMemoryBytes(guest)),
           haNode: haNode ?? null,
           reason: obstacle?.why ?? 'there is too little free memory where it may start',
         })),
         waiting: waiting.map((each) => ({
           vmid: each.guest.vmid,
           name: each.guest.name,
-          reason: WAITS_BECAUSE[each.why],
+          reason: DOWN_REASONS[each.why],
         })),
         problems: problems.map((each) => ({
           answer: each.answer.toLowerCase(),

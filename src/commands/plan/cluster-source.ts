@@ -26,7 +26,12 @@ import {
 } from '../connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from '../connection/live-cluster.ts';
 import { nameOf, readText } from '../files/manifest-file.ts';
-import { checkPolicy, defaultPolicy, readPolicyFile, refuseMisspelled } from '../files/policy-file.ts';
+import {
+  checkPolicy,
+  defaultPolicy,
+  readPolicyFile,
+  rejectMisspelledExclusions,
+} from '../files/policy-file.ts';
 import { describeOptions, type OptionTable, type OptionValues } from '../option-table.ts';
 import { PROXLB_OPTION } from '../proxlb-option.ts';
 import { printable } from '../terminal/table.ts';
@@ -59,7 +64,7 @@ export const PLANNED_CLUSTER_OPTIONS = {
  * Returns the cluster and policy options for a command that makes no plan.
  * @param parts The parts of the policy that the command uses, for the help text.
  */
-export function lookOptions(parts: string) {
+export function inspectionOptions(parts: string) {
   const source = 'Default: the one in the snapshot, or else a BalancePolicy that sets nothing';
   return {
     snapshot: { value: 'FILE', help: 'use a cluster that `cslb snapshot` has recorded' },
@@ -107,7 +112,7 @@ export function clusterSource(
 }
 
 /** A cluster as a command has read it, live or from a snapshot. */
-export interface SeenCluster {
+export interface LoadedCluster {
   /** The cluster's name, or the name of the snapshot file. */
   readonly name: string;
   readonly inventory: Inventory;
@@ -132,10 +137,10 @@ export interface SeenCluster {
  * @throws OperatorError `InvalidInput` if the file is not a snapshot, or any error from reading a live
  *   cluster
  */
-export async function withSeenCluster<T>(
+export async function withLoadedCluster<T>(
   { snapshot, connection }: Pick<ReturnType<typeof clusterSource>, 'snapshot' | 'connection'>,
   io: CommandIo,
-  use: (cluster: SeenCluster, signal: AbortSignal) => Promise<T>,
+  use: (cluster: LoadedCluster, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   if (snapshot !== undefined) return use(await readSnapshot(snapshot, io), new AbortController().signal);
   return withLiveCluster(connection, io, async (cluster, signal) =>
@@ -144,15 +149,15 @@ export async function withSeenCluster<T>(
 }
 
 /** Loads the cluster and the policy that the options select, and passes them to `use`. */
-export async function lookAtCluster<T>(
+export async function withClusterAndSettings<T>(
   command: string,
   options: Parameters<typeof clusterSource>[1],
   io: CommandIo,
-  use: (cluster: SeenCluster, settings: BalanceSettings) => Promise<T>,
+  use: (cluster: LoadedCluster, settings: BalanceSettings) => Promise<T>,
 ): Promise<T> {
   const source = clusterSource(command, options, io);
   const policy = source.policy === undefined ? undefined : await readPolicyFile(source.policy, io);
-  return withSeenCluster(source, io, (cluster) => {
+  return withLoadedCluster(source, io, (cluster) => {
     const settings = settingsFor(cluster, policy, options['proxlb-tags']);
     for (const { subject, reason } of findUnhonouredTags(cluster.inventory.cluster, settings)) {
       io.stderr.write(`${printable(`In placement, ${subject} ${reason}.`)}\n`);
@@ -167,12 +172,12 @@ export async function lookAtCluster<T>(
  *   the user cannot correct it.
  */
 export function settingsFor(
-  { inventory, policy }: SeenCluster,
+  { inventory, policy }: LoadedCluster,
   given = policy,
   proxlbTags = false,
 ): BalanceSettings {
   const settings = balanceSettings(given.spec);
-  if (given !== policy) refuseMisspelled(inventory.cluster, settings.exclusions);
+  if (given !== policy) rejectMisspelledExclusions(inventory.cluster, settings.exclusions);
   return {
     ...settings,
     terms: PLAN_TERMS,
@@ -183,7 +188,7 @@ export function settingsFor(
 export async function readLiveCluster(
   { client, probe }: LiveCluster,
   signal: AbortSignal,
-): Promise<SeenCluster> {
+): Promise<LoadedCluster> {
   const inventory = await readInventoryOnce(client, signal);
   return {
     name: probe.identity.split('/')[0] ?? probe.identity,
@@ -200,7 +205,7 @@ export async function readLiveCluster(
  * Loads a cluster from a snapshot file; `-` is standard input.
  * @throws OperatorError `InvalidInput` if the file is not a snapshot
  */
-export async function readSnapshot(file: string, io: CommandIo): Promise<SeenCluster> {
+export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedCluster> {
   const text = await readText(file, io);
   const parse = async (): Promise<unknown> => JSON.parse(printableJson(text));
   const json = await orInvalidInput(parse(), (why) => `${nameOf(file)}: is not valid JSON: ${why}.`);
@@ -233,7 +238,7 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<SeenClu
 }
 
 /** Stands in for what the snapshots of earlier releases lack, so that they can still be checked. */
-function assumeFailoverFacts({ nodes }: Cluster): Awaited<ReturnType<SeenCluster['failoverFacts']>> {
+function assumeFailoverFacts({ nodes }: Cluster): Awaited<ReturnType<LoadedCluster['failoverFacts']>> {
   const members = nodes.map(({ name, availability }) => ({
     node: name,
     votes: 1,

@@ -5,7 +5,7 @@ import {
   describeOvercommitment,
   summarizeFailover,
 } from '../../balancing/capacity/failover-summary.ts';
-import { knowCluster } from '../../balancing/capacity/known-cluster.ts';
+import { buildFailoverModel } from '../../balancing/capacity/known-cluster.ts';
 import { type Loss, policyLosses, wholeDomains } from '../../balancing/capacity/loss.ts';
 import { type NewNode, withNode } from '../../balancing/capacity/what-if.ts';
 import { type Cluster, withExaminations } from '../../balancing/cluster.ts';
@@ -14,10 +14,10 @@ import { findUnmatchedExclusions } from '../../balancing/unmatched-exclusions.ts
 import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/listing.ts';
 import { cpuTimeLimit } from '../../planning/planning-time.ts';
-import type { SeenCluster } from './cluster-source.ts';
+import type { LoadedCluster } from './cluster-source.ts';
 
 /** The scenario to check. The default is the same as for the condition `SurvivesNodeLoss`. */
-export interface CapacityQuestion {
+export interface CheckScenario {
   /** Nodes that are lost together. */
   readonly without?: readonly string[] | undefined;
   /** Whether to check only the loss of the policy's domains. */
@@ -37,17 +37,23 @@ const TOTAL_CPU_MS = 120_000;
 
 /** Returns the failover verdict, with notes about its assumptions and limits. */
 export async function explainCheck(
-  seen: SeenCluster,
+  loaded: LoadedCluster,
   settings: BalanceSettings,
-  question: CapacityQuestion,
+  scenario: CheckScenario,
   cpuMs = TOTAL_CPU_MS,
   onProgress?: FailoverLimits['onProgress'],
 ) {
-  const { newNodes = [], growth = 0, isConfigured } = question;
-  const [examined, { facts, assumption }] = await Promise.all([examineRunning(seen), seen.failoverFacts()]);
+  const { newNodes = [], growth = 0, isConfigured } = scenario;
+  const [examined, { facts, assumption }] = await Promise.all([
+    examineRunning(loaded),
+    loaded.failoverFacts(),
+  ]);
   const cluster = newNodes.reduce(addNode, { ...examined, failoverFacts: facts });
-  const losses = lossesOf(cluster, settings, question);
-  const known = knowCluster(cluster, settings, { growth, configured: isConfigured ? 'All' : 'Booting' });
+  const losses = lossesOf(cluster, settings, scenario);
+  const known = buildFailoverModel(cluster, settings, {
+    growth,
+    configured: isConfigured ? 'All' : 'Booting',
+  });
   const failover = assessFailover(known, losses, {
     shouldStop: cpuTimeLimit(cpuMs),
     startSearch: () => cpuTimeLimit(LOSS_CPU_MS),
@@ -61,8 +67,8 @@ export async function explainCheck(
       : [`${node.name} takes no guests: ${node.detail.replace(/\.$/, '')}.`],
   );
   const notes = present([
-    ...seen.unseen(),
-    seen.assumed(),
+    ...loaded.unseen(),
+    loaded.assumed(),
     ...describeUnmatchedExclusions(cluster, settings),
     ...absent.slice(0, 5),
     describeCpuShortage(known, failover),
@@ -87,7 +93,7 @@ function addNode(cluster: Cluster, node: NewNode): Cluster {
 function lossesOf(
   cluster: Cluster,
   { placement }: BalanceSettings,
-  { without, domains }: CapacityQuestion,
+  { without, domains }: CheckScenario,
 ): readonly Loss[] {
   if (without !== undefined) {
     const unknown = without.find((name) => cluster.nodes.every((node) => node.name !== name));
@@ -103,16 +109,16 @@ function lossesOf(
 }
 
 /** Returns the cluster with an examination of every running guest. */
-export async function examineRunning(seen: SeenCluster): Promise<Cluster> {
-  const { cluster } = seen.inventory;
+export async function examineRunning(loaded: LoadedCluster): Promise<Cluster> {
+  const { cluster } = loaded.inventory;
   const running = cluster.guests.filter(
-    (guest) => !['stopped', 'unknown'].includes(guest.status) && seen.hasExamination(guest),
+    (guest) => !['stopped', 'unknown'].includes(guest.status) && loaded.hasExamination(guest),
   );
   const examined = await Promise.all(
     running.map(async (guest) => {
-      const examination = await seen.examine(guest);
+      const examination = await loaded.examine(guest);
       const isLocked = examination.kind === 'Refused' && guest.lock !== undefined;
-      return [guest.vmid, isLocked ? await seen.examineLocked(guest) : examination] as const;
+      return [guest.vmid, isLocked ? await loaded.examineLocked(guest) : examination] as const;
     }),
   );
   return withExaminations(cluster, new Map(examined));

@@ -6,20 +6,20 @@ import { expectGuest, type GuestRequest, withGuestsOn } from '../../balancing/ne
 import type { NodeChoice } from '../../balancing/optimize/choose-node.ts';
 import { placeMany } from '../../balancing/place-many.ts';
 import type { BalanceSettings } from '../../balancing/plan.ts';
-import { findRoomForGuest } from '../../balancing/room-for-guest.ts';
+import { findCapacityForGuest } from '../../balancing/room-for-guest.ts';
 import { isLocal } from '../../balancing/volumes.ts';
 import { invalidInput } from '../../lib/errors.ts';
-import { present, someOf } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { cpuTimeLimit, PLANNING_CPU_MS } from '../../planning/planning-time.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { SeenCluster } from './cluster-source.ts';
+import type { LoadedCluster } from './cluster-source.ts';
 import { describeUnmatchedExclusions, examineRunning } from './explained-check.ts';
-import { showRoom } from './made-room.ts';
+import { withCommands } from './made-room.ts';
 import { checkUsedCapacity } from './used-capacity.ts';
 
 /** A new guest as the user describes it. */
-export interface WantedGuest extends Omit<GuestRequest, 'like'> {
+export interface PlaceRequest extends Omit<GuestRequest, 'like'> {
   /** The VMID of an existing guest to use as a model. */
   readonly like: number | undefined;
   /** The number of identical guests to place. */
@@ -29,12 +29,12 @@ export interface WantedGuest extends Omit<GuestRequest, 'like'> {
 }
 
 /** Finds the best node for each new guest, with notes about everything that limits the choice. */
-export async function explainChoice(cluster: SeenCluster, settings: BalanceSettings, wanted: WantedGuest) {
+export async function explainChoice(cluster: LoadedCluster, settings: BalanceSettings, wanted: PlaceRequest) {
   const { inventory } = cluster;
-  const found = likeIn(inventory.cluster, wanted);
+  const found = findModelGuest(inventory.cluster, wanted);
   const like =
     found && cluster.hasExamination(found) ? { ...found, examination: await cluster.examine(found) } : found;
-  refuseUnknown(inventory, wanted);
+  rejectUnknown(inventory, wanted);
   const expected = expectGuest(inventory.cluster, { ...wanted, like }, settings);
   const choices = placeMany(expected, wanted.count, settings, cpuTimeLimit(PLANNING_CPU_MS));
   const isTight = choices.some(({ best, overfilled }) => best === undefined || overfilled.length > 0);
@@ -49,11 +49,11 @@ export async function explainChoice(cluster: SeenCluster, settings: BalanceSetti
     ...cluster.unseen(),
     cluster.assumed(),
     !inventory.quorate && 'The cluster has no quorum: no guest can be created now.',
-    ...(like === undefined ? [] : notesOnLike(like, wanted, indexCluster(inventory.cluster, settings))),
+    ...(like === undefined ? [] : modelGuestNotes(like, wanted, indexCluster(inventory.cluster, settings))),
     wanted.isClone && like && describeCloneSnapshot(like),
     overfilledNote(choices, settings),
     crowdedNote(choices),
-    isTight && room === undefined && whatToDo(wanted),
+    isTight && room === undefined && adviceFor(wanted),
     ...describeUnmatchedExclusions(inventory.cluster, settings),
     choices.some(({ best, stays }) => best !== undefined && !stays) &&
       `Optimize may migrate ${wanted.count === 1 ? 'the guest' : 'some of the guests'} later, when it evens out the cluster.`,
@@ -62,14 +62,14 @@ export async function explainChoice(cluster: SeenCluster, settings: BalanceSetti
 }
 
 /** Finds migrations that free enough capacity for the guest. Undefined if there are none. */
-async function makeRoom(seen: SeenCluster, request: GuestRequest, settings: BalanceSettings) {
-  const cluster = await examineRunning(seen);
+async function makeRoom(loaded: LoadedCluster, request: GuestRequest, settings: BalanceSettings) {
+  const cluster = await examineRunning(loaded);
   const expected = expectGuest(cluster, request, settings);
-  const room = findRoomForGuest(expected, settings, cpuTimeLimit(PLANNING_CPU_MS));
-  return room && showRoom(room, indexCluster(cluster, settings));
+  const room = findCapacityForGuest(expected, settings, cpuTimeLimit(PLANNING_CPU_MS));
+  return room && withCommands(room, indexCluster(cluster, settings));
 }
 
-function whatToDo({ makeRoom, count }: WantedGuest): string {
+function adviceFor({ makeRoom, count }: PlaceRequest): string {
   const found = makeRoom ? 'No migrations were found that make enough room. ' : '';
   const other = makeRoom || count > 1 ? '' : ', or let --make-room look for migrations that make room';
   return `${found}Stop guests or add a node first${other}.`;
@@ -79,7 +79,7 @@ function whatToDo({ makeRoom, count }: WantedGuest): string {
  * Returns the guest that `--like` or `--clone` names.
  * @throws OperatorError `InvalidInput` if the cluster has no such guest
  */
-function likeIn({ guests, unreadable }: Cluster, { like, isClone }: WantedGuest): Guest | undefined {
+function findModelGuest({ guests, unreadable }: Cluster, { like, isClone }: PlaceRequest): Guest | undefined {
   const option = isClone ? '--clone' : '--like';
   const found = guests.find(({ vmid }) => vmid === like);
   if (like === undefined || found !== undefined) return found;
@@ -92,7 +92,7 @@ function likeIn({ guests, unreadable }: Cluster, { like, isClone }: WantedGuest)
 }
 
 /** Rejects an unknown storage or pool with an `InvalidInput` error. */
-function refuseUnknown({ cluster, pools }: Inventory, { disk, pool }: WantedGuest): void {
+function rejectUnknown({ cluster, pools }: Inventory, { disk, pool }: PlaceRequest): void {
   if (disk !== undefined && cluster.storages.every(({ name }) => name !== disk.storage)) {
     throw invalidInput(
       `--storage ${disk.storage}: no node has such a storage, or the user lacks Datastore.Audit on it.`,
@@ -107,14 +107,14 @@ function overfilledNote(choices: readonly NodeChoice[], { relieveAbove }: Balanc
   const enough = choices.findIndex(({ overfilled }) => overfilled.length > 0);
   const { best, overfilled = [] } = choices[enough] ?? {};
   if (best === undefined) return undefined;
-  const marks = overfilled.map(
+  const thresholds = overfilled.map(
     (name) => `${formatPercent(relieveAbove[name])} of its ${RESOURCE_NAMES[name]}`,
   );
   const [who, guest] =
     enough === 0
       ? ['No node has enough capacity', 'the guest']
       : [`There is enough capacity for only ${enough} of them`, 'one more'];
-  return `${who}: with ${guest}, ${best.name} would use more than ${marks.join(' and ')} (relieveAbove).`;
+  return `${who}: with ${guest}, ${best.name} would use more than ${thresholds.join(' and ')} (relieveAbove).`;
 }
 
 /**
@@ -130,12 +130,12 @@ function crowdedNote(choices: readonly NodeChoice[]): string | undefined {
         `${name} ${formatPercent(memoryUsedShare)} of its memory and ${formatPercent(cpuUsedShare)} of its CPU`,
     );
   if (crowded.length === 0) return undefined;
-  return `If all stopped guests run as well, nodes are too full: ${someOf(crowded)}.`;
+  return `If all stopped guests run as well, nodes are too full: ${abbreviateList(crowded)}.`;
 }
 
-function notesOnLike(
+function modelGuestNotes(
   { vmid, node, template, examination, ha }: Guest,
-  { isClone }: WantedGuest,
+  { isClone }: PlaceRequest,
   index: ClusterIndex,
 ): readonly (string | false)[] {
   const isExamined = examination?.kind === 'Examined';

@@ -5,28 +5,28 @@ import { withTieWarnings } from '../../balancing/node-ties.ts';
 import { describeOptimizePlan, isCslbStuck } from '../../balancing/optimize-advice.ts';
 import type { BalanceSettings, Plan } from '../../balancing/plan.ts';
 import { describeUnmet, fieldOf } from '../../controllers/balance-policy/status/placement-sentences.ts';
-import { describeLackOfTime } from '../../controllers/balance-policy/status/policy-conditions.ts';
-import { present, someOf } from '../../lib/listing.ts';
+import { describePlanningTimeout } from '../../controllers/balance-policy/status/policy-conditions.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
 import { makeExaminedPlan } from '../../migrations/plan/examined-plan.ts';
-import { plannerInThisThread } from '../../planning/planner.ts';
+import { blockingPlanner } from '../../planning/planner.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
 import type { CommandIo } from '../command.ts';
 import { readPolicyFile } from '../files/policy-file.ts';
 import type { OptionValues } from '../option-table.ts';
-import { type PLANNED_CLUSTER_OPTIONS, type SeenCluster, settingsFor } from './cluster-source.ts';
+import { type LoadedCluster, type PLANNED_CLUSTER_OPTIONS, settingsFor } from './cluster-source.ts';
 
-const MOST_OF_A_KIND = 5;
+const MAX_NOTES_PER_KIND = 5;
 
 export type ExplainedPlan = Awaited<ReturnType<typeof explainPlan>>;
 
-export type WantedPlan = Awaited<ReturnType<typeof readWantedPlan>>;
+export type PlanOptions = Awaited<ReturnType<typeof readPlanOptions>>;
 
 /**
  * Reads the policy and strategy options. An undefined value falls back to the snapshot's policy, or else to
  * the default policy.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
-export async function readWantedPlan(
+export async function readPlanOptions(
   { policy, strategy, 'proxlb-tags': proxlbTags }: OptionValues<typeof PLANNED_CLUSTER_OPTIONS>,
   io: CommandIo,
 ) {
@@ -44,8 +44,8 @@ export async function readWantedPlan(
  * @param earlier Existing examinations, used to explain guests that this plan does not examine.
  */
 export async function explainPlan(
-  cluster: SeenCluster,
-  { policy = cluster.policy, strategy, proxlbTags }: WantedPlan,
+  cluster: LoadedCluster,
+  { policy = cluster.policy, strategy, proxlbTags }: PlanOptions,
   signal: AbortSignal,
   earlier: ReadonlyMap<number, GuestExamination> = new Map(),
 ) {
@@ -61,7 +61,7 @@ export async function explainPlan(
         if (cluster.hasExamination(guest)) examinations.set(guest.vmid, examination);
         return examination;
       },
-      makePlan: (known) => plannerInThisThread.makePlan(known, wanted, { tenant: '', signal }),
+      makePlan: (known) => blockingPlanner.makePlan(known, wanted, { tenant: '', signal }),
       settings: wanted,
     });
   const allowed = await planWith(settings);
@@ -86,7 +86,10 @@ export async function explainPlan(
   };
 }
 
-function notesOn(plan: Plan, { inventory, unseen, assumed, hasExamination }: SeenCluster): readonly string[] {
+function notesOn(
+  plan: Plan,
+  { inventory, unseen, assumed, hasExamination }: LoadedCluster,
+): readonly string[] {
   const { cluster, quorate } = inventory;
   const absent = cluster.nodes.flatMap((node) =>
     node.availability === 'Online' ? [] : [`${node.name} takes no part: ${withoutPeriod(node.detail)}.`],
@@ -110,18 +113,18 @@ function notesOn(plan: Plan, { inventory, unseen, assumed, hasExamination }: See
     unexamined.length > 0 &&
       (unexamined.length === plan.migrations.length
         ? "Each guest's own configuration and preconditions were not examined and are assumed to be harmless."
-        : `The configuration or preconditions of ${someOf(unexamined)} are assumed to be harmless.`),
+        : `The configuration or preconditions of ${abbreviateList(unexamined)} are assumed to be harmless.`),
     ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
     describeUnmet(plan),
-    ...describeLackOfTime(plan),
+    ...describePlanningTimeout(plan),
     plan.exhausted !== undefined && `${plan.exhausted}.`,
     plan.advice,
   ]);
 }
 
-function shortened(sentences: readonly string[], more: string): readonly string[] {
-  if (sentences.length <= MOST_OF_A_KIND) return sentences;
-  return [...sentences.slice(0, MOST_OF_A_KIND), `${sentences.length - MOST_OF_A_KIND} ${more}`];
+function shortened(messages: readonly string[], more: string): readonly string[] {
+  if (messages.length <= MAX_NOTES_PER_KIND) return messages;
+  return [...messages.slice(0, MAX_NOTES_PER_KIND), `${messages.length - MAX_NOTES_PER_KIND} ${more}`];
 }
 
 function withoutPeriod(text: string): string {

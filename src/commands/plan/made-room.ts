@@ -1,28 +1,28 @@
 import type { ClusterIndex } from '../../balancing/cluster-index.ts';
 import { memoryDemandBytes } from '../../balancing/load.ts';
 import { unitGuests } from '../../balancing/optimize/unit.ts';
-import type { UsedShares } from '../../balancing/plan.ts';
-import type { RoomForGuest, RoomMigration } from '../../balancing/room-for-guest.ts';
+import type { Utilization } from '../../balancing/plan.ts';
+import type { CapacityForGuest, CapacityMigration } from '../../balancing/room-for-guest.ts';
 import { localDisks } from '../../balancing/volumes.ts';
 import { formatBytes } from '../../lib/bytes.ts';
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import type { Style } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table.ts';
 
-export type MadeRoom = ReturnType<typeof showRoom>;
+export type CapacityMigrations = ReturnType<typeof withCommands>;
 
 /**
  * Adds a shell command to each migration that frees capacity for a new guest. Root has to run the command on
  * the source node, because `qm` and `pct` only find local guests.
  */
-export function showRoom(room: RoomForGuest, index: ClusterIndex) {
+export function withCommands(room: CapacityForGuest, index: ClusterIndex) {
   const migrations = room.migrations.map((each) => ({ ...each, command: commandFor(each, index) }));
   return { ...room, migrations };
 }
 
 /** Returns the migrations for `cslb place --output json`. */
-export function roomReport({ node, migrations }: MadeRoom): object {
+export function migrationsReport({ node, migrations }: CapacityMigrations): object {
   return {
     node,
     migrations: migrations.map(({ guest: { vmid }, source, target, command }) => ({
@@ -34,11 +34,11 @@ export function roomReport({ node, migrations }: MadeRoom): object {
   };
 }
 
-function memoryOf(migration: RoomMigration): number {
+function memoryOf(migration: CapacityMigration): number {
   return unitGuests(migration).reduce((sum, guest) => sum + memoryDemandBytes(guest), 0);
 }
 
-function commandFor({ guest, target }: RoomMigration, index: ClusterIndex): string {
+function commandFor({ guest, target }: CapacityMigration, index: ClusterIndex): string {
   const { type, vmid, status, examination } = guest;
   const isStopped = status === 'stopped';
   if (type === 'lxc') return `pct migrate ${vmid} ${target}${isStopped ? '' : ' --restart'}`;
@@ -47,9 +47,9 @@ function commandFor({ guest, target }: RoomMigration, index: ClusterIndex): stri
 }
 
 /** Formats the table of migrations. */
-export function roomLines(room: MadeRoom, style: Style): readonly string[] {
+export function formatMigrations(room: CapacityMigrations, style: Style): readonly string[] {
   const { node, migrations } = room;
-  const columns: readonly ItemColumn<MadeRoom['migrations'][number]>[] = [
+  const columns: readonly ItemColumn<CapacityMigrations['migrations'][number]>[] = [
     { title: '#', align: 'right', cell: (_, position) => String(position + 1) },
     { title: 'RUN ON', cell: ({ source }) => printable(source, 63) },
     { title: 'COMMAND', cell: ({ command }) => command },
@@ -68,13 +68,13 @@ export function roomLines(room: MadeRoom, style: Style): readonly string[] {
       : [
           '',
           ...wrapText(
-            `Proxmox HA executes the migration of ${someOf(queued)}, and its command returns immediately. Wait until the guest has arrived.`,
+            `Proxmox HA executes the migration of ${abbreviateList(queued)}, and its command returns immediately. Wait until the guest has arrived.`,
           ),
         ]),
   ];
 }
 
 /** Formats a node's CPU and memory load for use in a sentence. */
-export function describeLoads({ cpuUsedShare, memoryUsedShare }: UsedShares): string {
+export function describeLoads({ cpuUsedShare, memoryUsedShare }: Utilization): string {
   return `${formatPercent(cpuUsedShare, '-')} CPU and ${formatPercent(memoryUsedShare, '-')} memory`;
 }

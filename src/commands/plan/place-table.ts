@@ -1,8 +1,15 @@
 import type { ConsideredNode, NodeChoice } from '../../balancing/optimize/choose-node.ts';
 import { LOADS } from '../terminal/guest-columns.ts';
 import type { Style } from '../terminal/style.ts';
-import { type ItemColumn, paragraphs, printable, tableOf, wrapBehind, wrapText } from '../terminal/table.ts';
-import { describeLoads, type MadeRoom, roomLines } from './made-room.ts';
+import {
+  type ItemColumn,
+  paragraphs,
+  printable,
+  tableOf,
+  wrapText,
+  wrapWithPrefix,
+} from '../terminal/table.ts';
+import { type CapacityMigrations, describeLoads, formatMigrations } from './made-room.ts';
 
 /**
  * Formats the chosen nodes for the terminal, in 80 columns unless names are too long. The first line is the
@@ -12,7 +19,7 @@ import { describeLoads, type MadeRoom, roomLines } from './made-room.ts';
 export function formatChoices(
   choices: readonly NodeChoice[],
   wanted: number | undefined,
-  room: MadeRoom | undefined,
+  room: CapacityMigrations | undefined,
   notes: readonly string[],
   style: Style,
 ): string {
@@ -30,7 +37,7 @@ export function formatChoices(
     isOne || nodes.length === 0 ? [] : tableOf(nodes, columns, style),
     left.length > 0 ? otherLines(left, style, isOne || best ? 'OTHERS' : 'NO MORE ON') : [],
     notes,
-    room === undefined ? [] : roomLines(room, style),
+    room === undefined ? [] : formatMigrations(room, style),
   ]);
 }
 
@@ -65,6 +72,8 @@ function answer(node: ConsideredNode | undefined, style: Style): string {
 function otherLines(others: NodeChoice['others'], style: Style, title: string): string[] {
   const node: ItemColumn<ConsideredNode> = { title, cell: ({ name }) => printable(name, 63) };
   const [titles = '', ...rows] = tableOf(others, [node, ...LOADS]);
-  const lines = rows.flatMap((row, index) => wrapBehind(`${row}  `, printable(others[index]?.whyNot ?? '')));
+  const lines = rows.flatMap((row, index) =>
+    wrapWithPrefix(`${row}  `, printable(others[index]?.whyNot ?? '')),
+  );
   return [style('bold', `${titles}  WHY NOT`), ...lines];
 }

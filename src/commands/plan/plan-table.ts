@@ -1,11 +1,18 @@
 import { describeFullNodes, describeIdleness } from '../../balancing/load-sentences.ts';
 import type { Imbalance, NodeAssessment, Plan, PlannedMigration } from '../../balancing/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
-import { countOf, present, someOf } from '../../lib/listing.ts';
+import { abbreviateList, countOf, present } from '../../lib/listing.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { GUEST, LOADS, NAME } from '../terminal/guest-columns.ts';
 import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
-import { type ItemColumn, paragraphs, printable, tableOf, wrapBehind, wrapText } from '../terminal/table.ts';
+import {
+  type ItemColumn,
+  paragraphs,
+  printable,
+  tableOf,
+  wrapText,
+  wrapWithPrefix,
+} from '../terminal/table.ts';
 
 /**
  * Formats a plan for the terminal, in 80 columns unless names are too long. The last sentence says whether
@@ -55,14 +62,14 @@ function migrationLines(migrations: readonly PlannedMigration[], style: Style): 
   ];
   const indent = ' '.repeat(String(migrations.length).length + 2);
   return tableOf(migrations, columns, style, (migration) =>
-    wrapBehind(indent, explanation(migration)).map((line) => style('dim', line)),
+    wrapWithPrefix(indent, explanation(migration)).map((line) => style('dim', line)),
   );
 }
 
 function explanation({ companions, reason }: PlannedMigration): string {
   if (companions.length === 0) return reason;
   const named = companions.map((guest) => `${GUEST.cell(guest)} ${NAME.cell(guest)}`);
-  return `${reason}; HA moves ${someOf(named)} along`;
+  return `${reason}; HA moves ${abbreviateList(named)} along`;
 }
 
 function skippedLines({ skipped }: Plan): string[] {
@@ -72,7 +79,7 @@ function skippedLines({ skipped }: Plan): string[] {
   const width = Math.max(...rows.map(({ count }) => count.length));
   return [
     `${countOf(skipped.length, 'guest')} may not move (which ones: --output json):`,
-    ...rows.flatMap(({ reason, count }) => wrapBehind(`  ${count.padStart(width)}  `, printable(reason))),
+    ...rows.flatMap(({ reason, count }) => wrapWithPrefix(`  ${count.padStart(width)}  `, printable(reason))),
   ];
 }
 
@@ -120,6 +127,6 @@ function continues({ evensOut }: Plan): string {
   return evensOut === 'InPart' ? ', and more would follow in the next run' : '';
 }
 
-function percent(share: number | undefined): string {
-  return formatPercent(share, '-');
+function percent(fraction: number | undefined): string {
+  return formatPercent(fraction, '-');
 }

@@ -3,15 +3,15 @@ const EIGHTHS = ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'] as const;
 /**
  * Draws a bar that fills a fraction (0 to 1) of `width` columns, in eighths of a column, padded with spaces.
  */
-export function bar(share: number, width: number): string {
-  const eighths = Math.round(Math.min(1, Math.max(0, share)) * width * 8);
+export function bar(fraction: number, width: number): string {
+  const eighths = Math.round(Math.min(1, Math.max(0, fraction)) * width * 8);
   const text = '█'.repeat(Math.floor(eighths / 8)) + (EIGHTHS[eighths % 8] ?? '');
   return text.padEnd(width);
 }
 
 /** Draws a bar with a marker at the fraction `mark`, unless the bar covers that position. */
-export function markedBar(share: number, mark: number, width: number): string {
-  const filled = bar(share, width);
+export function markedBar(fraction: number, mark: number, width: number): string {
+  const filled = bar(fraction, width);
   const place = Math.min(width - 1, Math.round(mark * width));
   return filled[place] === ' ' ? `${filled.slice(0, place)}╎${filled.slice(place + 1)}` : filled;
 }

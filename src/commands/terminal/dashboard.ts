@@ -7,22 +7,22 @@ import type { Observation } from './observation.ts';
 import { ROLE_FORMATS } from './style.ts';
 import { type ItemColumn, printable, tableOf, visibleLength, wrapText } from './table.ts';
 
-const LEAST_BAR = 8;
+const MIN_BAR_WIDTH = 8;
 /**
  * The minimum width of the role column, so that bars keep their length when the first node becomes Neutral.
  */
-const USUAL_ROLE = 'Neutral'.length;
-const LONGEST_BAR = 60;
-const LONGEST_NAME = 20;
+const MIN_ROLE_WIDTH = 'Neutral'.length;
+const MAX_BAR_WIDTH = 60;
+const MAX_NAME_LENGTH = 20;
 
 /**
  * Renders the node loads and migrations from a policy's status. With short names, the output needs 76
  * columns, and nine rows plus one per node.
  */
 export function dashboard(observation: Observation, view: View): readonly string[] {
-  const { policy, imbalances, largestWeight } = observation;
+  const { policy, imbalances, maxWeight } = observation;
   const status: BalancePolicyStatus = policy.status ?? {};
-  const above = [...nodeTable(status, largestWeight, view), '', ...imbalanceLines(status, imbalances, view)];
+  const above = [...nodeTable(status, maxWeight, view), '', ...imbalanceLines(status, imbalances, view)];
   return [...above, ...migrationTable(observation, { ...view, rows: view.rows - above.length })];
 }
 
@@ -38,16 +38,16 @@ export function nodeTable(
   const formatOf = (role: NodeEntry['role']) => ROLE_FORMATS[role] ?? 'cyan';
   const loadOf = ({ role, weight = 0, cpu, memory }: NodeEntry) => {
     if (role === 'Overloaded') return 1;
-    return hasWeights ? weight / largestWeight : Math.max(shareOf(cpu), shareOf(memory));
+    return hasWeights ? weight / largestWeight : Math.max(fractionOf(cpu), fractionOf(memory));
   };
   const table = (width: number) => {
     const all: readonly (ItemColumn<NodeEntry> | false)[] = [
-      { title: 'NODE', cell: ({ name }) => printable(name, LONGEST_NAME) },
-      { title: 'ROLE', cell: ({ role }) => style(formatOf(role), role.padEnd(USUAL_ROLE)) },
+      { title: 'NODE', cell: ({ name }) => printable(name, MAX_NAME_LENGTH) },
+      { title: 'ROLE', cell: ({ role }) => style(formatOf(role), role.padEnd(MIN_ROLE_WIDTH)) },
       { title: 'LOAD', cell: (node) => style(formatOf(node.role), markedBar(loadOf(node), mean, width)) },
       hasWeights && { title: 'WEIGHT', align: 'right', cell: ({ weight }) => String(weight ?? '-') },
-      { title: 'CPU', align: 'right', cell: ({ cpu, presentCpu }) => withPresent(cpu, presentCpu) },
-      { title: 'MEMORY', align: 'right', cell: (node) => withPresent(node.memory, node.presentMemory) },
+      { title: 'CPU', align: 'right', cell: ({ cpu, presentCpu }) => withCurrent(cpu, presentCpu) },
+      { title: 'MEMORY', align: 'right', cell: (node) => withCurrent(node.memory, node.presentMemory) },
       {
         title: 'GUESTS',
         align: 'right',
@@ -56,18 +56,18 @@ export function nodeTable(
     ];
     return tableOf(nodes, all, style);
   };
-  const narrow = table(LEAST_BAR).map(visibleLength);
+  const narrow = table(MIN_BAR_WIDTH).map(visibleLength);
   const spare = columns - 1 - Math.max(...narrow);
-  return table(Math.max(LEAST_BAR, Math.min(LONGEST_BAR, LEAST_BAR + spare)));
+  return table(Math.max(MIN_BAR_WIDTH, Math.min(MAX_BAR_WIDTH, MIN_BAR_WIDTH + spare)));
 }
 
 /** Returns `34.5%`, or `34.5% (now 60.2%)` if the average differs from the current value. */
-function withPresent(compared = '-', present?: string): string {
+function withCurrent(compared = '-', present?: string): string {
   return present === undefined ? compared : `${compared} (now ${present})`;
 }
 
 /** Parses `34.5%` into 0.345. */
-function shareOf(percentage = '0%'): number {
+function fractionOf(percentage = '0%'): number {
   return Number.parseFloat(percentage) / 100;
 }
 
@@ -77,16 +77,16 @@ function imbalanceLines(
   { columns, style }: View,
 ): readonly string[] {
   const balanced = findCondition(conditions, 'Balanced');
-  const course = imbalances.length === 0 ? 'not known yet' : imbalances.slice(-6).join(' → ');
+  const trend = imbalances.length === 0 ? 'not known yet' : imbalances.slice(-6).join(' → ');
   const tolerance = imbalance === undefined ? '' : `, tolerated ${imbalance.tolerance}`;
   const state = balanced?.status ?? 'Unknown';
   const label = `Balanced   ${state}  `;
   const indent = ' '.repeat(label.length);
-  const said = wrapText(printable(balanced?.message ?? ''), columns - 1, indent);
-  const [first = '', ...more] = said.map((line) => line.trim());
+  const messageLines = wrapText(printable(balanced?.message ?? ''), columns - 1, indent);
+  const [first = '', ...more] = messageLines.map((line) => line.trim());
   const second = printable(more.join(' '), Math.max(1, columns - 1 - indent.length));
   return [
-    `Imbalance  ${style('bold', course)}${tolerance}`,
+    `Imbalance  ${style('bold', trend)}${tolerance}`,
     `Balanced   ${style(state === 'True' ? 'green' : 'yellow', state)}  ${style('dim', first)}`,
     // This line exists even when it is empty, so that the lines below it do not jump.
     second === '' ? '' : indent + style('dim', second),

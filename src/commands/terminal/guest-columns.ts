@@ -1,4 +1,4 @@
-import type { UsedShares } from '../../balancing/plan.ts';
+import type { Utilization } from '../../balancing/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { type ItemColumn, printable } from './table.ts';
 
@@ -13,11 +13,11 @@ export const MIGRATION = {
   cell: ({ source, target }: { readonly source: string; readonly target: string }) => `${source} → ${target}`,
 };
 /** The columns for a node's CPU and memory usage. */
-export const LOADS: readonly ItemColumn<UsedShares>[] = [
+export const LOADS: readonly ItemColumn<Utilization>[] = [
   { title: 'CPU', align: 'right', cell: ({ cpuUsedShare }) => formatPercent(cpuUsedShare, '-') },
   { title: 'MEMORY', align: 'right', cell: ({ memoryUsedShare }) => formatPercent(memoryUsedShare, '-') },
 ];
 
-export function nameColumn(longest: number) {
-  return { title: 'NAME', cell: ({ name }: { readonly name: string }) => printable(name, longest) };
+export function nameColumn(maxLength: number) {
+  return { title: 'NAME', cell: ({ name }: { readonly name: string }) => printable(name, maxLength) };
 }

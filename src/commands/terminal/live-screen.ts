@@ -11,7 +11,7 @@ export interface View extends ScreenSize {
 }
 
 /** Renders the lines for a screen of the given size. */
-export type Page = (size: ScreenSize) => readonly string[];
+export type Renderer = (size: ScreenSize) => readonly string[];
 
 export type LiveScreen = ReturnType<typeof createLiveScreen>;
 
@@ -39,7 +39,7 @@ export function canRedraw({ isTerminal, env }: Pick<CommandIo, 'isTerminal' | 'e
  * region, so that a killed process leaves a usable terminal.
  */
 export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout' | 'screenSize'>) {
-  let page: Page = () => [];
+  let render: Renderer = () => [];
   let drawn: readonly string[] = [];
 
   /**
@@ -57,18 +57,18 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
     drawn = lines;
   }
 
-  function drawPage(): void {
+  function redraw(): void {
     const size = screenSize();
-    const lines = firstRows(page(size), size);
+    const lines = firstRows(render(size), size);
     if (lines.join('\n') !== drawn.join('\n')) draw(lines);
   }
 
-  const timer = setInterval(drawPage, TICK_MS);
+  const timer = setInterval(redraw, TICK_MS);
   return {
     /** Draws the content now, and redraws it whenever a resize or the passing time changes it. */
-    show(next: Page): void {
-      page = next;
-      drawPage();
+    show(next: Renderer): void {
+      render = next;
+      redraw();
     },
     /** Returns a sink that prints whole lines above the region. */
     above: (sink: TextSink): TextSink => ({
@@ -76,19 +76,19 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
         if (drawn.length > 0) stdout.write(`${backToTop()}${CLEAR_BELOW}`);
         drawn = [];
         sink.write(text);
-        drawPage();
+        redraw();
       },
     }),
     /**
      * Stops redrawing and leaves the content on the terminal. `last` replaces the content and is not
      * truncated.
      */
-    end(last?: Page): void {
+    end(last?: Renderer): void {
       clearInterval(timer);
       // Always redraw, because the terminal may have echoed `^C` below the region.
       draw(last ? last({ ...screenSize(), rows: Number.POSITIVE_INFINITY }) : drawn);
       drawn = [];
-      page = () => [];
+      render = () => [];
     },
   };
 }

@@ -12,7 +12,7 @@ import { fit, type ItemColumn, tableOf } from './table.ts';
 type Row = Pick<PlanEntry, 'type' | 'vmid' | 'name' | 'source' | 'target'> & {
   readonly memory?: string;
   /** Renders the state with a progress bar of the given width. */
-  readonly shownState: (width: number) => string;
+  readonly renderState: (width: number) => string;
   readonly time: string;
 };
 
@@ -29,26 +29,26 @@ const LAYOUTS = [
  * are no migrations.
  */
 export function migrationTable(
-  { policy, waiting, begun }: StatusObservation,
+  { policy, waiting, startTimes }: StatusObservation,
   { columns, rows, now, style }: View,
 ): readonly string[] {
   const { migrations = [], history = [] } = policy.status ?? {};
   const all: readonly Row[] = [
     ...migrations.map((entry) => ({
       ...entry,
-      shownState: (width: number) => progressOf(entry, width, style),
-      time: formatDuration(now - (begun.get(entry.id) ?? now)),
+      renderState: (width: number) => progressOf(entry, width, style),
+      time: formatDuration(now - (startTimes.get(entry.id) ?? now)),
     })),
-    ...waiting.map((entry) => ({ ...entry, shownState: () => style('dim', 'Waiting'), time: '' })),
+    ...waiting.map((entry) => ({ ...entry, renderState: () => style('dim', 'Waiting'), time: '' })),
     ...history.map((entry) => ({
       ...entry,
-      shownState: () => outcomeOf(entry, style),
+      renderState: () => outcomeOf(entry, style),
       time: durationOf(entry),
     })),
   ];
   if (all.length === 0) return [];
-  const room = Math.max(2, rows - 1);
-  const shown = all.length <= room ? all : all.slice(0, room - 1);
+  const maxRows = Math.max(2, rows - 1);
+  const shown = all.length <= maxRows ? all : all.slice(0, maxRows - 1);
   const tables = LAYOUTS.map((layout) => tableOf(shown, columnsOf(layout), style));
   const hidden = all.length - shown.length;
   return [
@@ -63,7 +63,7 @@ function columnsOf({ name, bar, hasMemory }: (typeof LAYOUTS)[number]): readonly
     name > 0 && nameColumn(name),
     MIGRATION,
     hasMemory && { title: 'MEMORY', align: 'right', cell: ({ memory = '' }) => memory },
-    { title: 'STATE', cell: ({ shownState }) => shownState(bar) },
+    { title: 'STATE', cell: ({ renderState }) => renderState(bar) },
     { title: 'TIME', align: 'right', cell: ({ time }) => time },
   ];
 }
@@ -75,8 +75,8 @@ export function outcomeOf({ outcome }: HistoryEntry, style: Style): string {
 function progressOf(entry: MigrationEntry, width: number, style: Style): string {
   const { state, progress, notConverging } = entry;
   if (notConverging) return style('red', describeNotConverging(entry));
-  const share = Number.parseInt(progress ?? '', 10) / 100;
-  if (state !== 'Running' || Number.isNaN(share)) return style('yellow', state);
+  const fraction = Number.parseInt(progress ?? '', 10) / 100;
+  if (state !== 'Running' || Number.isNaN(fraction)) return style('yellow', state);
   const text = `${progress}`.padStart(4);
-  return width === 0 ? text : `${style('yellow', bar(share, width))} ${text}`;
+  return width === 0 ? text : `${style('yellow', bar(fraction, width))} ${text}`;
 }

@@ -1,6 +1,6 @@
 import type { PlanEntry } from '../../api/generated/balance-policy.ts';
 import type { StoredPolicy } from '../../controllers/resources.ts';
-import { isOfPlan } from '../../migrations/record/migration-record.ts';
+import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 
 /** A policy's latest state, plus values accumulated from its earlier states. */
 export interface Observation<P = StoredPolicy> {
@@ -8,11 +8,11 @@ export interface Observation<P = StoredPolicy> {
   /** The imbalance at each evaluation, oldest first, such as `61.5%`. */
   readonly imbalances: readonly string[];
   /** The highest node weight in any evaluation so far, at least 1. */
-  readonly largestWeight: number;
+  readonly maxWeight: number;
   /** Planned migrations that have not started. */
   readonly waiting: readonly PlanEntry[];
   /** The start time of each in-flight migration, by ID. */
-  readonly begun: ReadonlyMap<string, number>;
+  readonly startTimes: ReadonlyMap<string, number>;
 }
 
 /** An observation of only a status, which is all that the tables need. */
@@ -30,21 +30,21 @@ export function observe<P extends Pick<StoredPolicy, 'status'>>(
 ): Observation<P> {
   const { status = {} } = policy;
   const { migrations = [], nodes = [], history = [], plan } = status;
-  const taken = [...migrations, ...history].filter((entry) => plan && isOfPlan(entry, plan.id));
+  const taken = [...migrations, ...history].filter((entry) => plan && belongsToPlan(entry, plan.id));
   const waiting = status.activity === 'Migrating' ? (plan?.migrations ?? []) : [];
   const weights = nodes.map(({ weight }) => weight ?? 0);
   const evaluated = status.lastEvaluationTime !== before?.policy.status?.lastEvaluationTime;
   const value = evaluated ? status.imbalance?.value : undefined;
   const imbalances = before?.imbalances ?? [];
-  const begun = migrations.map(({ id, startTime, intentTime }) => {
+  const started = migrations.map(({ id, startTime, intentTime }) => {
     const known = before ? now : Math.min(now, Date.parse(startTime ?? intentTime));
-    return [id, before?.begun.get(id) ?? known] as const;
+    return [id, before?.startTimes.get(id) ?? known] as const;
   });
   return {
     policy,
     imbalances: value === undefined ? imbalances : [...imbalances, value],
-    largestWeight: Math.max(1, before?.largestWeight ?? 0, ...weights),
+    maxWeight: Math.max(1, before?.maxWeight ?? 0, ...weights),
     waiting: waiting.filter(({ vmid }) => !taken.some((entry) => entry.vmid === vmid)),
-    begun: new Map(begun),
+    startTimes: new Map(started),
   };
 }

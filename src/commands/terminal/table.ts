@@ -15,7 +15,7 @@ export interface ItemColumn<T> extends Column {
 
 const GAP = '  ';
 /** The width of static output, on any terminal and in files. */
-const USUAL_WIDTH = 80;
+const DEFAULT_WIDTH = 80;
 
 /**
  * Renders a table of items with bold titles. Columns given as `false` are omitted. `below` returns extra
@@ -51,7 +51,7 @@ export function formatTable(columns: readonly Column[], rows: readonly (readonly
  * Wraps text at spaces into lines of at most `width` columns. Long words and commands in backquotes are never
  * split, so that commands can be pasted.
  */
-export function wrapText(text: string, width = USUAL_WIDTH, indent = ''): string[] {
+export function wrapText(text: string, width = DEFAULT_WIDTH, indent = ''): string[] {
   const lines: string[] = [];
   let line = '';
   for (const word of wordsOf(text)) {
@@ -67,10 +67,10 @@ export function wrapText(text: string, width = USUAL_WIDTH, indent = ''): string
 }
 
 /** Wraps text after a prefix, with a hanging indent as wide as the prefix. */
-export function wrapBehind(lead: string, text: string, width = USUAL_WIDTH): string[] {
-  const indent = ' '.repeat(visibleLength(lead));
+export function wrapWithPrefix(prefix: string, text: string, width = DEFAULT_WIDTH): string[] {
+  const indent = ' '.repeat(visibleLength(prefix));
   const [first = '', ...more] = wrapText(text, width, indent);
-  return [lead + first.slice(indent.length), ...more];
+  return [prefix + first.slice(indent.length), ...more];
 }
 
 /** Sanitises and wraps notes, which may contain untrusted text. */
@@ -104,8 +104,8 @@ export function printable(text: string, length = Number.POSITIVE_INFINITY): stri
 }
 
 function pad(cell: string, width: number, align: 'left' | 'right'): string {
-  const filling = ' '.repeat(Math.max(0, width - visibleLength(cell)));
-  return align === 'right' ? filling + cell : cell + filling;
+  const padding = ' '.repeat(Math.max(0, width - visibleLength(cell)));
+  return align === 'right' ? padding + cell : cell + padding;
 }
 
 /** Whether the lines leave the last column of the terminal free. */

@@ -1,6 +1,6 @@
 import type { GuestExamination } from '../../balancing/guest-examination.ts';
 import { createExaminationCache } from '../../proxmox/guests/examination-cache.ts';
-import type { SeenCluster } from '../plan/cluster-source.ts';
+import type { LoadedCluster } from '../plan/cluster-source.ts';
 
 type Examinations = ReadonlyMap<number, GuestExamination>;
 
@@ -9,7 +9,7 @@ export async function examineRecorded({
   inventory,
   hasExamination,
   examine,
-}: SeenCluster): Promise<Examinations> {
+}: LoadedCluster): Promise<Examinations> {
   const guests = inventory.cluster.guests.filter(hasExamination);
   return new Map(await Promise.all(guests.map(async (guest) => [guest.vmid, await examine(guest)] as const)));
 }
@@ -18,7 +18,7 @@ export async function examineRecorded({
  * Examines a live cluster's guests in the background. The returned function takes each new reading of the
  * cluster, and returns the examinations so far.
  */
-export function examineInBackground(first: SeenCluster): (cluster: SeenCluster) => Examinations {
+export function examineInBackground(first: LoadedCluster): (cluster: LoadedCluster) => Examinations {
   let latest = first;
   const cache = createExaminationCache((guest) => latest.examine(guest));
   return (cluster) => {

@@ -21,7 +21,7 @@ import { permissionKey } from '../../presentation/page-data.ts';
 import { viewClusters } from '../../presentation/view-cluster.ts';
 import type { CommandClient, KubernetesValues } from '../kubectl/kubernetes-options.ts';
 import { readOperatorLease } from '../kubectl/operator-lease.ts';
-import { describeLack, explainRefusal } from '../kubectl/refusal.ts';
+import { describeMissingPermission, explainAuthError } from '../kubectl/refusal.ts';
 import { type PageFeed, publishState } from './page-feed.ts';
 
 /** How often to probe the API server. A broken watch looks the same as an idle one for minutes. */
@@ -35,7 +35,7 @@ const DEBOUNCE_MS = 50;
  * @param home The namespace from `--namespace`, or else from the context.
  * @throws OperatorError if the user may not list BalancePolicies
  */
-export async function followObjects(
+export async function createKubernetesFeed(
   client: CommandClient,
   home: string,
   values: KubernetesValues,
@@ -69,7 +69,10 @@ export async function followObjects(
       if (denials.has(key)) continue;
       const kind = kindName === 'BalancePolicy' ? BALANCE_POLICIES : NODE_MAINTENANCES;
       const isAllowed = await client.may({ verb: 'patch', kind, namespace: metadata.namespace }, signal);
-      denials.set(key, isAllowed ? null : describeLack('patch', kind.plural, metadata.namespace));
+      denials.set(
+        key,
+        isAllowed ? null : describeMissingPermission('patch', kind.plural, metadata.namespace),
+      );
     }
     publish({ rights: Object.fromEntries(denials) });
   }
@@ -83,7 +86,7 @@ export async function followObjects(
   }
 
   async function probe(): Promise<void> {
-    await client.getDocument('/version', signal).catch(unlessAnswered);
+    await client.getDocument('/version', signal).catch(rethrowIfUnavailable);
     if (clock.now() - leaseReadAt >= LEASE_INTERVAL_MS) {
       leaseReadAt = clock.now();
       lease = await readOperatorLease(client, leaseReadAt, signal);
@@ -121,7 +124,10 @@ export async function followObjects(
     },
     async guests(cluster) {
       if (!watched.canReadReports())
-        throw new OperatorError('Forbidden', describeLack('list', GUEST_REPORTS.plural, namespace));
+        throw new OperatorError(
+          'Forbidden',
+          describeMissingPermission('list', GUEST_REPORTS.plural, namespace),
+        );
       return groupByCluster(watched.objects()).find(({ id }) => id === cluster)?.reports ?? [];
     },
   };
@@ -175,7 +181,7 @@ async function watchObjects(
 
 function describeOutage(error: unknown): string {
   return error instanceof ApiError && error.status === 401
-    ? messageOf(explainRefusal(error))
+    ? messageOf(explainAuthError(error))
     : 'The Kubernetes API server does not respond. Updates resume as soon as it does.';
 }
 
@@ -200,7 +206,7 @@ async function visibleNamespace(
     );
     return visible;
   } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 404) throw explainRefusal(error);
+    if (!(error instanceof ApiError) || error.status !== 404) throw explainAuthError(error);
     const message =
       'this Kubernetes cluster does not know BalancePolicies: install the operator first (docs/guides/install.md), or choose another --context.';
     throw new OperatorError('InvalidInput', message, { cause: error });
@@ -208,7 +214,7 @@ async function visibleNamespace(
 }
 
 /** Rethrows an error unless it proves that the API server is usable, as any 4xx response but 401 does. */
-function unlessAnswered(error: unknown): void {
+function rethrowIfUnavailable(error: unknown): void {
   const { status = 0 } = error instanceof ApiError ? error : {};
   if (status < 400 || status === 401 || status >= 500) throw error;
 }

@@ -15,7 +15,7 @@ export interface OpenedBrowser {
   /** Whether the desktop's URL opener could be started. */
   readonly isOpen: boolean;
   /** Removes the file with the secret. */
-  forget(): void;
+  cleanUp(): void;
 }
 
 /** Whether this machine appears to have a graphical session. */
@@ -42,7 +42,7 @@ export async function openBrowser(
     () => true,
     () => false,
   );
-  return { isOpen, forget: () => rmSync(folder, { recursive: true, force: true }) };
+  return { isOpen, cleanUp: () => rmSync(folder, { recursive: true, force: true }) };
 }
 
 /**

@@ -58,22 +58,22 @@ export async function servePage(assets: PageAssets, feed: PageFeed, port: number
     ['/page.css', { type: 'text/css', body: assets.style }],
   ]);
 
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { host, origin } = request.headers;
     if (host === undefined || !LOOPBACK_HOST.test(host)) {
-      return refuse(response, 'Open the web UI through 127.0.0.1 or localhost.');
+      return sendForbidden(response, 'Open the web UI through 127.0.0.1 or localhost.');
     }
     if (origin !== undefined && origin !== `http://${host}`) {
-      return refuse(response, 'Cross-origin requests are not allowed.');
+      return sendForbidden(response, 'Cross-origin requests are not allowed.');
     }
     const url = new URL(request.url ?? '/', `http://${host}`);
     const file = files.get(url.pathname);
     if (file && request.method === 'GET') return send(response, 200, file.type, file.body);
     if (!isSecret(request.headers[SECRET_HEADER], secret)) {
-      return refuse(response, 'Open the full address that the command printed in your terminal.');
+      return sendForbidden(response, 'Open the full address that the command printed in your terminal.');
     }
     opened.resolve();
-    if (request.method === 'GET' && url.pathname === '/updates') return follow(response);
+    if (request.method === 'GET' && url.pathname === '/updates') return streamUpdates(response);
     if (request.method === 'GET' && url.pathname === '/guests') {
       return sendJson(response, await feed.guests(url.searchParams.get('cluster') ?? ''));
     }
@@ -85,7 +85,7 @@ export async function servePage(assets: PageAssets, feed: PageFeed, port: number
     return send(response, 404, 'text/plain', 'There is nothing here.');
   }
 
-  function follow(response: ServerResponse): void {
+  function streamUpdates(response: ServerResponse): void {
     response.writeHead(200, { ...HEADERS, 'content-type': 'application/x-ndjson; charset=utf-8' });
     const write = (update: unknown) => void response.write(`${JSON.stringify(update)}\n`);
     write(feed.state());
@@ -104,7 +104,7 @@ export async function servePage(assets: PageAssets, feed: PageFeed, port: number
   }
 
   const server = createServer((request, response) => {
-    answer(request, response).catch((error: unknown) => {
+    handleRequest(request, response).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
       else send(response, 500, 'text/plain', messageOf(error));
     });
@@ -136,7 +136,7 @@ async function readAction(request: IncomingMessage): Promise<PageAction | undefi
   return known && { kind: known, namespace, name };
 }
 
-function refuse(response: ServerResponse, why: string): void {
+function sendForbidden(response: ServerResponse, why: string): void {
   send(response, 403, 'text/plain', why);
 }
 

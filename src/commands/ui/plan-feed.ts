@@ -9,7 +9,7 @@ import {
   evaluatedConditions,
   summarize,
 } from '../../controllers/balance-policy/status/policy-conditions.ts';
-import { planFigures } from '../../controllers/balance-policy/status/policy-figures.ts';
+import { planStatusFields } from '../../controllers/balance-policy/status/policy-figures.ts';
 import { type ConditionUpdate, withConditions } from '../../controllers/conditions.ts';
 import { type ReportContents, reportContents } from '../../controllers/guest-report/report-contents.ts';
 import { present } from '../../lib/listing.ts';
@@ -19,9 +19,9 @@ import type { ClusterView, FailoverView } from '../../presentation/cluster-view.
 import type { NodeView } from '../../presentation/node-view.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';
 import { viewLoadSeries } from '../../presentation/view-load-series.ts';
-import { type SeenCluster, settingsFor } from '../plan/cluster-source.ts';
+import { type LoadedCluster, settingsFor } from '../plan/cluster-source.ts';
 import { explainCheck } from '../plan/explained-check.ts';
-import { type ExplainedPlan, explainPlan, type WantedPlan } from '../plan/explained-plan.ts';
+import { type ExplainedPlan, explainPlan, type PlanOptions } from '../plan/explained-plan.ts';
 import { pageAssets } from './page-assets.ts';
 import { savedDocument } from './page-document.ts';
 import { type PageFeed, publishState } from './page-feed.ts';
@@ -59,8 +59,8 @@ const FAILOVER_CPU_MS = 2_000;
  *   each node a verdict even without `placement.failures`.
  */
 export async function explainForPage(
-  seen: SeenCluster,
-  wanted: WantedPlan,
+  seen: LoadedCluster,
+  wanted: PlanOptions,
   signal: AbortSignal,
   examinations?: ReadonlyMap<number, GuestExamination>,
 ): Promise<ShownPlan> {
@@ -69,7 +69,7 @@ export async function explainForPage(
   const isRequired = plan.policy.spec.placement.failures !== undefined;
   if (!isRequired && examinations === undefined) return plan;
   const settings = settingsFor(seen, plan.policy, wanted.proxlbTags);
-  const examine: SeenCluster['examine'] = async ({ vmid }) =>
+  const examine: LoadedCluster['examine'] = async ({ vmid }) =>
     examinations?.get(vmid) ?? { kind: 'Unread', detail: 'it has not been read yet' };
   const facts = await seen.failoverFacts();
   const check = await explainCheck(
@@ -88,7 +88,7 @@ export async function explainForPage(
 
 function conditionsOf(
   { made, policy }: ExplainedPlan,
-  { inventory, unseen }: SeenCluster,
+  { inventory, unseen }: LoadedCluster,
 ): readonly ConditionUpdate[] {
   const { cluster, quorate } = inventory;
   // Any other activity would add advice about the operator's mode, which does not apply here.
@@ -154,7 +154,7 @@ function viewOfflinePlan(plan: ShownPlan): ClusterView {
   const verdict = failover ? [{ ...FAILOVER_CONDITIONS[failover.answer], message: failover.message }] : [];
   const spec = { ...plan.policy.spec, clusterRef: { name }, strategy: made.strategy };
   const status = {
-    ...planFigures(made, 'offline', evaluated),
+    ...planStatusFields(made, 'offline', evaluated),
     conditions: withConditions([], [...conditions, ...verdict], 0, time),
     lastEvaluationTime: evaluated,
   };

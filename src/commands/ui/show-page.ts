@@ -35,10 +35,10 @@ export async function showPage(feed: PageFeed, values: PageValues, io: CommandIo
       ? 'The web UI opens in your browser. If it does not, open'
       : 'Open this in a browser:';
     io.stdout.write(`${intro} ${server.address}\nKeep the address private. Press Ctrl-C to stop.\n`);
-    void server.opened.then(() => browser?.forget());
+    void server.opened.then(() => browser?.cleanUp());
     if (!signal.aborted) await once(signal, 'abort');
   } finally {
-    browser?.forget();
+    browser?.cleanUp();
     await server.close();
   }
 }

@@ -1,6 +1,6 @@
 import type { HistoryEntry, MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Plan } from '../../balancing/plan.ts';
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import type { MigrationAnnouncer } from '../../migrations/migration-context.ts';
@@ -33,11 +33,11 @@ export function createPolicyAnnouncer(
   onEvent: (event: PolicyEvent) => void,
   logger: Logger,
 ): PolicyAnnouncer {
-  const tell = (type: PolicyEvent['type'], reason: string, action: string, message: string) =>
+  const emit = (type: PolicyEvent['type'], reason: string, action: string, message: string) =>
     onEvent({ type, reason, action, message });
   const unhonouredTags = ({ problems }: Plan) => {
     for (const { subject, reason } of problems.filter(({ kind }) => kind === 'Unhonoured')) {
-      tell('Warning', 'TagsNotHonoured', 'Plan', `The BalancePolicy's spec.placement.${subject} ${reason}.`);
+      emit('Warning', 'TagsNotHonoured', 'Plan', `The BalancePolicy's spec.placement.${subject} ${reason}.`);
     }
   };
   return {
@@ -47,8 +47,13 @@ export function createPolicyAnnouncer(
         const vmids = movedGuests(each).map(({ vmid }) => vmid);
         return `${vmids.join('+')} ${each.source} → ${each.target}`;
       });
-      const course = `${formatPercent(plan.imbalance.value)} → ${formatPercent(plan.predicted.value)}`;
-      tell('Normal', 'Planned', 'Plan', `Plan ${planId}, imbalance ${course}: ${someOf(migrations, 10)}`);
+      const imbalanceChange = `${formatPercent(plan.imbalance.value)} → ${formatPercent(plan.predicted.value)}`;
+      emit(
+        'Normal',
+        'Planned',
+        'Plan',
+        `Plan ${planId}, imbalance ${imbalanceChange}: ${abbreviateList(migrations, 10)}`,
+      );
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);
     },
@@ -58,58 +63,58 @@ export function createPolicyAnnouncer(
     ended(entry, end) {
       const { outcome } = end;
       const message = describeEnd(end);
-      const isGood = outcome === 'Succeeded';
-      const why = isGood && entry.reason !== undefined ? ` Reason: ${entry.reason}` : '';
+      const hasSucceeded = outcome === 'Succeeded';
+      const why = hasSucceeded && entry.reason !== undefined ? ` Reason: ${entry.reason}` : '';
       const text = `${describeMigration(entry)}: ${message}${why}`;
-      tell(isGood ? 'Normal' : 'Warning', `Migration${outcome}`, 'Migrate', text);
+      emit(hasSucceeded ? 'Normal' : 'Warning', `Migration${outcome}`, 'Migrate', text);
       const fields = { migration: entry, outcome, detail: message };
-      logger[isGood ? 'info' : 'warn'](fields, 'Ended migration');
+      logger[hasSucceeded ? 'info' : 'warn'](fields, 'Ended migration');
       const warning = describeLongDowntime(entry, end);
-      if (warning !== undefined) tell('Warning', 'LongDowntime', 'Migrate', warning);
+      if (warning !== undefined) emit('Warning', 'LongDowntime', 'Migrate', warning);
     },
     notConverging(entry) {
       const text = `${describeMigration(entry)} is ${describeNotConverging(entry)}. Proxmox VE slows the VM down and doubles that pause until the migration can finish. It is not aborted.`;
-      tell('Warning', 'MigrationNotConverging', 'Migrate', text);
+      emit('Warning', 'MigrationNotConverging', 'Migrate', text);
       logger.warn({ migration: entry }, 'Migration does not converge');
     },
     overdue(entry) {
       const text = `${describeMigration(entry)} takes longer than spec.migration.timeout. The operator does not abort it (${entry.upid ?? 'its task is not known yet'})`;
-      tell('Warning', 'MigrationOverdue', 'Migrate', text);
+      emit('Warning', 'MigrationOverdue', 'Migrate', text);
       logger.warn({ migration: entry }, 'Migration is overdue');
     },
     adopted(entry) {
       const text = `${describeMigration(entry)} was already running (${entry.upid})`;
-      tell('Normal', 'MigrationAdopted', 'Migrate', text);
+      emit('Normal', 'MigrationAdopted', 'Migrate', text);
       logger.info({ migration: entry }, 'Adopted running migration');
     },
     tieOverridden(warning) {
-      tell('Warning', 'NodeTieOverridden', 'Migrate', warning);
+      emit('Warning', 'NodeTieOverridden', 'Migrate', warning);
       logger.warn({ warning }, 'Migrating a guest despite a tie to its node');
     },
     containerStopped(entry) {
       const text = `${describeMigration(entry)}: the container stopped for its migration, which failed, and is still stopped. The operator does not start it. Run this on ${entry.source}: pct start ${entry.vmid}`;
-      tell('Warning', 'ContainerStopped', 'Migrate', text);
+      emit('Warning', 'ContainerStopped', 'Migrate', text);
       logger.warn({ migration: entry }, 'Container is stopped after its migration failed');
     },
     dropped(count, why) {
       const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} not started: ${why}`;
-      tell('Normal', 'MigrationsDropped', 'Plan', text);
+      emit('Normal', 'MigrationsDropped', 'Plan', text);
       logger.info({ count, why }, 'Dropped planned migrations');
     },
     balanced(message) {
-      tell('Normal', 'Balanced', 'Evaluate', message);
+      emit('Normal', 'Balanced', 'Evaluate', message);
       logger.info({ detail: message }, 'Cluster is balanced');
     },
     ruleConflict(message) {
-      tell('Warning', 'RuleConflict', 'Evaluate', message);
+      emit('Warning', 'RuleConflict', 'Evaluate', message);
       logger.warn({ detail: message }, 'Cannot satisfy the placement');
     },
     exhausted(message) {
-      tell('Warning', 'StrategyExhausted', 'Evaluate', message);
+      emit('Warning', 'StrategyExhausted', 'Evaluate', message);
       logger.warn({ detail: message }, 'Strategy found nothing to migrate');
     },
     failed({ event, reason, message }) {
-      if (event) tell('Warning', reason, 'Evaluate', message);
+      if (event) emit('Warning', reason, 'Evaluate', message);
     },
   };
 }
@@ -117,7 +122,7 @@ export function createPolicyAnnouncer(
 export function describeMigration(entry: MigrationEntry | HistoryEntry): string {
   const { type, vmid, name, source, target, companions = [] } = entry;
   const others =
-    companions.length === 0 ? '' : ` with ${someOf(companions.map((each) => String(each.vmid)))}`;
+    companions.length === 0 ? '' : ` with ${abbreviateList(companions.map((each) => String(each.vmid)))}`;
   return `${type}/${vmid} '${name}'${others} ${source} → ${target}`;
 }
 

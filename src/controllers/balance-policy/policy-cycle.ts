@@ -4,37 +4,40 @@ import { describeControlPlanesTogether, withKubernetesNodes } from '../kubernete
 import type { ObjectMemory } from '../object-memory.ts';
 import { describeOwnerless } from '../ownerless-rules.ts';
 import { clusterKeyOf, type FoundCluster } from '../physical-cluster/find-cluster.ts';
-import { heldNodes, nodeInWork, withoutHeldNodes } from '../physical-cluster/held-nodes.ts';
+import { activeMaintenanceNode, heldNodes, withoutHeldNodes } from '../physical-cluster/held-nodes.ts';
 import { migrationsOf, peersOf, policyPeer } from '../physical-cluster/peers.ts';
-import type { Surroundings } from '../surroundings.ts';
-import { whyStopped } from '../why-stopped.ts';
+import type { ControllerDependencies } from '../surroundings.ts';
+import { runStopReason } from '../why-stopped.ts';
 import type { EvaluationContext, PolicyHost } from './evaluation-context.ts';
 import type { PolicyRecord } from './policy-record.ts';
 import { migrationLimits } from './settings.ts';
 import { specDigest } from './spec-digest.ts';
 
 /** The context of one reconcile of a BalancePolicy. */
-export interface PolicyCycle extends EvaluationContext {
+export interface PolicyContext extends EvaluationContext {
   readonly record: PolicyRecord;
   readonly memory: ObjectMemory;
   readonly host: PolicyHost;
 }
 
-type Parts = Pick<PolicyCycle, 'record' | 'memory' | 'announce' | 'logger' | 'signal' | 'ended'> &
-  Surroundings & { readonly reports?: ReportWriter };
+type PolicyContextOptions = Pick<
+  PolicyContext,
+  'record' | 'memory' | 'announce' | 'logger' | 'signal' | 'ended'
+> &
+  ControllerDependencies & { readonly reports?: ReportWriter };
 
 /** Creates the reconcile context of a BalancePolicy for its cluster. */
-export function createPolicyCycle(
-  { clusters, holds, memories, reports, ...parts }: Parts,
+export function createPolicyContext(
+  { clusters, clusterLocks, memories, reports, ...options }: PolicyContextOptions,
   { identity, identityProven, proxmox }: FoundCluster,
-): PolicyCycle {
-  const { record, clock, kubernetesNodes } = parts;
+): PolicyContext {
+  const { record, clock, kubernetesNodes } = options;
   const { namespace, name } = record.object.metadata;
   const own = () => policyPeer(record.object);
   const peers = () => peersOf(own(), { identity, identityProven }, clusters);
-  const inWork = () => nodeInWork(peers().maintenances);
+  const activeNode = () => activeMaintenanceNode(peers().maintenances);
   return {
-    ...parts,
+    ...options,
     identity,
     identityProven,
     proxmox,
@@ -48,22 +51,27 @@ export function createPolicyCycle(
     },
     limits: () => migrationLimits(record.object.spec),
     others: () => migrationsOf(peers(), memories.lastEnd),
-    whyStopped(run) {
+    stopReason(run) {
       const policy = record.object;
-      const why = whyStopped(policy, run, { identity, specDigest: specDigest(policy.spec) }, clock.now());
-      const node = inWork();
-      return why ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
+      const reason = runStopReason(
+        policy,
+        run,
+        { identity, specDigest: specDigest(policy.spec) },
+        clock.now(),
+      );
+      const node = activeNode();
+      return reason ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
     },
     host: {
       tenant: namespace,
-      acquireCluster: () => holds.take(identity, own(), peers().all, clock.now()),
-      releaseCluster: () => holds.release(own().key),
-      nodeInMaintenance: inWork,
+      acquireCluster: () => clusterLocks.acquire(identity, own(), peers().all, clock.now()),
+      releaseCluster: () => clusterLocks.release(own().key),
+      nodeInMaintenance: activeNode,
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
       notes: ({ cluster, settings }) => describeControlPlanesTogether(cluster, settings),
       approveCommand: (planId) =>
         `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
-      reportGuests: (live, plan) => reports?.write(record.object, { ...live, plan }, parts.memory.reports),
+      reportGuests: (live, plan) => reports?.write(record.object, { ...live, plan }, options.memory.reports),
     },
   };
 }

@@ -1,8 +1,8 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import { withRemoved } from '../../migrations/record/migration-record.ts';
+import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
 import type { ObjectMemory } from '../object-memory.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../resources.ts';
-import { createStatusRecord, type RecordSurroundings, type StatusRecord } from '../status-record.ts';
+import { createStatusRecord, type RecordDependencies, type StatusRecord } from '../status-record.ts';
 import { policyOf } from '../stored-policy.ts';
 import { type PolicyStore, withInFlightCount } from './policy.ts';
 
@@ -11,27 +11,27 @@ export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & Pol
 export function createPolicyRecord({
   policy,
   memory,
-  ...surroundings
-}: RecordSurroundings & {
+  ...dependencies
+}: RecordDependencies & {
   readonly policy: StoredPolicy;
-  readonly memory: Pick<ObjectMemory, 'underWay'>;
+  readonly memory: Pick<ObjectMemory, 'inFlight'>;
 }): PolicyRecord {
   const record = createStatusRecord<StoredPolicy, BalancePolicyStatus>({
-    ...surroundings,
+    ...dependencies,
     kind: BALANCE_POLICIES,
     object: policy,
     memory: {
-      complete(status) {
+      restore(status) {
         // Without a history, a removed entry looks the same as one whose outcome was stored by a write with a
         // lost response.
         if (status.migrations !== undefined && policy.spec.historyLimit === 0) return status;
-        return withRemoved(status, memory.underWay);
+        return restoreRemovedEntries(status, memory.inFlight);
       },
       remember({ migrations = [] }) {
-        memory.underWay = migrations;
+        memory.inFlight = migrations;
       },
     },
-    finish: withInFlightCount,
+    beforeWrite: withInFlightCount,
   });
   return {
     ...record,

@@ -31,7 +31,7 @@ export interface PolicyStore {
   /** Writes the change once. Throws `Conflict` if another client has written since the last read. */
   store(change: StatusChange): Promise<void>;
   /** Writes the change, and retries until it is stored. */
-  storeSurely(change: StatusChange): Promise<void>;
+  storeWithRetry(change: StatusChange): Promise<void>;
 }
 
 /** Returns the status with `inFlight` up to date, which `kubectl get` shows as a column. */

@@ -29,7 +29,7 @@ export function isApproved(policy: Policy, plan: { readonly id: string }): boole
 }
 
 /** Returns the plan ID of a pending approval that does not match `planId`, if there is one. */
-export function strayApproval(policy: Policy, planId: string): string | undefined {
+export function mismatchedApproval(policy: Policy, planId: string): string | undefined {
   const approval = pendingApproval(policy);
   return approval === planId ? undefined : approval;
 }

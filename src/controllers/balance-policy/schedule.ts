@@ -10,7 +10,7 @@ const INTERVAL_JITTER = 0.1;
  * Returns the milliseconds until the next evaluation, or 0 if it is due. It is always due after a failed
  * reconcile.
  */
-export function untilEvaluation(
+export function evaluationDelayMs(
   policy: Policy,
   { knownApproval }: Pick<PolicyMemory, 'knownApproval'>,
   now: number,
@@ -23,9 +23,9 @@ export function untilEvaluation(
   if (plan && isApproved(policy, plan) && plan.id !== knownApproval) return 0;
   const remaining = Date.parse(status.nextEvaluationTime) - now;
   // The time of an evaluation is rounded up to a second.
-  const longest = intervalMs(policy) * (1 + INTERVAL_JITTER) + 1_000;
+  const maxDelayMs = intervalMs(policy) * (1 + INTERVAL_JITTER) + 1_000;
   // A longer delay means that the clock was set back, or that the status was edited or restored.
-  return remaining > longest ? 0 : Math.max(0, remaining || 0);
+  return remaining > maxDelayMs ? 0 : Math.max(0, remaining || 0);
 }
 
 /** Returns the time of the next evaluation with jitter, in milliseconds since the epoch. */

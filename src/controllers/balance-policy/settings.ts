@@ -7,7 +7,7 @@ import { OperatorError } from '../../lib/errors.ts';
 import type { MigrationLimits } from '../../migrations/migration-context.ts';
 
 /** The spread that a plan aims for, as a fraction of the tolerance. */
-const AIM_SHARE = 0.5;
+const TARGET_SPREAD_FRACTION = 0.5;
 
 export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
 // The defaults that the CRD describes. It cannot fill them in, because they belong to one strategy.
@@ -39,7 +39,7 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
   return {
     strategy: spec.strategy,
     tolerance,
-    aim: tolerance * AIM_SHARE,
+    targetSpread: tolerance * TARGET_SPREAD_FRACTION,
     continues: false,
     weights: { cpu, memory },
     exclusions,
@@ -128,37 +128,37 @@ function placementOf(placement: BalancePolicySpec['placement']): Placement {
     ...(placement.proxlbTags !== undefined && { proxlbTags: placement.proxlbTags }),
     drainNodes: placement.drainNodes,
     ...(placement.kubernetesNodes === 'Apart' && { spreadsKubernetesNodes: true }),
-    ...(placement.overfill === 'Never' && { waitsForRoom: true }),
+    ...(placement.overfill === 'Never' && { waitsForCapacity: true }),
     ...(failures && { failures: failures === 1 ? 1 : 2 }),
-    memoryReserveShare: fractionOf(placement.reserve.memory, 'placement.reserve.memory'),
+    memoryReserveFraction: fractionOf(placement.reserve.memory, 'placement.reserve.memory'),
     ...(overcommit.memory !== 'Unlimited' && {
-      memoryOvercommitShare: fractionOf(overcommit.memory, 'placement.overcommit.memory'),
+      memoryOvercommitRatio: fractionOf(overcommit.memory, 'placement.overcommit.memory'),
     }),
     ...(overcommit.cpu !== undefined && {
-      cpuOvercommitShare: fractionOf(overcommit.cpu, 'placement.overcommit.cpu'),
+      cpuOvercommitRatio: fractionOf(overcommit.cpu, 'placement.overcommit.cpu'),
     }),
   };
 }
 
 function fractionOf(percentage: string, field: string): number {
   const [, number] = /^(\d+(?:\.\d+)?)%$/.exec(percentage) ?? [];
-  return Number(valid(number, `${field} '${percentage}': must be a percentage such as '20%'.`)) / 100;
+  return Number(requireValid(number, `${field} '${percentage}': must be a percentage such as '20%'.`)) / 100;
 }
 
 function sizeOf(quantity: string, field: string): number {
-  return valid(parseBytes(quantity), `${field} '${quantity}': must be a size such as '16Gi'.`);
+  return requireValid(parseBytes(quantity), `${field} '${quantity}': must be a size such as '16Gi'.`);
 }
 
 /** Parses a duration from the spec into milliseconds. */
 export function specDuration(text: string, field: string): number {
-  return valid(parseDuration(text), `\`${field}\` is '${text}', it must be a duration such as '5m'`);
+  return requireValid(parseDuration(text), `\`${field}\` is '${text}', it must be a duration such as '5m'`);
 }
 
 /**
  * Throws `InvalidSpec` if a value could not be parsed, which happens only if the API server's validation was
  * bypassed.
  */
-function valid<T>(value: T | undefined, problem: string): T {
+function requireValid<T>(value: T | undefined, problem: string): T {
   if (value === undefined) throw new OperatorError('InvalidSpec', problem);
   return value;
 }

@@ -28,9 +28,9 @@ export function specDigest({ weights, windows, placement, ...rest }: BalancePoli
 
 /** Returns a digest that does not depend on the order of the keys. */
 export function digestOf(value: object): string {
-  return createHash('sha256').update(JSON.stringify(value, inOrder)).digest('hex').slice(0, 12);
+  return createHash('sha256').update(JSON.stringify(value, sortKeys)).digest('hex').slice(0, 12);
 }
 
-function inOrder(_key: string, value: unknown): unknown {
+function sortKeys(_key: string, value: unknown): unknown {
   return isRecord(value) ? Object.fromEntries(Object.entries(value).sort()) : value;
 }

@@ -1,7 +1,7 @@
 import type { ExplainedGuest } from '../../balancing/explained-guests.ts';
 
 /** The maximum number of guests per report, as enforced by the CRD. */
-export const MOST_GUESTS = 1_000;
+export const MAX_GUESTS_PER_REPORT = 1_000;
 
 /** The guests of one report. */
 export interface ReportRange {
@@ -27,7 +27,7 @@ export function reportRanges(
     const end = starts[index + 1] ?? Number.POSITIVE_INFINITY;
     const inside = guests.filter(({ vmid }) => vmid >= start && vmid < end);
     const last = ranges.at(-1);
-    const isSmall = last && last.guests.length + inside.length <= MOST_GUESTS / 2;
+    const isSmall = last && last.guests.length + inside.length <= MAX_GUESTS_PER_REPORT / 2;
     if (last && (isSmall || inside.length === 0)) {
       ranges[ranges.length - 1] = { start: last.start, guests: [...last.guests, ...inside] };
     } else ranges.push({ start, guests: inside });

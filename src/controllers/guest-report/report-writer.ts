@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { setImmediate as otherWork } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { API_VERSION, BALANCE_POLICY, POLICY_LABEL } from '../../api/resource.ts';
 import { kindSchema } from '../../api/validation/crd-schema.ts';
-import { fitted } from '../../api/validation/fit.ts';
+import { fitToSchema } from '../../api/validation/fit.ts';
 import type { Cluster } from '../../balancing/cluster.ts';
 import {
   type ExplainedGuest,
@@ -19,27 +19,27 @@ import type { Logger } from '../../lib/logger.ts';
 import type { ControllerClient } from '../controller-client.ts';
 import { GUEST_REPORTS, type StoredPolicy } from '../resources.ts';
 import { type ReportContents, reportContents } from './report-contents.ts';
-import { policyLabel, reportName, startOf } from './report-names.ts';
-import { MOST_GUESTS, type ReportRange, reportRanges } from './report-ranges.ts';
+import { policyLabel, rangeStartOf, reportName } from './report-names.ts';
+import { MAX_GUESTS_PER_REPORT, type ReportRange, reportRanges } from './report-ranges.ts';
 
 /** Updates GuestReports in the background. Reconciles never depend on the reports. */
 export interface ReportWriter {
   /** Queues an evaluation's result for writing. Returns immediately and never throws. */
-  write(policy: StoredPolicy, found: FoundGuests, memory: ReportMemory): void;
+  write(policy: StoredPolicy, found: ReportInput, memory: ReportCache): void;
   /** Resolves when nothing is being written. */
   idle(): Promise<void>;
 }
 
-export interface FoundGuests {
+export interface ReportInput {
   readonly cluster: Cluster;
   readonly plan: GuestDecisions;
   readonly settings: BalanceSettings;
 }
 
 /** Cached metadata of one policy's reports. Caching their contents would take too much memory. */
-export interface ReportMemory {
+export interface ReportCache {
   /** The monotonic time at which to list the reports again, since users may delete or edit them. */
-  nextLook: number;
+  nextListTime: number;
   /** Whether the API server responded with 403 or 404. Writes are then skipped until the next listing. */
   isRefused: boolean;
   /** The stored reports by name. Only reports that this process wrote have a content digest. */
@@ -50,14 +50,14 @@ interface StoredVersion extends Pick<ObjectMeta, 'uid' | 'resourceVersion'> {
   readonly digest?: string;
 }
 
-export function createReportMemory(): ReportMemory {
-  return { nextLook: Number.NEGATIVE_INFINITY, isRefused: false, stored: new Map() };
+export function createReportCache(): ReportCache {
+  return { nextListTime: Number.NEGATIVE_INFINITY, isRefused: false, stored: new Map() };
 }
 
 interface Job {
   readonly policy: StoredPolicy;
-  readonly found: FoundGuests;
-  readonly memory: ReportMemory;
+  readonly found: ReportInput;
+  readonly memory: ReportCache;
 }
 
 interface WriterOptions {
@@ -67,17 +67,17 @@ interface WriterOptions {
   readonly signal: AbortSignal;
 }
 
-const LOOK_AGAIN_MS = 600_000;
+const RELIST_INTERVAL_MS = 600_000;
 /** The number of guests to explain before yielding to the event loop. A batch takes a few milliseconds. */
-const SLICE = 50;
+const BATCH_SIZE = 50;
 /** The maximum size of a report, well below etcd's limit. */
-const LARGEST_BYTES = 512 * 1024;
+const MAX_REPORT_BYTES = 512 * 1024;
 
 export function createReportWriter(options: WriterOptions): ReportWriter {
   const { logger, signal } = options;
   /** The latest pending job of each policy, by UID. */
   const jobs = new Map<string, Job>();
-  const told = new Set<string>();
+  const logged = new Set<string>();
   let working: Promise<void> | undefined;
 
   async function work(): Promise<void> {
@@ -89,9 +89,9 @@ export function createReportWriter(options: WriterOptions): ReportWriter {
         if (signal.aborted) break;
         // The namespace is being deleted, and the policy with it.
         if (messageOf(error).includes('is being terminated')) continue;
-        const why = whyNotStored(error, job.memory);
-        logger[told.has(why) ? 'debug' : 'warn']({ error: messageOf(error) }, why);
-        told.add(why);
+        const message = handleWriteError(error, job.memory);
+        logger[logged.has(message) ? 'debug' : 'warn']({ error: messageOf(error) }, message);
+        logged.add(message);
       }
     }
     // Nothing was awaited since the loop ended, so no job is lost: the next `write` starts a new loop.
@@ -110,7 +110,7 @@ export function createReportWriter(options: WriterOptions): ReportWriter {
 }
 
 /** Returns the log message for a failed write, and records whether to suspend further writes. */
-function whyNotStored(error: unknown, memory: ReportMemory): string {
+function handleWriteError(error: unknown, memory: ReportCache): string {
   const status = error instanceof ApiError ? error.status : undefined;
   memory.isRefused = status === 403 || status === 404;
   if (status === 404) {
@@ -126,26 +126,26 @@ function whyNotStored(error: unknown, memory: ReportMemory): string {
 async function storeReports(job: Job, options: WriterOptions): Promise<void> {
   const { clock, signal } = options;
   const { found, memory } = job;
-  if (memory.isRefused && clock.monotonic() < memory.nextLook) return;
-  await otherWork(undefined, { signal });
+  if (memory.isRefused && clock.monotonic() < memory.nextListTime) return;
+  await yieldToEventLoop(undefined, { signal });
   const guests: ExplainedGuest[] = [];
   for (const guest of explainOneByOne(found.cluster, found.plan, found.settings)) {
-    if (guests.push(guest) % SLICE === 0) await otherWork(undefined, { signal });
+    if (guests.push(guest) % BATCH_SIZE === 0) await yieldToEventLoop(undefined, { signal });
   }
-  if (clock.monotonic() >= memory.nextLook) await look(job, options);
+  if (clock.monotonic() >= memory.nextListTime) await listReports(job, options);
   try {
     await storeChanges(job, guests, options);
   } catch (error) {
     if (!isOperatorError(error, 'Conflict', 'ObjectGone')) throw error;
     // A report was edited or deleted since the last listing.
-    await look(job, options);
+    await listReports(job, options);
     await storeChanges(job, guests, options);
   }
 }
 
 /** Lists the policy's reports, including those left by an earlier process or a restored backup. */
-async function look({ policy, memory }: Job, { client, clock, signal }: WriterOptions): Promise<void> {
-  memory.nextLook = clock.monotonic() + LOOK_AGAIN_MS;
+async function listReports({ policy, memory }: Job, { client, clock, signal }: WriterOptions): Promise<void> {
+  memory.nextListTime = clock.monotonic() + RELIST_INTERVAL_MS;
   const { name, namespace } = policy.metadata;
   const labelSelector = `${POLICY_LABEL}=${policyLabel(name)}`;
   const options = { namespace, labelSelector, metadataOnly: true };
@@ -178,7 +178,7 @@ async function storeChanges(
         : await client.create(GUEST_REPORTS, object, signal);
       stored.set(report.name, { ...versionOf(metadata), digest: report.digest });
     }
-    await otherWork(undefined, { signal });
+    await yieldToEventLoop(undefined, { signal });
   }
   for (const name of unwanted) {
     await client.delete(GUEST_REPORTS, { namespace, name }, signal);
@@ -197,24 +197,24 @@ function* reportsOf({ policy, found, memory }: Job, guests: readonly ExplainedGu
   const nodes = explainNodes(found.cluster, found.settings);
 
   /** Yields the reports for a range, halving it until each part fits the guest and size limits. */
-  function* within({ start, guests }: ReportRange): Generator<Report> {
+  function* splitToFit({ start, guests }: ReportRange): Generator<Report> {
     const middle = Math.floor(guests.length / 2);
     const second = guests[middle];
-    if (guests.length <= MOST_GUESTS) {
+    if (guests.length <= MAX_GUESTS_PER_REPORT) {
       const contents = reportContents(name, nodes, guests);
       const text = JSON.stringify(contents);
-      if (middle === 0 || Buffer.byteLength(text) <= LARGEST_BYTES) {
+      if (middle === 0 || Buffer.byteLength(text) <= MAX_REPORT_BYTES) {
         const digest = createHash('sha256').update(text).digest('base64');
         yield { name: reportName(name, start), contents, digest };
         return;
       }
     }
-    yield* within({ start, guests: guests.slice(0, middle) });
-    if (second) yield* within({ start: second.vmid, guests: guests.slice(middle) });
+    yield* splitToFit({ start, guests: guests.slice(0, middle) });
+    if (second) yield* splitToFit({ start: second.vmid, guests: guests.slice(middle) });
   }
 
-  const known = [...memory.stored.keys()].flatMap((each) => startOf(name, each) ?? []);
-  for (const range of reportRanges(guests, known)) yield* within(range);
+  const known = [...memory.stored.keys()].flatMap((each) => rangeStartOf(name, each) ?? []);
+  for (const range of reportRanges(guests, known)) yield* splitToFit(range);
 }
 
 /**
@@ -235,7 +235,7 @@ function reportObject(
       labels: { [POLICY_LABEL]: policyLabel(metadata.name) },
       ownerReferences: [{ ...owner, controller: true }],
     },
-    ...Object(fitted(kindSchema('GuestReport'), contents)),
+    ...Object(fitToSchema(kindSchema('GuestReport'), contents)),
   };
 }
 

@@ -78,7 +78,7 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
   return async (context) => {
     await Promise.all(
       [...nodeAccess.cleanupSources(), ...nodeAccess.connections()].map(async (source) => {
-        if (mayHaveMarks(source)) await sweep(source, context);
+        if (mayHaveDrainMarks(source)) await sweep(source, context);
         if (source.kind === 'Other') await closeIfDone(source, context);
       }),
     );
@@ -90,7 +90,7 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
  * Whether the source may have marked nodes and is worth polling. Another cluster is skipped until its
  * PveCluster has read it once.
  */
-function mayHaveMarks({ kind, store }: NodeSource): boolean {
+function mayHaveDrainMarks({ kind, store }: NodeSource): boolean {
   return store.writers.size > 0 || (store.latest()?.some(holderOf) ?? kind !== 'Other');
 }
 

@@ -4,9 +4,9 @@ import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import {
-  type AnswerAccount,
+  MAX_CLUSTER_BYTES,
+  type MemoryAccount,
   type OpenAccount,
-  WHOLE_CLUSTER_BYTES,
 } from '../../proxmox/answers/answer-memory.ts';
 import { isObjectName, type RawObject } from './kubernetes-node.ts';
 
@@ -90,7 +90,7 @@ interface Listing<T> extends Pick<ListOptions, 'fieldSelector'> {
    * The memory account for a result that the caller keeps. By default, memory is charged only during the
    * read.
    */
-  readonly account?: AnswerAccount | undefined;
+  readonly account?: MemoryAccount | undefined;
 }
 
 /** Reads all pages within limits on pages, time and memory. A list is returned whole or not at all. */
@@ -100,7 +100,7 @@ export async function listBounded<T>(
   signal: AbortSignal,
 ): Promise<readonly T[]> {
   const { client, clock } = server;
-  const account = kept ?? server.openAccount?.(WHOLE_CLUSTER_BYTES);
+  const account = kept ?? server.openAccount?.(MAX_CLUSTER_BYTES);
   const deadline = clock.monotonic() + LIST_TIMEOUT_MS;
 
   function keep(object: RawObject): readonly T[] {
@@ -109,7 +109,7 @@ export async function listBounded<T>(
       throw new OperatorError('UnexpectedAnswer', 'An object has an invalid name.');
     const item = parse(object);
     if (item === undefined) return [];
-    account?.take(JSON.stringify(item).length * BYTES_PER_CHARACTER);
+    account?.charge(JSON.stringify(item).length * BYTES_PER_CHARACTER);
     return [item];
   }
 

@@ -1,4 +1,4 @@
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { orFailure, type RequestFailure } from './api-server.ts';
 import { type DrainMark, describeNode, type KubernetesNode, ownsCordon } from './kubernetes-node.ts';
@@ -107,7 +107,7 @@ export async function evictPods(
   const rejections = results.flat();
   if (rejections.length === 0) return undefined;
   return {
-    message: `Pods may not leave ${describeNode(node)} yet: ${someOf(rejections, 3)}.`,
+    message: `Pods may not leave ${describeNode(node)} yet: ${abbreviateList(rejections, 3)}.`,
     stalled: false,
   };
 }
@@ -138,12 +138,12 @@ export async function waitForVolumes(
   for (const claim of claims)
     if (attached.size > 0) attached.delete((await authority.getClaimedVolume(claim, signal)) ?? '');
   if (attached.size === 0) return undefined;
-  const message = `Volumes are being detached from ${describeNode(node)}: ${someOf([...attached], 3)}.`;
+  const message = `Volumes are being detached from ${describeNode(node)}: ${abbreviateList([...attached], 3)}.`;
   return { message, stalled: false };
 }
 
 function nameAll(pods: readonly Pod[]): string {
-  return someOf(
+  return abbreviateList(
     pods.map(({ key }) => key),
     3,
   );

@@ -4,7 +4,7 @@ import type { ClusterSource } from '../physical-cluster/find-cluster.ts';
 import { asSentence, RequestFailure } from './api-server.ts';
 import { matchNodes, type NodeMatch } from './match-nodes.ts';
 import type { NodeAccess, NodeSource } from './node-access.ts';
-import { type IdentifyVms, identifierOf } from './system-uuids.ts';
+import { createVmIdentifier, type IdentifyVms } from './system-uuids.ts';
 
 export interface KubernetesNodesOptions {
   readonly clusters: ClusterSource;
@@ -55,11 +55,11 @@ export async function findNodes(
     }),
   );
   const nodes = lists.flatMap((each) => each.nodes);
-  const identify = identifiers.get(proxmox) ?? identifierOf(proxmox, clock.monotonic);
+  const identify = identifiers.get(proxmox) ?? createVmIdentifier(proxmox, clock.monotonic);
   identifiers.set(proxmox, identify);
   const vms = sources.length > 0 ? await proxmox.readVirtualMachines(signal) : [];
   const { identified, isComplete } = await identify(vms, nodes, signal);
-  const matches = withoutRepeats(lists.flatMap((each) => matchNodes(each.source, each.nodes, identified)));
+  const matches = withoutDuplicates(lists.flatMap((each) => matchNodes(each.source, each.nodes, identified)));
 
   const unmatched = new Set<number | undefined>(vms.map(({ vmid }) => vmid));
   for (const { vmid } of matches) unmatched.delete(vmid);
@@ -109,7 +109,7 @@ function hasCluster(source: NodeSource, cluster: string): boolean {
 }
 
 /** Drops a guest's Machine if its Node is known too, because the Node has more information. */
-function withoutRepeats(matches: readonly NodeMatch[]): readonly NodeMatch[] {
+function withoutDuplicates(matches: readonly NodeMatch[]): readonly NodeMatch[] {
   const isNode = ({ source }: NodeMatch) => source.kind !== 'Machines';
   const withNode = new Set(matches.filter(isNode).map(({ vmid }) => vmid));
   return matches.filter((match) => isNode(match) || match.vmid === undefined || !withNode.has(match.vmid));

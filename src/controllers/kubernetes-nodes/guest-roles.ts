@@ -1,9 +1,9 @@
 import type { Cluster, KubernetesNodeRole } from '../../balancing/cluster.ts';
 import { indexCluster } from '../../balancing/cluster-index.ts';
 import type { PlacementSettings } from '../../balancing/plan.ts';
-import { present, someOf } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
 import type { FoundNodes } from './find-nodes.ts';
-import { etcdMembers, type KubernetesNode, whyUnfit } from './kubernetes-node.ts';
+import { etcdMembers, type KubernetesNode, unavailableReason } from './kubernetes-node.ts';
 import type { NodeMatch } from './match-nodes.ts';
 
 /** Returns the cluster with `kubernetesNode` set on each guest that is a Kubernetes node. */
@@ -37,7 +37,7 @@ export function describeControlPlanesTogether(
       placementRules.every(({ vmids }) => guests.filter(({ vmid }) => vmids.includes(vmid)).length < 2),
     )
     .map(([node, guests]) => {
-      const names = someOf(guests.map(({ kubernetesNode }) => kubernetesNode?.name ?? ''));
+      const names = abbreviateList(guests.map(({ kubernetesNode }) => kubernetesNode?.name ?? ''));
       return `The Kubernetes control-plane nodes ${names} are all on ${node}: set placement.kubernetesNodes: Apart to keep them apart.`;
     });
 }
@@ -60,9 +60,10 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
   const hasSplitRoles = nodes.some((node) => node.runsApiServer !== etcd.has(node));
   const isControlPlane = (node: KubernetesNode) => node.runsApiServer || etcd.has(node);
   // While one member is down, pausing a second one for a migration could cost etcd its quorum.
-  const away = matches.find(({ node }) => isControlPlane(node) && whyUnfit(node) !== undefined);
+  const away = matches.find(({ node }) => isControlPlane(node) && unavailableReason(node) !== undefined);
   const awayName = away?.source.isTrusted || away?.vmid !== undefined ? away.node.name : 'another one';
-  const waits = away && `is a control-plane node, and stays while ${awayName} ${whyUnfit(away.node)}`;
+  const waits =
+    away && `is a control-plane node, and stays while ${awayName} ${unavailableReason(away.node)}`;
   return matches.flatMap(({ node, vmid }) => {
     if (vmid === undefined) return [];
     const { name, cluster, pool } = node;
@@ -71,7 +72,7 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
       hasSplitRoles && etcd.has(node) && 'etcd',
       !isControlPlane(node) && hyphenate('workers', pool),
     ]).map((group) => hyphenate(cluster.split('/').at(-1), group));
-    const unfit = whyUnfit(node) ?? (isControlPlane(node) ? waits : undefined);
+    const unfit = unavailableReason(node) ?? (isControlPlane(node) ? waits : undefined);
     return [{ vmid, name, cluster, isControlPlane: isControlPlane(node), groups, unfit }];
   });
 }

@@ -1,6 +1,6 @@
 import { GROUP } from '../../api/resource.ts';
 import type { KubernetesObject, NamespacedName } from '../../kubernetes/kubernetes-object.ts';
-import { fieldsIn, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
+import { fieldsOf, listOf, parseFields, textOf } from '../../lib/fields.ts';
 import { parseResources, type Resources } from './resource-quantities.ts';
 
 /** A node of a Kubernetes cluster, which may be a guest of a Proxmox cluster. */
@@ -97,7 +97,7 @@ export function parseNode({ metadata, spec, status }: RawObject, cluster: string
 
 /** Parses the annotation. Returns undefined if it is missing or malformed. */
 function parseDrainMark(text: string | undefined): DrainMark | undefined {
-  const { by, since, uncordon, newestPod, owner, localMachine } = fieldsIn(text ?? '');
+  const { by, since, uncordon, newestPod, owner, localMachine } = parseFields(text ?? '');
   if (typeof by !== 'string' || !by.includes('/') || !isTime(since)) return undefined;
   return {
     by,
@@ -140,7 +140,7 @@ export function hasCondition(status: unknown, type: string): boolean {
  * Returns why the node must not migrate and cannot be relied on, as a phrase that follows its name. A cordon
  * counts because Talos, k3s and Cluster API cordon a node before they upgrade it.
  */
-export function whyUnfit({ isDeleted, isCordoned, isReady }: KubernetesNode): string | undefined {
+export function unavailableReason({ isDeleted, isCordoned, isReady }: KubernetesNode): string | undefined {
   if (isDeleted) return 'is being deleted';
   if (isCordoned) return 'is cordoned, so it may be in the middle of a drain or an upgrade';
   return isReady ? undefined : 'is not Ready';

@@ -2,7 +2,7 @@ import { PODS } from '../../kubernetes/api-client.ts';
 import type { NamespacedName } from '../../kubernetes/kubernetes-object.ts';
 import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
 import { fieldsOf, textOf } from '../../lib/fields.ts';
-import type { AnswerAccount } from '../../proxmox/answers/answer-memory.ts';
+import type { MemoryAccount } from '../../proxmox/answers/answer-memory.ts';
 import { type ApiServer, listBounded, orFailure, RequestFailure, request } from './api-server.ts';
 import {
   DRAIN_MARK,
@@ -50,7 +50,7 @@ export type MachineAuthority = ReturnType<typeof machineAuthority>;
 /** The authority to cordon the Nodes of one API server and to evict their pods. */
 export type DrainAuthority = ReturnType<typeof drainAuthority>;
 
-export function listNodes(server: ApiServer, signal: AbortSignal, account?: AnswerAccount) {
+export function listNodes(server: ApiServer, signal: AbortSignal, account?: MemoryAccount) {
   const parse = (node: RawObject) => parseNode(node, server.cluster);
   return listBounded(server, { kind: NODES, parse, account }, signal);
 }

@@ -6,9 +6,9 @@ import { type NamespacedName, objectKey } from '../../kubernetes/kubernetes-obje
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import {
-  type AnswerAccount,
+  MAX_CLUSTER_BYTES,
+  type MemoryAccount,
   type OpenAccount,
-  WHOLE_CLUSTER_BYTES,
 } from '../../proxmox/answers/answer-memory.ts';
 import { readSecret } from '../pve-cluster/credentials.ts';
 import { decode, invalid, type SecretData } from '../pve-cluster/secret-data.ts';
@@ -55,7 +55,7 @@ export function connectOtherCluster(
 ) {
   let current: (OpenedKubernetes & { readonly credentials: InlineCredentials }) | undefined;
   /** The memory account for the cached nodes. */
-  let stored: AnswerAccount | undefined;
+  let stored: MemoryAccount | undefined;
   const unknown = (why: string, status?: number) =>
     new RequestFailure(`the nodes of '${cluster}' are not known: ${why}`, status);
 
@@ -93,7 +93,7 @@ export function connectOtherCluster(
   async function list(signal: AbortSignal) {
     const name = secret();
     if (name) await connect(name, signal);
-    const account = opened().openAccount(WHOLE_CLUSTER_BYTES);
+    const account = opened().openAccount(MAX_CLUSTER_BYTES);
     try {
       const nodes = await listNodes(server, signal, account);
       // The connection may have been closed meanwhile.

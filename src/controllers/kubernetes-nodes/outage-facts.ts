@@ -1,7 +1,7 @@
 import type { KubernetesCluster, OperatorPod } from '../../balancing/outage/kubernetes.ts';
 import { type NamespacedName, objectKey } from '../../kubernetes/kubernetes-object.ts';
 import type { DrainTarget } from './drain-node.ts';
-import { etcdMembers, type KubernetesNode, whyUnfit } from './kubernetes-node.ts';
+import { etcdMembers, type KubernetesNode, unavailableReason } from './kubernetes-node.ts';
 import type { DrainAuthority } from './node-api.ts';
 import type { Pod } from './pod.ts';
 import { asCordoned, whyConstrained, whyExcluded, whyFull } from './scheduling.ts';
@@ -32,7 +32,7 @@ export async function readKubernetesClusters(
     if (!first) continue;
     const goesDown = (node: KubernetesNode) =>
       affected.some((target) => target.node.name === node.name) || runsOnHost(node, host);
-    const whyDown = (node: KubernetesNode) => whyUnfit(node) ?? whyGuestDown(node, view);
+    const whyDown = (node: KubernetesNode) => unavailableReason(node) ?? whyGuestDown(node, view);
     const memberOf = (node: KubernetesNode) => ({
       name: node.name,
       shutsDownWith: goesDown(node) ? host : undefined,

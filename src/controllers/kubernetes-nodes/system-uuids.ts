@@ -1,4 +1,4 @@
-import { makesNoCandidate } from '../../lib/local-fault.ts';
+import { isLocalOrForbidden } from '../../lib/local-fault.ts';
 import type { VirtualMachine } from '../../proxmox/guests/virtual-machines.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { type KubernetesNode, providedGuest } from './kubernetes-node.ts';
@@ -31,7 +31,7 @@ interface KnownUuid {
 }
 
 /** Identifies the VMs of one Proxmox cluster. Each UUID takes a request, so probable nodes are read first. */
-export function identifierOf(
+export function createVmIdentifier(
   proxmox: Pick<ProxmoxCluster, 'readSystemUuid'>,
   now: () => number,
 ): IdentifyVms {
@@ -42,7 +42,7 @@ export function identifierOf(
       const uuid = await proxmox.readSystemUuid({ ...vm, type: 'qemu' }, signal);
       known.set(vm.vmid, { uuid, hasFailed: false, dueAt: now() + MAX_AGE_MS });
     } catch (error) {
-      if (!makesNoCandidate(error)) throw error;
+      if (!isLocalOrForbidden(error)) throw error;
       const dueAt = now() + (error.code === 'Forbidden' ? MAX_AGE_MS : RETRY_MS);
       known.set(vm.vmid, { uuid: known.get(vm.vmid)?.uuid, hasFailed: true, dueAt });
     }

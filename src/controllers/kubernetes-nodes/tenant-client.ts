@@ -1,19 +1,19 @@
 import { createApiClient } from '../../kubernetes/api-client.ts';
 import type { ApiClientOptions } from '../../kubernetes/api-exchange.ts';
 import { printableJson } from '../../lib/foreign-text.ts';
-import { type OpenAccount, WHOLE_CLUSTER_BYTES } from '../../proxmox/answers/answer-memory.ts';
+import { MAX_CLUSTER_BYTES, type OpenAccount } from '../../proxmox/answers/answer-memory.ts';
 import { createJsonMeter } from '../../proxmox/client/json-meter.ts';
 import type { OpenedKubernetes } from './other-clusters.ts';
 
 /** Opens a client for a tenant's API server, with the same response size limits as for Proxmox. */
 export function openTenantClient(options: ApiClientOptions, openAccount: OpenAccount): OpenedKubernetes {
   async function readBody(body: AsyncIterable<Uint8Array>): Promise<string> {
-    const account = openAccount(WHOLE_CLUSTER_BYTES);
+    const account = openAccount(MAX_CLUSTER_BYTES);
     const meter = createJsonMeter();
     const chunks: Uint8Array[] = [];
     try {
       for await (const chunk of body) {
-        account.take(meter.read(chunk));
+        account.charge(meter.read(chunk));
         chunks.push(chunk);
       }
       return printableJson(Buffer.concat(chunks).toString('utf8'));

@@ -6,15 +6,15 @@ import { guestBlock } from '../../balancing/guest-block.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import { type KubernetesShutdown, readKubernetesShutdown } from './kubernetes-shutdown.ts';
-import type { MaintenanceCycle } from './maintenance-cycle.ts';
-import type { BeforeReboot, LeavingGuest } from './next-step.ts';
+import type { MaintenanceContext } from './maintenance-cycle.ts';
+import type { LeavingGuest, PreRebootFacts } from './next-step.ts';
 
 /** Finds the guests that cannot migrate, which `guestsThatCannotMove: Shutdown` lets a reboot shut down. */
 
 /**
  * The blocks that tie a guest to its node. Blocks caused by a target are left out, because they may clear.
  */
-const BONDS: readonly BlockKind[] = [
+const NODE_TIES: readonly BlockKind[] = [
   'ContainerNeedsRestart',
   'Passthrough',
   'LocalImage',
@@ -29,12 +29,14 @@ const MAX_GUESTS = 256;
  * plan may reject all targets without examining the guest. HA guests are left to HA's shutdown policy.
  */
 async function boundGuests(
-  { proxmox, signal }: MaintenanceCycle,
+  { proxmox, signal }: MaintenanceContext,
   leaving: readonly LeavingGuest[],
   { cluster, plan, settings }: LivePlan,
 ): Promise<readonly Guest[]> {
   const stuck = new Set(leaving.filter(({ why }) => why !== undefined).map(({ vmid }) => vmid));
-  const known = new Set(plan.skipped.filter(({ block }) => BONDS.includes(block)).map(({ vmid }) => vmid));
+  const known = new Set(
+    plan.skipped.filter(({ block }) => NODE_TIES.includes(block)).map(({ vmid }) => vmid),
+  );
   const index = indexCluster(cluster, settings);
   const isBound = async ({ kubernetesNode: _, ...guest }: Guest): Promise<boolean> => {
     if (known.has(guest.vmid)) return true;
@@ -42,43 +44,43 @@ async function boundGuests(
     const block =
       guestBlock(guest, index, settings) ??
       guestBlock({ ...guest, examination: await proxmox.examineGuest(guest, signal) }, index, settings);
-    return block !== undefined && BONDS.includes(block.kind);
+    return block !== undefined && NODE_TIES.includes(block.kind);
   };
-  const asked = cluster.guests.filter(
+  const candidates = cluster.guests.filter(
     (guest) => stuck.has(guest.vmid) && !guest.ha && guest.status === 'running',
   );
   // Examining the guests sequentially would exceed the reconcile timeout.
-  const answers = await Promise.all(asked.map(isBound));
-  const bound = asked.filter((_, at) => answers[at]);
+  const results = await Promise.all(candidates.map(isBound));
+  const bound = candidates.filter((_, at) => results[at]);
   return bound.sort((one, other) => one.vmid - other.vmid).slice(0, MAX_GUESTS);
 }
 
-interface PartedGuests extends Pick<BeforeReboot, 'guests' | 'shutDown'> {
+interface GuestPartition extends Pick<PreRebootFacts, 'guests' | 'shutDown'> {
   readonly kubernetes: KubernetesShutdown;
   /** The plan without the guests that are shut down. */
   readonly drain: LivePlan;
 }
 
 /** Separates the guests that the reboot shuts down from those that have to leave before it. */
-export async function partGuests(
-  cycle: MaintenanceCycle,
+export async function partitionGuests(
+  context: MaintenanceContext,
   host: MaintainedNode,
   leaving: readonly LeavingGuest[],
   drain: LivePlan,
-): Promise<PartedGuests> {
-  const { object } = cycle.record;
+): Promise<GuestPartition> {
+  const { object } = context.record;
   const { cluster, plan } = drain;
   if (object.spec.guestsThatCannotMove !== 'Shutdown') {
-    const kubernetes = await readKubernetesShutdown(cycle, { host, cluster, bound: [], unbound: [] });
+    const kubernetes = await readKubernetesShutdown(context, { host, cluster, bound: [], unbound: [] });
     return { guests: leaving, shutDown: [], kubernetes, drain };
   }
-  const bound = await boundGuests(cycle, leaving, drain);
+  const bound = await boundGuests(context, leaving, drain);
   // A new process may not have read the UUIDs of all guests yet.
-  const isSearching = cycle.kubernetesNodes.get(clusterKeyOf(object))?.isComplete === false;
+  const isSearching = context.kubernetesNodes.get(clusterKeyOf(object))?.isComplete === false;
   const unbound = cluster.guests
     .filter((guest) => guest.node === host.name && guest.status === 'running' && !guest.ha)
     .filter((guest) => (guest.kubernetesNode || isSearching) && !bound.includes(guest));
-  const kubernetes = await readKubernetesShutdown(cycle, { host, cluster, bound, unbound });
+  const kubernetes = await readKubernetesShutdown(context, { host, cluster, bound, unbound });
   const shutDown = kubernetes.vmids.toSorted((one, other) => one - other).slice(0, MAX_GUESTS);
   const leaves = ({ vmid }: Pick<Guest, 'vmid'>) => !shutDown.includes(vmid);
   return {

@@ -1,18 +1,18 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { guestRoomBytes } from '../../balancing/cluster.ts';
+import { requiredMemoryBytes } from '../../balancing/cluster.ts';
 import { compareNames } from '../../balancing/order.ts';
 import { unmatched } from '../../balancing/unmatched-exclusions.ts';
 import { isLiteralGlob, matchesAnyGlob } from '../../lib/glob.ts';
-import { someOf } from '../../lib/listing.ts';
-import { ifNodeAnswers } from '../../lib/local-fault.ts';
+import { abbreviateList } from '../../lib/listing.ts';
+import { ifNodeResponds } from '../../lib/local-fault.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { NodeKernels } from '../../proxmox/nodes/node-power.ts';
 import { lastOpening } from '../windows.ts';
-import type { MaintenanceCycle } from './maintenance-cycle.ts';
-import { inState, waitsForNothing } from './node-entries.ts';
-import type { Why } from './obstacles.ts';
+import type { MaintenanceContext } from './maintenance-cycle.ts';
+import { inState, isSkippedAsOffline } from './node-entries.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** The nodes that still need maintenance. */
 export interface Candidates {
@@ -23,17 +23,17 @@ export interface Candidates {
    */
   readonly nodes: readonly MaintainedNode[];
   /** A problem with `spec.nodes`, or the reason why a node's state is unknown. */
-  readonly why: Why | undefined;
+  readonly why: WaitReason | undefined;
 }
 
 // The CRD's bound.
-const MOST_NODES = 64;
+const MAX_NODES = 64;
 
-export async function findCandidates(cycle: MaintenanceCycle, inventory: Inventory): Promise<Candidates> {
-  const { record, clock } = cycle;
+export async function findCandidates(context: MaintenanceContext, inventory: Inventory): Promise<Candidates> {
+  const { record, clock } = context;
   const { spec, status = {} } = record.object;
   const names = inventory.cluster.nodes.map(({ name }) => name).sort(compareNames);
-  const named = names.filter((name) => matchesAnyGlob(spec.nodes, name)).slice(0, MOST_NODES);
+  const named = names.filter((name) => matchesAnyGlob(spec.nodes, name)).slice(0, MAX_NODES);
   const now = clock.now();
   const unknown: string[] = [];
   const entries = await Promise.all(
@@ -41,16 +41,16 @@ export async function findCandidates(cycle: MaintenanceCycle, inventory: Invento
       const known = status.nodes?.find((each) => each.name === name);
       const stored: MaintainedNode = known ?? { name, state: 'Waiting', since: formatTime(now) };
       // A node that was off may be back, so its note is cleared.
-      const entry = waitsForNothing(stored) ? inState(stored, 'Waiting', now) : stored;
+      const entry = isSkippedAsOffline(stored) ? inState(stored, 'Waiting', now) : stored;
       if (entry.state !== 'Waiting' && entry.state !== 'Done') return entry;
-      if (isOffWithPermission(spec, name, inventory))
+      if (isAllowedOffline(spec, name, inventory))
         return inState(entry, 'Waiting', now, { notes: [describeOff(name)] });
-      const isLeft = await ifNodeAnswers(isLeftToDo(cycle, entry, inventory));
-      if (isLeft === undefined) {
+      const needsAction = await ifNodeResponds(isDue(context, entry, inventory));
+      if (needsAction === undefined) {
         if (mayBeDueAgain(spec, entry, inventory)) unknown.push(name);
         return entry;
       }
-      const state = isLeft ? 'Waiting' : 'Done';
+      const state = needsAction ? 'Waiting' : 'Done';
       return entry.state === state ? entry : inState(entry, state, now);
     }),
   );
@@ -61,13 +61,13 @@ export async function findCandidates(cycle: MaintenanceCycle, inventory: Invento
   const running = inventory.cluster.guests.filter(({ status }) => status !== 'stopped');
   const runningOn = Map.groupBy(running, ({ node }) => node);
   const memoryOn = ({ name }: MaintainedNode) =>
-    (runningOn.get(name) ?? []).reduce((sum, guest) => sum + guestRoomBytes(guest), 0);
-  const waiting = entries.filter((entry) => entry.state === 'Waiting' && !waitsForNothing(entry));
+    (runningOn.get(name) ?? []).reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
+  const waiting = entries.filter((entry) => entry.state === 'Waiting' && !isSkippedAsOffline(entry));
   return {
     waiting: waiting.sort(
       (one, other) => memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
     ),
-    nodes: [...entries, ...left].slice(0, MOST_NODES),
+    nodes: [...entries, ...left].slice(0, MAX_NODES),
     why:
       whyNoNode(spec.nodes, names) ?? (waiting.length > 0 || spec.suspend ? undefined : whyUnknown(unknown)),
   };
@@ -86,7 +86,7 @@ function mayBeDueAgain(
   return cluster.nodes.some((node) => node.name === name && node.availability === 'Online');
 }
 
-function whyUnknown(names: readonly string[]): Why | undefined {
+function whyUnknown(names: readonly string[]): WaitReason | undefined {
   const [name] = names.toSorted(compareNames);
   if (name === undefined) return undefined;
   const message = `Could not read whether ${name} needs a reboot: check \`pvesh get /nodes/${name}/status\` and \`pvesh get /nodes/${name}/apt/versions\`.`;
@@ -94,7 +94,7 @@ function whyUnknown(names: readonly string[]): Why | undefined {
 }
 
 /** Whether the node is offline and `nodesThatMayBeOff` allows that. */
-export function isOffWithPermission(
+export function isAllowedOffline(
   { nodesThatMayBeOff = [] }: Pick<NodeMaintenanceSpec, 'nodesThatMayBeOff'>,
   node: string,
   { cluster }: Inventory,
@@ -108,12 +108,12 @@ function describeOff(node: string): string {
 }
 
 /** Whether the node still needs the maintenance's action. Throws if the node cannot be read. */
-export async function isLeftToDo(
-  cycle: MaintenanceCycle,
+export async function isDue(
+  context: MaintenanceContext,
   node: MaintainedNode,
   { cluster }: Inventory,
 ): Promise<boolean> {
-  const { action, onlyIf = 'KernelOutdated', maxUptime, windows } = cycle.record.object.spec;
+  const { action, onlyIf = 'KernelOutdated', maxUptime, windows } = context.record.object.spec;
   if (!rebootsNodes(action)) return true;
   const uptimeSeconds = cluster.nodes.find(({ name }) => name === node.name)?.uptimeSeconds ?? 0;
   if (maxUptime !== undefined && uptimeSeconds > Number.parseInt(maxUptime, 10) * DAY_SECONDS) return true;
@@ -121,9 +121,9 @@ export async function isLeftToDo(
     case 'Always':
       return node.doneTime === undefined;
     case 'BootedBefore':
-      return await hasBootedBefore(cycle, node.name);
+      return await hasBootedBefore(context, node.name);
     case 'EachWindow': {
-      const now = cycle.clock.now();
+      const now = context.clock.now();
       // An admin may have rebooted the node in this window.
       const done = Math.max(
         Date.parse(node.doneTime ?? '') || 0,
@@ -132,9 +132,9 @@ export async function isLeftToDo(
       return done < (lastOpening(windows, now) ?? 0);
     }
     case 'KernelOutdated': {
-      const kernels = await readKernels(cycle, node.name, uptimeSeconds);
+      const kernels = await readKernels(context, node.name, uptimeSeconds);
       if (kernels.newest === kernels.running || kernels.newest === node.kernelInstalled) return false;
-      return !keepsKernel(node) || kernels.running !== node.kernelAfter;
+      return !bootedOldKernel(node) || kernels.running !== node.kernelAfter;
     }
   }
 }
@@ -144,7 +144,7 @@ export async function isLeftToDo(
  * otherwise reboot repeatedly until then.
  */
 async function hasBootedBefore(
-  { record, proxmox, signal }: MaintenanceCycle,
+  { record, proxmox, signal }: MaintenanceContext,
   node: string,
 ): Promise<boolean> {
   const time = Date.parse(record.object.spec.bootedBefore ?? '');
@@ -158,15 +158,15 @@ const DAY_SECONDS = 86_400;
  * Whether the node booted its old kernel although a newer one was installed. This is the only sign of a
  * pinned kernel, which the API does not report.
  */
-export function keepsKernel({ kernelBefore, kernelAfter, kernelInstalled }: MaintainedNode): boolean {
+export function bootedOldKernel({ kernelBefore, kernelAfter, kernelInstalled }: MaintainedNode): boolean {
   return kernelAfter !== undefined && kernelAfter === kernelBefore && kernelAfter !== kernelInstalled;
 }
 
 /** How long a node's kernel versions are cached. */
-const KERNELS_AGE_MS = 540_000;
+const MAX_KERNEL_CACHE_AGE_MS = 540_000;
 
 async function readKernels(
-  { proxmox, signal, memory, clock }: MaintenanceCycle,
+  { proxmox, signal, memory, clock }: MaintenanceContext,
   node: string,
   uptimeSeconds: number,
 ): Promise<NodeKernels> {
@@ -175,20 +175,20 @@ async function readKernels(
     const ageMs = clock.monotonic() - known.readAt;
     // An admin may have rebooted the node since the last read. An offline node has an uptime of 0.
     const hasRebooted = uptimeSeconds > 0 && uptimeSeconds * 1_000 < ageMs;
-    if (ageMs < KERNELS_AGE_MS && !hasRebooted) return known.kernels;
+    if (ageMs < MAX_KERNEL_CACHE_AGE_MS && !hasRebooted) return known.kernels;
   }
   const kernels = await proxmox.readKernels(node, signal);
   memory.kernels.set(node, { kernels, readAt: clock.monotonic() });
   return kernels;
 }
 
-function whyNoNode(globs: readonly string[], names: readonly string[]): Why | undefined {
+function whyNoNode(globs: readonly string[], names: readonly string[]): WaitReason | undefined {
   const missing = unmatched(globs, names);
   const isWrong = missing.some(isLiteralGlob) || missing.length === globs.length;
   if (!isWrong) return undefined;
   return {
     reason: 'NodeNotFound',
     stalled: true,
-    message: `The cluster has no node ${someOf(missing)}: correct spec.nodes.`,
+    message: `The cluster has no node ${abbreviateList(missing)}: correct spec.nodes.`,
   };
 }

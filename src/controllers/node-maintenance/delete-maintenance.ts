@@ -5,17 +5,17 @@ import { failedConditions } from '../conditions.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import { maintenancePeer, peerKeyOf } from '../physical-cluster/peers.ts';
 import { releaseKubernetesNodes } from './kubernetes-drain.ts';
-import type { MaintenanceContext, MaintenanceReconcilerOptions } from './maintenance-cycle.ts';
-import { inState, nodeAtWork, unfinishedReboot, withNode } from './node-entries.ts';
+import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './maintenance-cycle.ts';
+import { activeNode, inState, unfinishedReboot, withNode } from './node-entries.ts';
 import { clusterOfReboot } from './orphaned-reboot.ts';
-import { AT_ONCE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './poll-intervals.ts';
+import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './poll-intervals.ts';
 import { isReleaseOverdue, releaseHold } from './release-hold.ts';
 
 /** Releases what a deleted maintenance holds, and then removes its finalizer. */
-export async function finishDeletion(context: MaintenanceContext): Promise<ReconcileResult> {
+export async function finishDeletion(context: BaseMaintenanceContext): Promise<ReconcileResult> {
   const { record, clock } = context;
   const { namespace, name, finalizers = [] } = record.object.metadata;
-  context.holds.release(maintenancePeer(record.object).key);
+  context.clusterLocks.release(maintenancePeer(record.object).key);
   const left = await releaseForDeletion(context);
   if (left) {
     const { reason, stalled = false } = left;
@@ -25,7 +25,7 @@ export async function finishDeletion(context: MaintenanceContext): Promise<Recon
     ]);
     // The active node is cleared, so that policies do not wait for the release.
     await record.storeConditions(conditions, ({ node: _, migrations: __, ...status }) => {
-      const node = nodeAtWork(status);
+      const node = activeNode(status);
       return node ? withNode(status, inState(node, 'Waiting', clock.now())) : status;
     });
     return { kind: 'RequeueAfter', milliseconds: stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
@@ -33,13 +33,14 @@ export async function finishDeletion(context: MaintenanceContext): Promise<Recon
   // Another tool's finalizer may keep the object, whose status must then no longer block policies.
   if (finalizers.some((finalizer) => finalizer !== REBOOT))
     await record.store(({ node: _, nodes: __, migrations: ___, ...status }) => status);
-  await record.keep(REBOOT, false);
+  await record.setFinalizer(REBOOT, false);
   // The in-memory state is kept, so that a failed node's guests are started if the node comes back.
-  if (unfinishedReboot(record.status, clock.now())) return { kind: 'RequeueAfter', milliseconds: AT_ONCE_MS };
+  if (unfinishedReboot(record.status, clock.now()))
+    return { kind: 'RequeueAfter', milliseconds: IMMEDIATE_REQUEUE_MS };
   return forget(objectKey(record.object), context);
 }
 
-async function releaseForDeletion(context: MaintenanceContext) {
+async function releaseForDeletion(context: BaseMaintenanceContext) {
   const { record, clusters, signal, logger } = context;
   const proxmox = clusterOfReboot(record.object, clusters)?.proxmox;
   const left = await releaseHold(context, proxmox);
@@ -56,11 +57,11 @@ async function releaseForDeletion(context: MaintenanceContext) {
 /** Drops the in-memory state of a deleted maintenance. */
 export function forget(
   key: string,
-  { memories, holds, maintenanceMemories }: MaintenanceReconcilerOptions,
+  { memories, clusterLocks, maintenanceMemories }: MaintenanceReconcilerOptions,
 ): ReconcileResult {
   const own = peerKeyOf('NodeMaintenance', key);
   memories.forget(own);
-  holds.release(own);
+  clusterLocks.release(own);
   maintenanceMemories.forget(key);
   return { kind: 'Done' };
 }

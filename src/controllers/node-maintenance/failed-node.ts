@@ -1,13 +1,13 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { ifNodeAnswers } from '../../lib/local-fault.ts';
+import { ifNodeResponds } from '../../lib/local-fault.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StatusChangeOf } from '../status-record.ts';
 import { windowState } from '../windows.ts';
-import { type MaintenanceCycle, timeoutOf } from './maintenance-cycle.ts';
+import { type MaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
 import { nextStep } from './next-step.ts';
 import { inState, withNode } from './node-entries.ts';
-import { readBeforeReboot, whyPaused } from './node-facts.ts';
+import { readPreRebootFacts, whyPaused } from './node-facts.ts';
 import { readLostInterfaces, readRebooting, readSettling } from './reboot.ts';
 import { readStopped } from './restart-guests.ts';
 
@@ -21,34 +21,38 @@ export const FAILED_POLL_MS = 300_000;
 
 /** Returns the status change that resumes a failed node, or undefined if the node has not recovered. */
 export async function recoveryOf(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   failed: MaintainedNode,
   inventory: Inventory,
 ): Promise<StatusChangeOf<NodeMaintenanceStatus> | undefined> {
-  const { reboot } = cycle.record.status;
-  const now = cycle.clock.now();
+  const { reboot } = context.record.status;
+  const now = context.clock.now();
   const waiting = inState(failed, 'Waiting', now);
-  const anew = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waiting);
+  const reset = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waiting);
   if (reboot?.node !== failed.name) {
     // There is no way to check whether guests would keep returning, so an undone drain waits for its retry.
-    if (failed.reason === 'NodeFailed' && !isAnotherTime(cycle, failed)) return undefined;
-    const facts = await readBeforeReboot(cycle, waiting, inventory);
+    if (failed.reason === 'NodeFailed' && !isRetryDue(context, failed)) return undefined;
+    const facts = await readPreRebootFacts(context, waiting, inventory);
     // The node has recovered if nothing blocks its drain any more.
-    return nextStep(waiting, facts, cycle.clock.now()).kind === 'Wait' ? undefined : anew;
+    return nextStep(waiting, facts, context.clock.now()).kind === 'Wait' ? undefined : reset;
   }
-  const { power, sinceRequestMs } = await readRebooting(cycle, failed, reboot);
-  if (power === 'Up') return isAnotherTime(cycle, failed) ? anew : undefined;
+  const { power, sinceRequestMs } = await readRebooting(context, failed, reboot);
+  if (power === 'Up') return isRetryDue(context, failed) ? reset : undefined;
   if (power !== 'Booted') return undefined;
-  const { missing, unfinished } = readSettling(cycle, failed, reboot, inventory);
+  const { missing, unfinished } = readSettling(context, failed, reboot, inventory);
   if (missing.length + unfinished.length > 0) return undefined;
-  const guests = await ifNodeAnswers(readStopped(cycle, reboot, inventory));
+  const guests = await ifNodeResponds(readStopped(context, reboot, inventory));
   if (guests === undefined || guests.unfinished.length > 0) return undefined;
   // Without the privilege, Proxmox would reject the request to start the guests.
   const isForbidden =
-    guests.toStart.length > 0 && (await cycle.proxmox.missingPowerPrivileges(cycle.signal, true)).length > 0;
+    guests.toStart.length > 0 &&
+    (await context.proxmox.missingPowerPrivileges(context.signal, true)).length > 0;
   if (isForbidden) return undefined;
-  if ((await readLostInterfaces(cycle, reboot)).length > 0) return undefined;
-  cycle.logger.info({ node: failed.name, sinceRequestMs }, 'A failed node is back; resuming its maintenance');
+  if ((await readLostInterfaces(context, reboot)).length > 0) return undefined;
+  context.logger.info(
+    { node: failed.name, sinceRequestMs },
+    'A failed node is back; resuming its maintenance',
+  );
   const settling = inState({ ...failed, rebootTime: formatTime(now) }, 'Settling', now);
   return (status) => withNode(status, settling);
 }
@@ -56,7 +60,7 @@ export async function recoveryOf(
 const DAY_MS = 86_400_000;
 
 /** Whether a failed node may be retried: in the next window, or after a day if the window never closes. */
-function isAnotherTime({ record, clock }: MaintenanceCycle, { since }: MaintainedNode): boolean {
+function isRetryDue({ record, clock }: MaintenanceContext, { since }: MaintainedNode): boolean {
   const { spec } = record.object;
   const now = clock.now();
   if (whyPaused(spec, now, timeoutOf(spec, 'reboot'))) return false;

@@ -6,8 +6,8 @@ import { failedConditions } from '../conditions.ts';
 import { maintenancePeer } from '../physical-cluster/peers.ts';
 import { storeFailure } from '../reconcile-frame.ts';
 import { asSentence, howToStart } from './maintenance-conditions.ts';
-import { type MaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
-import { nodeAtWork, rebootingNode } from './node-entries.ts';
+import { type BaseMaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
+import { activeNode, rebootingNode } from './node-entries.ts';
 import { clusterOfReboot } from './orphaned-reboot.ts';
 import { REBOOT_POLL_MS } from './poll-intervals.ts';
 import { releaseHold } from './release-hold.ts';
@@ -17,7 +17,7 @@ import { releaseHold } from './release-hold.ts';
  * this function sets `Stalled` if a node stays unfinished for longer than `timeouts.reboot`.
  */
 export async function storeFailedReconcile(
-  context: MaintenanceContext,
+  context: BaseMaintenanceContext,
   error: unknown,
 ): Promise<ReconcileResult> {
   const { record, memory, clock, announce, clusters, graceSignal } = context;
@@ -26,7 +26,7 @@ export async function storeFailedReconcile(
   const runMemory = context.memories.of(own, metadata.uid);
   const rebooting = rebootingNode(record.status);
   dropRun({ memory: runMemory, announce }, messageOf(error));
-  if (!rebooting) context.holds.release(own);
+  if (!rebooting) context.clusterLocks.release(own);
   memory.failingSince ??= clock.monotonic();
   const isUnwanted = spec.suspend || isOperatorError(error, 'ClusterNotFound');
   // The grace signal is used because the reconcile's own signal is aborted after a timeout.
@@ -47,7 +47,7 @@ export async function storeFailedReconcile(
     !isUnwanted &&
     `To release the lock and any cordons meanwhile: \`kubectl patch -n ${metadata.namespace} nmaint ${metadata.name} --type merge -p '{"spec":{"suspend":true}}'\`.`;
   return await storeFailure({ ...context, memory: runMemory }, error, {
-    what: 'Could not maintain nodes',
+    logMessage: 'Could not maintain nodes',
     conditions(failure) {
       const stalled = failure.stalled || needsPerson;
       const advice = present([left?.message, stalled && howToStart(reboot), howToRelease]);
@@ -63,6 +63,6 @@ export async function storeFailedReconcile(
         // Policies need not wait for a maintenance that cannot continue.
         ...(rebooting && { node: rebooting.name }),
       }),
-    withinMs: isHolding || nodeAtWork(record.status) ? REBOOT_POLL_MS : undefined,
+    withinMs: isHolding || activeNode(record.status) ? REBOOT_POLL_MS : undefined,
   });
 }

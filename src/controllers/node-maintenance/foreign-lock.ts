@@ -5,7 +5,7 @@ import { shorten } from '../../lib/shortened-text.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RebootHolder } from '../../proxmox/nodes/node-power.ts';
 import { parseLock, REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
-import type { Why } from './obstacles.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** Evaluates the lock of another maintenance, and formats the commands to clean up after it. Pure. */
 
@@ -26,7 +26,7 @@ export function assessLock(
   comment: string,
   inventory: Pick<Inventory, 'cluster' | 'proxmoxTime'>,
   rebootTimeoutMs: number,
-): Why {
+): WaitReason {
   const reason = 'ClusterHeld';
   const { cluster } = inventory;
   const holder = parseLock(comment);

@@ -20,9 +20,13 @@ import { heldBy, releaseAdvice, releaseNode } from '../kubernetes-nodes/release-
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import type { StoredMaintenance } from '../resources.ts';
 import { unreachableCordons, withCordons } from './cordon-record.ts';
-import { type KubernetesShutdown, whyOf } from './kubernetes-shutdown.ts';
-import { type MaintenanceCycle, type MaintenanceReconcilerOptions, timeoutOf } from './maintenance-cycle.ts';
-import type { Why } from './obstacles.ts';
+import { type KubernetesShutdown, toWaitReason } from './kubernetes-shutdown.ts';
+import {
+  type MaintenanceContext,
+  type MaintenanceReconcilerOptions,
+  timeoutOf,
+} from './maintenance-cycle.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** Drains the Kubernetes nodes that a reboot shuts down, and releases them afterwards. */
 
@@ -34,47 +38,47 @@ interface CordonedTarget extends TargetWithPods {
  * Takes the next step of the drain. Returns undefined once every node is cordoned and empty. A failed request
  * is a reason to wait like any other, so that it shows in the status and `timeouts.drain` runs.
  */
-export async function vacateKubernetesNodes(
-  cycle: MaintenanceCycle,
+export async function drainKubernetesNodes(
+  context: MaintenanceContext,
   { kubernetes: { targets } }: { readonly kubernetes: Pick<KubernetesShutdown, 'targets'> },
-): Promise<{ readonly why: Why; readonly isLate: boolean } | undefined> {
-  const result = await orFailure(drainAll(cycle, targets));
+): Promise<{ readonly why: WaitReason; readonly isLate: boolean } | undefined> {
+  const result = await orFailure(drainAll(context, targets));
   const hasFailed = result instanceof RequestFailure;
-  const why = whyOf(hasFailed ? [{ message: asSentence(result), stalled: result.isDenied }] : result);
+  const why = toWaitReason(hasFailed ? [{ message: asSentence(result), stalled: result.isDenied }] : result);
   if (!why) return undefined;
   // If the cordon keeps failing, no mark records the start time, so the host's time is used.
   const isUnmarked = hasFailed && targets.every(({ node }) => node.drainMark === undefined);
-  const isLate = isUnmarked ? isHostLate(cycle) : isKubernetesDrainLate(cycle);
+  const isLate = isUnmarked ? isHostLate(context) : isKubernetesDrainLate(context);
   const prefix = isLate ? 'Kubernetes nodes are not empty in time. ' : '';
   return { why: { ...why, message: prefix + why.message }, isLate };
 }
 
 /** Whether a node has been cordoned for longer than `timeouts.drain`, whatever the reboot waits for. */
-export function isKubernetesDrainLate(cycle: MaintenanceCycle): boolean {
-  const { object } = cycle.record;
+export function isKubernetesDrainLate(context: MaintenanceContext): boolean {
+  const { object } = context.record;
   const by = objectKey(object);
-  return sourcesFor(cycle.nodeAccess, object).some((source) => {
+  return sourcesFor(context.nodeAccess, object).some((source) => {
     const held = heldBy(source, by);
-    if (held.length > 0) return held.some(({ drainMark }) => isOverdue(cycle, drainMark?.since));
-    return source.store.isUnreadable() && mayHold(source, object) && isHostLate(cycle);
+    if (held.length > 0) return held.some(({ drainMark }) => isOverdue(context, drainMark?.since));
+    return source.store.isUnreadable() && mayHold(source, object) && isHostLate(context);
   });
 }
 
-function isHostLate(cycle: MaintenanceCycle): boolean {
-  return isOverdue(cycle, cycle.record.status.nodes?.find(({ state }) => state === 'Drained')?.since);
+function isHostLate(context: MaintenanceContext): boolean {
+  return isOverdue(context, context.record.status.nodes?.find(({ state }) => state === 'Drained')?.since);
 }
 
-function isOverdue({ clock, record }: MaintenanceCycle, since: string | undefined): boolean {
+function isOverdue({ clock, record }: MaintenanceContext, since: string | undefined): boolean {
   return since !== undefined && clock.now() - Date.parse(since) > timeoutOf(record.object.spec, 'drain');
 }
 
-async function drainAll(cycle: MaintenanceCycle, targets: readonly DrainTarget[]) {
-  const { signal, nodeAccess } = cycle;
-  await cycle.record.store((status) => withCordons(status, targets));
+async function drainAll(context: MaintenanceContext, targets: readonly DrainTarget[]) {
+  const { signal, nodeAccess } = context;
+  await context.record.store((status) => withCordons(status, targets));
   const cordoned: CordonedTarget[] = [];
   // All nodes are cordoned before any eviction, so that no pod moves from one of them to the next.
   for (const target of targets) {
-    const mark = await cordon(cycle, target);
+    const mark = await cordon(context, target);
     cordoned.push({ ...target, mark, pods: await target.authority.listPods(target.node.name, signal) });
   }
   const own = findOwnPod(cordoned, nodeAccess.ownPod);
@@ -90,9 +94,9 @@ async function drainAll(cycle: MaintenanceCycle, targets: readonly DrainTarget[]
   return [rejected ?? { message: `The operator moves its own pod off ${name} first.`, stalled: false }];
 }
 
-async function cordon(cycle: MaintenanceCycle, target: DrainTarget): Promise<DrainMark> {
-  const { clock, clusters, events, logger, signal } = cycle;
-  const { object } = cycle.record;
+async function cordon(context: MaintenanceContext, target: DrainTarget): Promise<DrainMark> {
+  const { clock, clusters, events, logger, signal } = context;
+  const { object } = context.record;
   const { node } = target;
   const by = objectKey(object);
   const owner = clusters.cluster(clusterKeyOf(object))?.metadata.uid;
@@ -131,14 +135,14 @@ export async function releaseKubernetesNodes(
   maintenance: StoredMaintenance,
   signal: AbortSignal,
   isHostOff = false,
-): Promise<Why | undefined> {
+): Promise<WaitReason | undefined> {
   // A node that never becomes Ready must not block a deletion or the other hosts.
   const options = { awaitsReady: !isHostOff && maintenance.metadata.deletionTimestamp === undefined };
   const sources = sourcesFor(nodeAccess, maintenance);
   const waits = [...unreachableCordons(maintenance, sources)];
   for (const source of sources)
     if (mayHold(source, maintenance)) waits.push(...(await releaseIn(source, maintenance, options, signal)));
-  const why = whyOf(waits);
+  const why = toWaitReason(waits);
   return why && { ...why, reason: 'NodeUnavailable' };
 }
 

@@ -18,8 +18,8 @@ import { describeNode } from '../kubernetes-nodes/kubernetes-node.ts';
 import { readKubernetesClusters, type TargetWithPods } from '../kubernetes-nodes/outage-facts.ts';
 import { decideShutdown, hostKubelets, type KubernetesView } from '../kubernetes-nodes/shutdown-targets.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
-import type { MaintenanceCycle } from './maintenance-cycle.ts';
-import type { Why } from './obstacles.ts';
+import type { MaintenanceContext } from './maintenance-cycle.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** The impact of a host's shutdown on Kubernetes. It is read again for every decision. */
 export interface KubernetesShutdown {
@@ -32,7 +32,7 @@ export interface KubernetesShutdown {
   /** The facts for the outage assessment. */
   readonly clusters: Reading<readonly KubernetesCluster[]>;
   /** Why the drain would get stuck, and therefore must not start. */
-  readonly obstacle: Why | undefined;
+  readonly obstacle: WaitReason | undefined;
   readonly notes: readonly string[];
 }
 
@@ -58,14 +58,14 @@ interface HostGuests {
 }
 
 export async function readKubernetesShutdown(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   guests: HostGuests,
 ): Promise<KubernetesShutdown> {
   const { host, bound } = guests;
   // Nodes are cordoned only after their host is Drained, but the host may return to Draining.
   const unbound = host.state === 'Waiting' ? [] : guests.unbound;
-  if (bound.length + unbound.length + kubeletsOn(cycle, host.name).length === 0) return NO_SHUTDOWN;
-  const result = await orFailure(examine(cycle, { ...guests, unbound }));
+  if (bound.length + unbound.length + kubeletsOn(context, host.name).length === 0) return NO_SHUTDOWN;
+  const result = await orFailure(examine(context, { ...guests, unbound }));
   if (!(result instanceof RequestFailure)) return result;
   const { message, isDenied } = result;
   const detail = isDenied ? `${message}; docs/guides/kubernetes-nodes.md lists what it needs` : message;
@@ -77,17 +77,17 @@ export async function readKubernetesShutdown(
 }
 
 /** Returns the Nodes whose kubelet runs directly on a host that is to reboot, as they were last listed. */
-function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceCycle, host: string) {
+function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host: string) {
   if (!rebootsNodes(object.spec.action)) return [];
   return nodeAccess
     .sourcesOf(clusterKeyOf(object))
     .flatMap((source) => hostKubelets({ source, nodes: source.store.latest() ?? [] }, host));
 }
 
-async function examine(cycle: MaintenanceCycle, guests: HostGuests): Promise<KubernetesShutdown> {
-  const { proxmox, signal, record, nodeAccess } = cycle;
+async function examine(context: MaintenanceContext, guests: HostGuests): Promise<KubernetesShutdown> {
+  const { proxmox, signal, record, nodeAccess } = context;
   const { host, bound, unbound } = guests;
-  const view = await readView(cycle, guests.cluster);
+  const view = await readView(context, guests.cluster);
   const vmids: number[] = [];
   const kept = new Map<number, string>();
   const targets: TargetWithPods[] = [];
@@ -121,10 +121,10 @@ async function examine(cycle: MaintenanceCycle, guests: HostGuests): Promise<Kub
     );
   const advice = 'Pause the MachineHealthCheck if there is one, then set spec.unreachableMachines: Shutdown.';
   const [risk] = record.object.spec.unreachableMachines === 'Shutdown' ? [] : unprotected;
-  const obstacle = whyOf(
+  const obstacle = toWaitReason(
     risk === undefined ? waits : [{ message: `${risk} ${advice}`, stalled: true }, ...waits],
   );
-  const undrained = kubeletsOn(cycle, host.name).map(
+  const undrained = kubeletsOn(context, host.name).map(
     (node) =>
       `${host.name} is itself the Kubernetes node ${describeNode(node)}, whose pods stop without a drain.`,
   );
@@ -143,7 +143,7 @@ async function examine(cycle: MaintenanceCycle, guests: HostGuests): Promise<Kub
  * node of that source.
  */
 async function readView(
-  { nodeAccess, kubernetesNodes, record, signal }: MaintenanceCycle,
+  { nodeAccess, kubernetesNodes, record, signal }: MaintenanceContext,
   cluster: Cluster,
 ): Promise<KubernetesView> {
   const key = clusterKeyOf(record.object);
@@ -186,7 +186,7 @@ async function checkRetry(target: TargetWithPods, signal: AbortSignal) {
 }
 
 /** Combines the waits of several nodes. Stalled waits come first, because long messages are truncated. */
-export function whyOf(waits: readonly (DrainWait | undefined)[]): Why | undefined {
+export function toWaitReason(waits: readonly (DrainWait | undefined)[]): WaitReason | undefined {
   const sorted = waits.flatMap((wait) => wait ?? []).sort((one, other) => +other.stalled - +one.stalled);
   const [first] = sorted;
   const message = sorted.map((wait) => wait.message).join(' ');

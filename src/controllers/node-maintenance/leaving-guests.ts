@@ -1,16 +1,16 @@
 import { ACTIONS, type MaintenanceAction, rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { BlockKind } from '../../balancing/block.ts';
-import { type Cluster, type Guest, guestRoomBytes } from '../../balancing/cluster.ts';
+import { type Cluster, type Guest, requiredMemoryBytes } from '../../balancing/cluster.ts';
 import { indexCluster } from '../../balancing/cluster-index.ts';
 import { NO_PLACEMENT } from '../../balancing/placement.ts';
 import type { Plan } from '../../balancing/plan.ts';
-import { memoryRoomBytes } from '../../balancing/target-block.ts';
+import { availableMemoryBytes } from '../../balancing/target-block.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { present } from '../../lib/listing.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
-import type { NodeStake } from '../../proxmox/nodes/node-power.ts';
+import type { ShutdownImpact } from '../../proxmox/nodes/node-power.ts';
 import type { LeavingGuest } from './next-step.ts';
-import { haErrorCommands, type Why } from './obstacles.ts';
+import { haErrorCommands, type WaitReason } from './obstacles.ts';
 
 /** Blocks that only a person can lift. Any other block sets `Stalled` once it has lasted too long. */
 const PERMANENT_BLOCKS: readonly BlockKind[] = [
@@ -32,7 +32,7 @@ interface Leaving {
   /** The plan that drains the node. */
   readonly plan: Plan;
   readonly cluster: Cluster;
-  readonly stake: Pick<NodeStake, 'haMovesGuests' | 'tasks'>;
+  readonly impact: Pick<ShutdownImpact, 'haMovesGuests' | 'tasks'>;
 }
 
 /**
@@ -41,7 +41,7 @@ interface Leaving {
  * evacuates them on shutdown.
  */
 export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
-  const { node, cluster, action, plan, stake } = leaving;
+  const { node, cluster, action, plan, impact } = leaving;
   const planned = new Set(plan.migrations.flatMap(movedGuests).map(({ vmid }) => vmid));
   const skipped = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
   const there = cluster.guests.filter(
@@ -52,7 +52,7 @@ export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
   );
   const onlyHa = there.every((guest) => guest.ha !== undefined);
   const leftToHa = new Set(guestsLeftToHa(there, skipped, leaving));
-  const whyNot = ({ vmid }: Pick<Guest, 'vmid'>): Why | undefined => {
+  const whyNot = ({ vmid }: Pick<Guest, 'vmid'>): WaitReason | undefined => {
     if (planned.has(vmid)) return undefined;
     const found = skipped.get(vmid);
     if (found?.block === 'HaNodeAffinity') return haTakesBack(node, found.reason, onlyHa);
@@ -66,12 +66,12 @@ export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
       const { vmid, name } = guest;
       const why = whyNot(guest);
       if (!why) return { vmid, name, why };
-      const needs = why.reason === 'NoRoom' ? ` of ${formatBytes(guestRoomBytes(guest))}` : '';
-      const advice = adviceOn(guest, stake.tasks);
+      const needs = why.reason === 'NoRoom' ? ` of ${formatBytes(requiredMemoryBytes(guest))}` : '';
+      const advice = unblockAdvice(guest, impact.tasks);
       const message = present([why.message + needs, advice]).join('; ');
       return { vmid, name, why: { ...why, message, ...(advice !== undefined && { stalled: true }) } };
     });
-  const unread = cluster.unreadable
+  const unreadable = cluster.unreadable
     .filter((guest) => guest.node === node || guest.node === '')
     .map(({ vmid, detail }): LeavingGuest => {
       const message = `it could not be read: ${detail}`;
@@ -84,24 +84,24 @@ export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
       name: cluster.guests.find((guest) => guest.vmid === vmid)?.name ?? '',
       why: undefined,
     }));
-  return [...known, ...unread, ...coming].sort((one, other) => one.vmid - other.vmid);
+  return [...known, ...unreadable, ...coming].sort((one, other) => one.vmid - other.vmid);
 }
 
 /** Matches the locks that a task removes when it ends, unless it is killed. */
-const OF_TASKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
+const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
 
 /**
  * Returns the commands that unblock a guest, if its block will not clear by itself.
  *
  * @param tasks The tasks running on the guest's node, such as `vzdump 101`.
  */
-function adviceOn(guest: Guest, tasks: readonly string[]): string | undefined {
+function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefined {
   if (guest.ha?.state === 'error') return `it is in the HA error state: ${haErrorCommands(guest)}`;
   const { lock = '', activeTask, type, vmid, status } = guest;
   if (status === 'paused') return `resume it with \`qm resume ${vmid}\`, or shut it down`;
   // A backup task for several guests has no VMID, so any backup task counts.
   const isBackedUp = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
-  if (isBackedUp || activeTask !== undefined || !OF_TASKS.test(lock)) return undefined;
+  if (isBackedUp || activeTask !== undefined || !TASK_LOCKS.test(lock)) return undefined;
   return `no task of it runs, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
 }
 
@@ -111,7 +111,7 @@ function adviceOn(guest: Guest, tasks: readonly string[]): string | undefined {
  * @param onlyHa Whether HA manages all guests of the node. Only HA guests can leave a node in maintenance
  *   mode.
  */
-function haTakesBack(node: string, reason: string, onlyHa: boolean): Why {
+function haTakesBack(node: string, reason: string, onlyHa: boolean): WaitReason {
   // Proxmox has no API for this mode.
   const command = `, or run on any node: ha-manager crm-command node-maintenance enable ${node}`;
   const message = `${reason}; set \`shutdown_policy=migrate\` for HA in the datacenter's options${onlyHa ? command : ''}`;
@@ -122,24 +122,26 @@ function haTakesBack(node: string, reason: string, onlyHa: boolean): Why {
 function guestsLeftToHa(
   there: readonly Guest[],
   skipped: ReadonlyMap<number, { readonly block: BlockKind }>,
-  { node, cluster, action, stake }: Leaving,
+  { node, cluster, action, impact }: Leaving,
 ): readonly number[] {
-  if (!rebootsNodes(action) || !stake.haMovesGuests) return [];
+  if (!rebootsNodes(action) || !impact.haMovesGuests) return [];
   const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
-  const room = new Map(
+  const freeMemory = new Map(
     cluster.nodes.flatMap((each) =>
       each.availability === 'Online' && each.name !== node
-        ? [[each.name, memoryRoomBytes(each, index, NO_PLACEMENT)] as const]
+        ? [[each.name, availableMemoryBytes(each, index, NO_PLACEMENT)] as const]
         : [],
     ),
   );
   return there
     .filter((guest) => guest.ha !== undefined && skipped.get(guest.vmid)?.block === 'HaNodeAffinity')
     .filter((guest) => {
-      const bytes = guestRoomBytes(guest);
-      const target = [...room].find(([name, free]) => free >= bytes && mayRunOn(guest.vmid, name, cluster));
+      const bytes = requiredMemoryBytes(guest);
+      const target = [...freeMemory].find(
+        ([name, free]) => free >= bytes && mayRunOn(guest.vmid, name, cluster),
+      );
       if (!target) return false;
-      room.set(target[0], target[1] - bytes);
+      freeMemory.set(target[0], target[1] - bytes);
       return true;
     })
     .map(({ vmid }) => vmid);

@@ -1,8 +1,8 @@
 import type { Reason } from '../../api/reasons.ts';
 import { findCondition } from '../conditions.ts';
-import { EXPECTED } from './maintenance-conditions.ts';
-import { type MaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
-import type { Why } from './obstacles.ts';
+import { EXPECTED_REASONS } from './maintenance-conditions.ts';
+import { type BaseMaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** Backups, migrations and other maintenances may take many hours without anything being wrong. */
 const SLOW_REASONS: readonly Reason[] = ['NodeBusy', 'ClusterHeld', 'Migrating'];
@@ -13,9 +13,9 @@ const SLOW_TIMEOUT_MS = 24 * 3_600_000;
  * between does not restart the timeout.
  */
 export function escalate(
-  { memory, clock, record }: MaintenanceContext,
-  why: Why | undefined,
-): Why | undefined {
+  { memory, clock, record }: BaseMaintenanceContext,
+  why: WaitReason | undefined,
+): WaitReason | undefined {
   const now = clock.monotonic();
   // A restart of the operator must not resolve the alert.
   const last = memory.wait ?? {
@@ -27,7 +27,7 @@ export function escalate(
   waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + now - last.reportedAt);
   memory.wait = { reason: why?.reason, reportedAt: now, waitedMs };
   // `Maintaining` is timed too, because a reboot that keeps being postponed has this reason.
-  if (!why || (why.reason !== 'Maintaining' && EXPECTED.includes(why.reason))) {
+  if (!why || (why.reason !== 'Maintaining' && EXPECTED_REASONS.includes(why.reason))) {
     waitedMs.clear();
     return why;
   }

@@ -5,14 +5,14 @@ import type { MigrationAnnouncer } from '../../migrations/migration-context.ts';
 import { createPolicyAnnouncer, type PolicyAnnouncer } from '../balance-policy/policy-announcer.ts';
 import type { ErrorOutcome } from '../error-outcomes.ts';
 import type { StoredMaintenance } from '../resources.ts';
-import type { Why } from './obstacles.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** Reports a maintenance's progress as Events and log lines. */
 export interface MaintenanceAnnouncer extends MigrationAnnouncer, Pick<PolicyAnnouncer, 'unhonouredTags'> {
   /** Reports that a node has reached a state. */
   reached(node: string, state: MaintainedNode['state'], message: string): void;
   /** Reports a new or changed reason to wait. */
-  waiting(why: Why): void;
+  waiting(why: WaitReason): void;
   failed(outcome: ErrorOutcome): void;
 }
 

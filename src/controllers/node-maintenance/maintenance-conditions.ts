@@ -6,12 +6,12 @@ import { present } from '../../lib/listing.ts';
 import type { ConditionUpdate } from '../conditions.ts';
 import type { StoredMaintenance } from '../resources.ts';
 import { startCommand } from './foreign-lock.ts';
-import type { Why } from './obstacles.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** Builds the conditions of a NodeMaintenance. */
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
-export const EXPECTED: readonly Reason[] = ['Suspended', 'OutsideWindow', 'Drained', 'Maintaining'];
+export const EXPECTED_REASONS: readonly Reason[] = ['Suspended', 'OutsideWindow', 'Drained', 'Maintaining'];
 
 /**
  * Returns the conditions for a status.
@@ -23,12 +23,12 @@ export const EXPECTED: readonly Reason[] = ['Suspended', 'OutsideWindow', 'Drain
 export function conditionsOf(
   { spec: { action }, metadata }: StoredMaintenance,
   { nodes = [], node, reboot }: NodeMaintenanceStatus,
-  why: Why | undefined,
+  why: WaitReason | undefined,
   notes: readonly string[],
   warning: string | undefined,
 ): readonly ConditionUpdate[] {
   const failed = nodes.find(({ state }) => state === 'Failed');
-  const stalled: Why | undefined = failed
+  const stalled: WaitReason | undefined = failed
     ? {
         reason: 'NodeFailed',
         message: present([
@@ -45,10 +45,10 @@ export function conditionsOf(
   const working = nodes.find(({ name }) => name === node);
   const done = countDone(action, nodes);
   const message = `${done} of ${nodes.length} nodes are done.`;
-  const ready: Why = working
+  const ready: WaitReason = working
     ? { reason: 'Maintaining', message: describeWork(working) }
     : { reason: 'Complete', message: [message, ...notes].join(' ') };
-  const isReady = !stalled && (!why || EXPECTED.includes(why.reason));
+  const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
   const current = obstacle ?? ready;
   const shown = { reason: current.reason, message: present([current.message, warning]).join(' ') };
   // While `node` is set, the operator has yet to check whether other nodes have become due.

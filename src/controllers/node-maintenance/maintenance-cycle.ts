@@ -6,12 +6,12 @@ import type { NodeAccess } from '../kubernetes-nodes/node-access.ts';
 import type { FoundCluster } from '../physical-cluster/find-cluster.ts';
 import type { Peers } from '../physical-cluster/peers.ts';
 import type { StoredMaintenance } from '../resources.ts';
-import type { KeepingRecord } from '../status-record.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { FinalizerRecord } from '../status-record.ts';
+import type { ControllerDependencies } from '../surroundings.ts';
 import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
 import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memory.ts';
 
-export interface MaintenanceReconcilerOptions extends Surroundings {
+export interface MaintenanceReconcilerOptions extends ControllerDependencies {
   readonly maintenanceMemories: MaintenanceMemories;
   /**
    * Whether the operator's RBAC permissions are namespace-scoped. They are deleted with the namespace, after
@@ -21,10 +21,10 @@ export interface MaintenanceReconcilerOptions extends Surroundings {
   readonly nodeAccess: NodeAccess;
 }
 
-export type MaintenanceRecord = KeepingRecord<StoredMaintenance, NodeMaintenanceStatus>;
+export type MaintenanceRecord = FinalizerRecord<StoredMaintenance, NodeMaintenanceStatus>;
 
 /** The part of the reconcile context that is available without a cluster. */
-export interface MaintenanceContext extends MaintenanceReconcilerOptions {
+export interface BaseMaintenanceContext extends MaintenanceReconcilerOptions {
   readonly record: MaintenanceRecord;
   readonly memory: MaintenanceMemory;
   readonly announce: MaintenanceAnnouncer;
@@ -34,7 +34,7 @@ export interface MaintenanceContext extends MaintenanceReconcilerOptions {
 }
 
 /** The context that the steps of one reconcile share. */
-export interface MaintenanceCycle extends MaintenanceContext, FoundCluster {
+export interface MaintenanceContext extends BaseMaintenanceContext, FoundCluster {
   /** The maintenance's key among its peers and in the in-memory state: `NodeMaintenance 'lab/kernels'`. */
   readonly ownKey: string;
   /** Aborted when this reconcile has ended and no longer needs what it read. */

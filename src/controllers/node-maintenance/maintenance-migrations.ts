@@ -4,48 +4,48 @@ import { ACTIONS } from '../../api/maintenance-actions.ts';
 import type { BalanceSettings } from '../../balancing/plan.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
-import { adoptLost } from '../../migrations/outcome/adoption.ts';
-import { untilStatistics } from '../../migrations/outcome/settled-statistics.ts';
+import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
+import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { type LivePlan, planMigrations } from '../../migrations/plan/plan-migrations.ts';
-import { liveCooldowns, MOST_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
-import { failingPause } from '../../migrations/record/failing-pause.ts';
+import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
+import { failureBackoff } from '../../migrations/record/failing-pause.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
-import { unaccounted } from '../../migrations/record/under-way.ts';
-import { carryOnRun } from '../../migrations/run/carry-on-run.ts';
-import { beginRun, planId } from '../../migrations/run/run.ts';
+import { untrackedMigrations } from '../../migrations/record/under-way.ts';
+import { continueRun } from '../../migrations/run/carry-on-run.ts';
+import { planId, startRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { loadWindowOf, migrationLimits } from '../balance-policy/settings.ts';
 import { digestOf } from '../balance-policy/spec-digest.ts';
 import { withKubernetesNodes } from '../kubernetes-nodes/guest-roles.ts';
 import { clusterKeyOf, type FoundCluster } from '../physical-cluster/find-cluster.ts';
 import { maintenancePeer, migrationsOf, peersOf } from '../physical-cluster/peers.ts';
-import { whyStopped } from '../why-stopped.ts';
+import { runStopReason } from '../why-stopped.ts';
 import { drainSettings, inheritedSpec, returnSettings } from './inherited-settings.ts';
-import type { MaintenanceCycle } from './maintenance-cycle.ts';
-import { nodeAtWork } from './node-entries.ts';
+import type { MaintenanceContext } from './maintenance-cycle.ts';
+import { activeNode } from './node-entries.ts';
 
 /** Plans and starts the migrations that drain a node and return its guests after the reboot. */
 
 /** The number of history entries that fit into the status. */
-const HISTORY = 50;
+const HISTORY_LIMIT = 50;
 
-type WithoutMigrations = Omit<MaintenanceCycle, 'migrations'>;
+type WithoutMigrations = Omit<MaintenanceContext, 'migrations'>;
 
 /** Creates the reconcile context for a maintenance and its cluster. */
-export function createMaintenanceCycle(
+export function createMaintenanceContext(
   shared: Omit<WithoutMigrations, 'peers' | 'ownKey' | keyof FoundCluster>,
   cluster: FoundCluster,
-): MaintenanceCycle {
+): MaintenanceContext {
   const own = maintenancePeer(shared.record.object);
   const peers = peersOf(own, cluster, shared.clusters);
-  const cycle = { ...shared, ...cluster, ownKey: own.key, peers };
-  return { ...cycle, migrations: migrationContext(cycle) };
+  const context = { ...shared, ...cluster, ownKey: own.key, peers };
+  return { ...context, migrations: migrationContext(context) };
 }
 
-function migrationContext(cycle: WithoutMigrations): MigrationContext {
-  const { record, peers, memories, proxmox, identity, clock, kubernetesNodes } = cycle;
+function migrationContext(context: WithoutMigrations): MigrationContext {
+  const { record, peers, memories, proxmox, identity, clock, kubernetesNodes } = context;
   return {
-    ...cycle,
+    ...context,
     async readInventory(signal, until) {
       const inventory = await proxmox.readInventory(signal, until);
       const known = kubernetesNodes.get(clusterKeyOf(record.object));
@@ -55,28 +55,28 @@ function migrationContext(cycle: WithoutMigrations): MigrationContext {
       get status() {
         return record.object.status ?? {};
       },
-      store: (change) => record.store(fitted(change)),
-      storeSurely: (change) => record.storeSurely(fitted(change)),
+      store: (change) => record.store(withoutPolicyFields(change)),
+      storeWithRetry: (change) => record.storeWithRetry(withoutPolicyFields(change)),
     },
-    memory: memories.of(cycle.ownKey, record.object.metadata.uid),
+    memory: memories.of(context.ownKey, record.object.metadata.uid),
     limits: () =>
       migrationLimits({
         migration: inheritedSpec(peers.policies).migration,
         stabilization: { ...POLICY_DEFAULTS.stabilization, guestCooldown: '0s' },
-        historyLimit: HISTORY,
+        historyLimit: HISTORY_LIMIT,
       }),
     others: () => migrationsOf(peers, memories.lastEnd),
-    whyStopped(run) {
-      const node = nodeAtWork(record.status);
+    stopReason(run) {
+      const node = activeNode(record.status);
       // The digest stops a run that was planned with different settings.
-      const specDigest = digestOf(node ? settingsFor(cycle, node) : {});
-      return whyStopped(record.object, run, { identity, specDigest }, clock.now());
+      const specDigest = digestOf(node ? settingsFor(context, node) : {});
+      return runStopReason(record.object, run, { identity, specDigest }, clock.now());
     },
   };
 }
 
 /** Adapts a record change by dropping the fields that a maintenance's status does not have. */
-function fitted(change: RecordChange): (status: NodeMaintenanceStatus) => NodeMaintenanceStatus {
+function withoutPolicyFields(change: RecordChange): (status: NodeMaintenanceStatus) => NodeMaintenanceStatus {
   return (status) => {
     const { totals: _, departures: __, ...kept } = change<NodeMaintenanceStatus & MigrationRecord>(status);
     return kept;
@@ -97,25 +97,25 @@ function settingsFor({ peers, record }: WithoutMigrations, { name, state }: Main
  * failed migrations.
  */
 export async function planFor(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   node: MaintainedNode,
   inventory: Inventory,
 ): Promise<LivePlan> {
-  const { migrations, planner, record } = cycle;
+  const { migrations, planner, record } = context;
   const { cluster } = inventory;
   // Before a reboot, guests that do not run may stay.
   const isBefore = !ACTIONS[record.object.spec.action].movesStoppedGuests && node.state !== 'Returning';
   const guests = cluster.guests.filter(
     (guest) => !isBefore || guest.node !== node.name || guest.status !== 'stopped',
   );
-  const settings = settingsFor(cycle, node);
+  const settings = settingsFor(context, node);
   const { cooldowns = [], failingTargets = [] } = migrations.record.status;
   const others = migrations.others();
   return await planMigrations(migrations, {
     inventory: { ...inventory, cluster: { ...cluster, guests } },
     settings,
-    loadWindowMs: loadWindowOf({ ...inheritedSpec(cycle.peers.policies), strategy: settings.strategy }),
-    past: {
+    loadWindowMs: loadWindowOf({ ...inheritedSpec(context.peers.policies), strategy: settings.strategy }),
+    restrictions: {
       cooldowns: [...cooldowns, ...others.cooldowns].filter(({ failures }) => failures > 0),
       departures: [],
       failingTargets: [...failingTargets, ...others.failingTargets],
@@ -126,40 +126,40 @@ export async function planFor(
 }
 
 /** Starts executing a plan for the active node. Returns false if the plan's inventory was out of date. */
-export async function beginMigrations(
-  { migrations, record, clock, announce }: MaintenanceCycle,
+export async function startMigrations(
+  { migrations, record, clock, announce }: MaintenanceContext,
   inventory: Inventory,
   { plan, settings }: LivePlan,
 ): Promise<boolean> {
   const { memory } = migrations;
-  if ((await untilStatistics(migrations, inventory.proxmoxTime)) > 0) return false;
-  if (await adoptLost(migrations, inventory)) return false;
+  if ((await statisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
+  if (await adoptUntrackedMigrations(migrations, inventory)) return false;
   const isNew = record.object.status?.lastEvaluationTime === undefined;
-  const begins = plan.migrations.length > 0 && !isKeptBack(migrations, inventory);
+  const starts = plan.migrations.length > 0 && !isBlocked(migrations, inventory);
   const time = formatTime(clock.now());
-  if (isNew || begins) await record.store((status) => ({ ...status, lastEvaluationTime: time }));
+  if (isNew || starts) await record.store((status) => ({ ...status, lastEvaluationTime: time }));
   memory.ended.clear();
-  if (!begins) return true;
+  if (!starts) return true;
   const { uid, generation = 0 } = record.object.metadata;
   announce.unhonouredTags(plan);
-  beginRun(migrations, {
+  startRun(migrations, {
     planId: planId(uid, generation, time, plan.migrations),
     migrations: plan.migrations,
     settings,
     specDigest: digestOf(settings),
   });
-  await carryOnRun(migrations, inventory);
+  await continueRun(migrations, inventory);
   return true;
 }
 
 /** Whether new migrations must wait for a backoff, for cooldowns to expire, or for untracked migrations. */
-function isKeptBack(
+function isBlocked(
   { record, memory, clock, proxmox, others }: MigrationContext,
   { proxmoxTime, runningMigrations }: Inventory,
 ): boolean {
   return (
-    failingPause(record.status, proxmoxTime) !== undefined ||
-    liveCooldowns(record.status, clock.now()).length >= MOST_COOLDOWNS ||
-    unaccounted(others().entries, runningMigrations, proxmox.user, memory.ended).length > 0
+    failureBackoff(record.status, proxmoxTime) !== undefined ||
+    liveCooldowns(record.status, clock.now()).length >= MAX_COOLDOWNS ||
+    untrackedMigrations(others().entries, runningMigrations, proxmox.user, memory.ended).length > 0
   );
 }

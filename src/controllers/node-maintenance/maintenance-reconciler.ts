@@ -5,26 +5,31 @@ import type { ReconcileContext, ReconcileResult } from '../../kubernetes/control
 import { parseKey } from '../../kubernetes/kubernetes-object.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { withRemoved } from '../../migrations/record/migration-record.ts';
-import { unseenConditions } from '../conditions.ts';
-import { awaitsOthers, clusterKeyOf, findCluster, UNTIL_PROBED } from '../physical-cluster/find-cluster.ts';
+import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
+import { initialConditions } from '../conditions.ts';
+import {
+  clusterKeyOf,
+  findCluster,
+  hasUnprobedClusters,
+  REQUEUE_UNTIL_PROBED,
+} from '../physical-cluster/find-cluster.ts';
 import { peerKeyOf } from '../physical-cluster/peers.ts';
-import { reconcileInFrame } from '../reconcile-frame.ts';
-import { requestIn } from '../request-annotation.ts';
+import { runReconcile } from '../reconcile-frame.ts';
+import { requestAnnotation } from '../request-annotation.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources.ts';
 import { createStatusRecord } from '../status-record.ts';
-import { keepsKernel } from './candidates.ts';
+import { bootedOldKernel } from './candidates.ts';
 import { withoutCordons } from './cordon-record.ts';
 import { finishDeletion, forget } from './delete-maintenance.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
 import { createMaintenanceAnnouncer } from './maintenance-announcer.ts';
 import type {
-  MaintenanceCycle,
+  MaintenanceContext,
   MaintenanceReconcilerOptions,
   MaintenanceRecord,
 } from './maintenance-cycle.ts';
-import { createMaintenanceCycle } from './maintenance-migrations.ts';
-import { inState, isRebooting, nodeAtWork, rebootingNode, withNode } from './node-entries.ts';
+import { createMaintenanceContext } from './maintenance-migrations.ts';
+import { activeNode, inState, isRebooting, rebootingNode, withNode } from './node-entries.ts';
 import { clusterOfReboot, followOrphan } from './orphaned-reboot.ts';
 import { takeMaintenanceSteps } from './take-steps.ts';
 
@@ -55,8 +60,8 @@ export async function reconcileMaintenance(
     kind: NODE_MAINTENANCES,
     object,
     memory: {
-      complete: (status: NodeMaintenanceStatus) =>
-        withRemoved(withReboot(status, memory.last, uid), memory.last?.status?.migrations ?? []),
+      restore: (status: NodeMaintenanceStatus) =>
+        restoreRemovedEntries(withReboot(status, memory.last, uid), memory.last?.status?.migrations ?? []),
       remember(status: NodeMaintenanceStatus) {
         memory.last = { ...object, status };
       },
@@ -69,24 +74,24 @@ export async function reconcileMaintenance(
   if (isDeleted && !reboots) return await finishDeletion(shared);
   const isHolding = reboots || record.status.hold !== undefined;
   // The API server accepts no new finalizer for a deleted object.
-  if (!isDeleted) await record.keep(REBOOT, isHolding && !options.isNamespaced);
+  if (!isDeleted) await record.setFinalizer(REBOOT, isHolding && !options.isNamespaced);
   const own = peerKeyOf('NodeMaintenance', key);
   const runMemory = options.memories.of(own, uid);
-  return await reconcileInFrame(context, record, {
-    unseen: unseenConditions('The maintenance has not been reconciled yet.', ['Complete']),
-    async takeSteps(ended) {
+  return await runReconcile(context, record, {
+    initialConditions: initialConditions('The maintenance has not been reconciled yet.', ['Complete']),
+    async reconcile(ended) {
       rejectUnknownAction(record.object);
       const isClusterGone = options.clusters.cluster(clusterKeyOf(object)) === undefined;
       const cluster =
         (reboots && (isDeleted || isClusterGone)
           ? clusterOfReboot(record.object, options.clusters)
           : undefined) ?? findCluster(record.object, options.clusters);
-      if (!cluster) return UNTIL_PROBED;
-      refuseOtherCluster(record.object, cluster.identity);
-      if (!reboots && awaitsOthers(record.object, options.clusters)) return UNTIL_PROBED;
-      const cycle = createMaintenanceCycle({ ...shared, ended }, cluster);
-      await retryIfAskedFor(cycle);
-      const milliseconds = await takeMaintenanceSteps(cycle);
+      if (!cluster) return REQUEUE_UNTIL_PROBED;
+      rejectOtherCluster(record.object, cluster.identity);
+      if (!reboots && hasUnprobedClusters(record.object, options.clusters)) return REQUEUE_UNTIL_PROBED;
+      const maintenance = createMaintenanceContext({ ...shared, ended }, cluster);
+      await retryIfRequested(maintenance);
+      const milliseconds = await takeMaintenanceSteps(maintenance);
       runMemory.announcedFailure = undefined;
       memory.failingSince = undefined;
       return { kind: 'RequeueAfter', milliseconds };
@@ -123,7 +128,7 @@ function rejectUnknownAction({ spec: { action } }: StoredMaintenance): void {
   throw new OperatorError('InvalidSpec', message);
 }
 
-function refuseOtherCluster({ spec, status = {} }: StoredMaintenance, identity: string): void {
+function rejectOtherCluster({ spec, status = {} }: StoredMaintenance, identity: string): void {
   const node = rebootingNode(status);
   if (!node || !status.reboot || status.reboot.identity === identity) return;
   throw new OperatorError(
@@ -133,15 +138,15 @@ function refuseOtherCluster({ spec, status = {} }: StoredMaintenance, identity: 
 }
 
 /** Retries the failed node if a user has set the retry annotation. */
-async function retryIfAskedFor({ record, clock }: MaintenanceCycle): Promise<void> {
-  const lastHandledRetry = requestIn(record.object.metadata, RETRY_NODES);
+async function retryIfRequested({ record, clock }: MaintenanceContext): Promise<void> {
+  const lastHandledRetry = requestAnnotation(record.object.metadata, RETRY_NODES);
   if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
   const now = clock.now();
   await record.store((status) => {
     const failed = status.nodes?.find(({ state }) => state === 'Failed');
     const handled = {
       // The user has released any Node that the operator cannot reach.
-      ...(nodeAtWork(status) || status.reboot ? status : withoutCordons(status)),
+      ...(activeNode(status) || status.reboot ? status : withoutCordons(status)),
       lastHandledRetry,
       failingTargets: [],
       ...(status.nodes && { nodes: status.nodes.map(withoutKernels) }),
@@ -157,7 +162,7 @@ async function retryIfAskedFor({ record, clock }: MaintenanceCycle): Promise<voi
 
 /** Forgets that the node did not boot its new kernel, so that the reboot is tried again. */
 function withoutKernels(node: MaintainedNode): MaintainedNode {
-  if (!keepsKernel(node)) return node;
+  if (!bootedOldKernel(node)) return node;
   const { kernelBefore: _, kernelAfter: __, kernelInstalled: ___, message: ____, ...rest } = node;
   return rest;
 }

@@ -3,18 +3,18 @@ import { compareNames } from '../../balancing/order.ts';
 import { shorten } from '../../lib/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LeavingGuest } from './next-step.ts';
-import type { Why } from './obstacles.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 
 // The CRD's bounds.
-const MOST_NODES = 64;
-const MOST_GUESTS = 8;
-const LONGEST_GUEST_NAME = 32;
-const LONGEST_GUEST_REASON = 160;
-const LONGEST_MESSAGE = 512;
+const MAX_NODES = 64;
+const MAX_GUESTS = 8;
+const MAX_GUEST_NAME_LENGTH = 32;
+const MAX_GUEST_REASON_LENGTH = 160;
+const MAX_MESSAGE_LENGTH = 512;
 
-const AT_WORK: readonly MaintainedNode['state'][] = [
+const ACTIVE_STATES: readonly MaintainedNode['state'][] = [
   'Draining',
   'Drained',
   'Rebooting',
@@ -23,8 +23,8 @@ const AT_WORK: readonly MaintainedNode['state'][] = [
 ];
 
 /** Returns the node that is in progress, if any. */
-export function nodeAtWork({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
-  return nodes.find(({ state }) => AT_WORK.includes(state));
+export function activeNode({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
+  return nodes.find(({ state }) => ACTIVE_STATES.includes(state));
 }
 
 /** Returns the node whose reboot was requested and that is not back yet, if any. */
@@ -37,7 +37,7 @@ export function isRebooting({ state }: Pick<MaintainedNode, 'state'>): boolean {
 }
 
 /** How long the operator waits to start a failed node's guests. After that, they are left to the admin. */
-const LONGEST_FAILED_MS = 86_400_000;
+const FAILED_NODE_TIMEOUT_MS = 86_400_000;
 
 /** Returns the node that is still rebooting, or whose guests still have to be started. */
 export function unfinishedReboot(
@@ -47,7 +47,7 @@ export function unfinishedReboot(
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (node && isRebooting(node)) return node;
   const hasGuests = (reboot?.guests ?? []).length > 0;
-  return node?.state === 'Failed' && hasGuests && now - Date.parse(node.since) < LONGEST_FAILED_MS
+  return node?.state === 'Failed' && hasGuests && now - Date.parse(node.since) < FAILED_NODE_TIMEOUT_MS
     ? node
     : undefined;
 }
@@ -56,7 +56,7 @@ export function unfinishedReboot(
  * Whether the entry is for a node that `nodesThatMayBeOff` skips. Only such a waiting entry has a message but
  * no reason.
  */
-export function waitsForNothing({ state, reason, message }: MaintainedNode): boolean {
+export function isSkippedAsOffline({ state, reason, message }: MaintainedNode): boolean {
   return state === 'Waiting' && reason === undefined && message !== undefined;
 }
 
@@ -64,14 +64,14 @@ export function waitsForNothing({ state, reason, message }: MaintainedNode): boo
 export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): NodeMaintenanceStatus {
   const others = (status.nodes ?? []).filter(({ name }) => name !== node.name);
   // A node that is being worked on must not drop out of a full list.
-  const nodes = [node, ...others.slice(0, MOST_NODES - 1)];
+  const nodes = [node, ...others.slice(0, MAX_NODES - 1)];
   return { ...status, nodes: nodes.sort((one, other) => compareNames(one.name, other.name)) };
 }
 
 /** The observations to store in a node's entry. */
 interface Findings {
   /** What the node waits for, or why it has failed. */
-  readonly why?: Why | undefined;
+  readonly why?: WaitReason | undefined;
   /** The guests that have to leave the node. */
   readonly guests?: readonly LeavingGuest[];
   /** The messages to store if there is no `why`. */
@@ -90,13 +90,13 @@ export function inState(
   return {
     ...rest,
     ...(why && { reason: why.reason }),
-    ...(message !== '' && { message: shorten(message, LONGEST_MESSAGE) }),
+    ...(message !== '' && { message: shorten(message, MAX_MESSAGE_LENGTH) }),
     ...(guests.length > 0 && {
       guestsLeft: guests.length,
-      guests: guests.slice(0, MOST_GUESTS).map((guest) => ({
+      guests: guests.slice(0, MAX_GUESTS).map((guest) => ({
         vmid: guest.vmid,
-        name: shorten(guest.name, LONGEST_GUEST_NAME),
-        ...(guest.why && { reason: shorten(guest.why.message, LONGEST_GUEST_REASON) }),
+        name: shorten(guest.name, MAX_GUEST_NAME_LENGTH),
+        ...(guest.why && { reason: shorten(guest.why.message, MAX_GUEST_REASON_LENGTH) }),
       })),
     }),
     state,

@@ -3,7 +3,7 @@ import { ACTIONS, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
 import type { Guest } from '../../balancing/cluster.ts';
 import { matchesAnyGlob } from '../../lib/glob.ts';
-import { isLocalFault } from '../../lib/local-fault.ts';
+import { isLocalError } from '../../lib/local-fault.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { foreignMigrations } from '../../migrations/record/under-way.ts';
@@ -11,14 +11,14 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { heldNodes } from '../physical-cluster/held-nodes.ts';
 import type { StoredMaintenance } from '../resources.ts';
 import { windowState } from '../windows.ts';
-import { partGuests } from './bound-guests.ts';
-import { isLeftToDo } from './candidates.ts';
+import { partitionGuests } from './bound-guests.ts';
+import { isDue } from './candidates.ts';
 import { type KubernetesShutdown, NO_SHUTDOWN } from './kubernetes-shutdown.ts';
 import { leavingGuests } from './leaving-guests.ts';
-import { type MaintenanceCycle, timeoutOf } from './maintenance-cycle.ts';
+import { type MaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
 import { planFor } from './maintenance-migrations.ts';
-import type { BeforeReboot } from './next-step.ts';
-import { notesOf, obstacleOf, type Surroundings, type Why } from './obstacles.ts';
+import type { PreRebootFacts } from './next-step.ts';
+import { notesOf, obstacleOf, type RebootPreconditions, type WaitReason } from './obstacles.ts';
 import { whyLocked } from './reboot-lock.ts';
 
 /** Returns why work of this duration must not start now: a suspension, or a closed or closing window. */
@@ -26,7 +26,7 @@ export function whyPaused(
   { suspend, windows }: Pick<NodeMaintenanceSpec, 'suspend' | 'windows'>,
   now: number,
   milliseconds: number,
-): Why | undefined {
+): WaitReason | undefined {
   const window = windowState(windows, now);
   if (suspend) return { reason: 'Suspended', message: 'The maintenance is suspended.' };
   if (window.kind === 'Closed') {
@@ -58,37 +58,37 @@ function timeNeeded({ spec, status }: StoredMaintenance, { state }: MaintainedNo
       begun: Date.parse(drainTime),
       done: Date.parse(doneTime),
     }))
-    .filter(({ begun, done }) => begun < done)
+    .filter(({ begun: started, done }) => started < done)
     .sort((one, other) => other.done - one.done)
     .slice(0, NODES_COMPARED)
-    .map(({ begun, done }) => done - begun);
-  const mostMs = timeoutOf(spec, 'drain') + rebootMs;
-  return Math.min(mostMs, Math.max(rebootMs, ...times));
+    .map(({ begun: started, done }) => done - started);
+  const maxMs = timeoutOf(spec, 'drain') + rebootMs;
+  return Math.min(maxMs, Math.max(rebootMs, ...times));
 }
 
 /** The facts about a node, with its drain plan if one was made. */
-export type NodeReading = BeforeReboot & {
+export type NodeReading = PreRebootFacts & {
   readonly drain?: LivePlan;
   readonly kubernetes: KubernetesShutdown;
 };
 
 /** Collects the facts that decide the next step of a node that is still up. */
-export async function readBeforeReboot(
-  cycle: MaintenanceCycle,
+export async function readPreRebootFacts(
+  context: MaintenanceContext,
   node: MaintainedNode,
   inventory: Inventory,
 ): Promise<NodeReading> {
-  const { spec } = cycle.record.object;
-  const now = cycle.clock.now();
+  const { spec } = context.record.object;
+  const now = context.clock.now();
   const facts = {
     action: spec.action,
     isWanted: true,
-    unread: undefined,
+    unreadable: undefined,
     // A node that is kept empty is also checked outside the windows.
     pause:
       node.state === ACTIONS[spec.action].finalState
         ? undefined
-        : whyPaused(spec, now, timeNeeded(cycle.record.object, node)),
+        : whyPaused(spec, now, timeNeeded(context.record.object, node)),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
     notes: [],
@@ -100,11 +100,11 @@ export async function readBeforeReboot(
   if (!matchesAnyGlob(spec.nodes, node.name)) return { ...facts, isWanted: false };
   try {
     // An admin may have rebooted the node in the meantime.
-    const isWanted = node.state === 'Draining' || (await isLeftToDo(cycle, node, inventory));
+    const isWanted = node.state === 'Draining' || (await isDue(context, node, inventory));
     if (!isWanted || facts.pause) return { ...facts, isWanted };
-    return { ...facts, ...(await judgeNode(cycle, node, inventory)) };
+    return { ...facts, ...(await evaluateNode(context, node, inventory)) };
   } catch (error) {
-    if (!isLocalFault(error)) throw error;
+    if (!isLocalError(error)) throw error;
     // A node that is kept empty is often switched off. The inventory still lists its guests.
     if (node.state === ACTIONS[spec.action].finalState && !hasGuests(node.name, inventory)) return facts;
     const isOff = inventory.cluster.nodes.some(
@@ -112,7 +112,7 @@ export async function readBeforeReboot(
     );
     const advice = isOff ? '. Bring it back, or name it in spec.nodesThatMayBeOff.' : '';
     const message = `${node.name} could not be read: ${error.message}${advice}`;
-    return { ...facts, unread: { reason: 'NodeUnavailable', message } };
+    return { ...facts, unreadable: { reason: 'NodeUnavailable', message } };
   }
 }
 
@@ -126,7 +126,7 @@ function hasGuests(name: string, { cluster }: Inventory): boolean {
  * whose successor uses its address. HA guests ignore `onboot`.
  */
 async function stoppedWithOnboot(
-  { proxmox, signal }: MaintenanceCycle,
+  { proxmox, signal }: MaintenanceContext,
   node: string,
   { cluster }: Inventory,
 ): Promise<readonly Guest[]> {
@@ -138,49 +138,49 @@ async function stoppedWithOnboot(
   return stopped.filter(({ vmid }) => vmids.includes(vmid));
 }
 
-async function judgeNode(
-  cycle: MaintenanceCycle,
+async function evaluateNode(
+  context: MaintenanceContext,
   entry: MaintainedNode,
   inventory: Inventory,
 ): Promise<
   Pick<NodeReading, 'obstacle' | 'notes' | 'isBackedUp' | 'guests' | 'shutDown' | 'drain' | 'kubernetes'>
 > {
-  const { proxmox, signal, record, peers } = cycle;
+  const { proxmox, signal, record, peers } = context;
   const { spec } = record.object;
   const { action } = spec;
   const node = entry.name;
   const shutsDown = spec.guestsThatCannotMove === 'Shutdown';
-  const stake = await proxmox.readStake(node, signal);
+  const impact = await proxmox.readShutdownImpact(node, signal);
   const missingPrivileges = rebootsNodes(action)
     ? await proxmox.missingPowerPrivileges(signal, shutsDown)
     : [];
-  const drain = await planFor(cycle, entry, inventory);
+  const drain = await planFor(context, entry, inventory);
   const { plan, cluster } = drain;
   const entries = [...(record.object.status?.migrations ?? []), ...peers.entries];
   const foreign = foreignMigrations(entries, inventory.runningMigrations);
-  const leaving = leavingGuests({ node, cluster, action, plan, stake });
-  const parted = await partGuests(cycle, entry, leaving, drain);
-  const { kubernetes } = parted;
-  const surroundings: Surroundings = {
+  const leaving = leavingGuests({ node, cluster, action, plan, impact });
+  const partition = await partitionGuests(context, entry, leaving, drain);
+  const { kubernetes } = partition;
+  const preconditions: RebootPreconditions = {
     node,
     cluster,
-    stake,
+    impact,
     kubernetes: kubernetes.clusters,
     spec,
     missingPrivileges,
     othersNodes: heldNodes(peers.maintenances),
     foreignMigrations: foreign.map(({ vmid, user }) => `${vmid} (${user})`),
-    lock: await whyLocked(cycle, inventory),
+    lock: await whyLocked(context, inventory),
     seesAllGuests: await proxmox.seesAllGuests(signal),
-    wouldStart: rebootsNodes(action) ? await stoppedWithOnboot(cycle, node, inventory) : [],
+    wouldStart: rebootsNodes(action) ? await stoppedWithOnboot(context, node, inventory) : [],
   };
   return {
-    ...parted,
-    obstacle: obstacleOf(surroundings) ?? kubernetes.obstacle,
-    notes: [...kubernetes.notes, ...notesOf(surroundings)],
+    ...partition,
+    obstacle: obstacleOf(preconditions) ?? kubernetes.obstacle,
+    notes: [...kubernetes.notes, ...notesOf(preconditions)],
     // Old tasks do not count, because a backup that has lost its storage hangs forever.
-    isBackedUp: stake.tasks.some(
-      (task) => task.startsWith('vzdump') && !stake.oldTasks.some(({ name }) => name === task),
+    isBackedUp: impact.tasks.some(
+      (task) => task.startsWith('vzdump') && !impact.oldTasks.some(({ name }) => name === task),
     ),
   };
 }

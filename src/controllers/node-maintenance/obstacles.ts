@@ -1,19 +1,19 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Cluster, Guest } from '../../balancing/cluster.ts';
-import { HA_AT_REST } from '../../balancing/high-availability.ts';
+import { HA_IDLE_STATES } from '../../balancing/high-availability.ts';
 import { compareNames } from '../../balancing/order.ts';
 import { assessOutage, type OutageFacts } from '../../balancing/outage/assess-outage.ts';
 import { describeFinding } from '../../balancing/outage/outage.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/target-block.ts';
 import { matchesAnyGlob } from '../../lib/glob.ts';
-import { present, someOf } from '../../lib/listing.ts';
-import type { NodeStake } from '../../proxmox/nodes/node-power.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
+import type { ShutdownImpact } from '../../proxmox/nodes/node-power.ts';
 import type { HeldNode } from '../physical-cluster/held-nodes.ts';
 import { outageObstacle } from './outage-obstacle.ts';
 
 /** What a node waits for, or why it has failed. */
-export interface Why {
+export interface WaitReason {
   readonly reason: Reason;
   /** The explanation for users, in full sentences. */
   readonly message: string;
@@ -22,15 +22,15 @@ export interface Why {
 }
 
 /** The facts that decide whether a node may go down, apart from its own guests. */
-export interface Surroundings {
+export interface RebootPreconditions {
   readonly node: string;
   readonly cluster: Cluster;
-  readonly stake: NodeStake;
+  readonly impact: ShutdownImpact;
   readonly kubernetes?: OutageFacts['kubernetes'];
   /** Nodes that other NodeMaintenances on the cluster work on or keep. */
   readonly othersNodes: readonly HeldNode[];
   /** Set if another maintenance holds the cluster's lock, possibly from another Kubernetes cluster. */
-  readonly lock: Why | undefined;
+  readonly lock: WaitReason | undefined;
   /** Running migrations that no maintenance or policy started, formatted for messages. */
   readonly foreignMigrations: readonly string[];
   /** The privileges that the credentials lack, such as `Sys.PowerMgmt on /nodes`. */
@@ -44,21 +44,24 @@ export interface Surroundings {
 }
 
 /** Returns the most severe reason against taking the node down now. */
-export function obstacleOf(surroundings: Surroundings): Why | undefined {
-  const { objections } = assessShutdown(surroundings);
-  const check = (reason: Reason, describe: (given: Surroundings) => Finding): Why | undefined => {
-    const found = describe(surroundings);
+export function obstacleOf(preconditions: RebootPreconditions): WaitReason | undefined {
+  const { objections } = assessShutdown(preconditions);
+  const check = (
+    reason: Reason,
+    describe: (given: RebootPreconditions) => Finding,
+  ): WaitReason | undefined => {
+    const found = describe(preconditions);
     if (!found) return undefined;
     return typeof found === 'string' ? { reason, message: found } : { reason, ...found };
   };
   return (
     check('Forbidden', missingPrivileges) ??
     check('ClusterHeld', otherMaintenance) ??
-    surroundings.lock ??
+    preconditions.lock ??
     outageObstacle(objections.filter(({ subject }) => subject === 'Quorum')) ??
     // An absent node is the cause of most other objections, so it is reported before them.
     check('NodeUnavailable', absentNodes) ??
-    check('NodeUnavailable', youngNodes) ??
+    check('NodeUnavailable', recentlyBootedNodes) ??
     check('HaBusy', busyHa) ??
     outageObstacle(objections) ??
     check('NodeBusy', tasks) ??
@@ -67,34 +70,39 @@ export function obstacleOf(surroundings: Surroundings): Why | undefined {
 }
 
 /** The message of an obstacle; falsy if the obstacle does not apply. */
-type Finding = string | Omit<Why, 'reason'> | false | undefined;
+type Finding = string | Omit<WaitReason, 'reason'> | false | undefined;
 
-function assessShutdown({ node, stake, kubernetes, spec: { ignoredCephWarnings = [] } }: Surroundings) {
-  return assessOutage({ kind: 'Planned', nodes: [node], ignoredCephWarnings }, { ...stake, kubernetes });
+function assessShutdown({
+  node,
+  impact,
+  kubernetes,
+  spec: { ignoredCephWarnings = [] },
+}: RebootPreconditions) {
+  return assessOutage({ kind: 'Planned', nodes: [node], ignoredCephWarnings }, { ...impact, kubernetes });
 }
 
-function missingPrivileges({ missingPrivileges, seesAllGuests }: Surroundings) {
+function missingPrivileges({ missingPrivileges, seesAllGuests }: RebootPreconditions) {
   const missing = present([...missingPrivileges, !seesAllGuests && 'VM.Audit on /vms']);
   const message = `The credentials lack ${missing.join(', ')}: docs/guides/maintenance.md has the commands.`;
   return missing.length > 0 && { message, stalled: true };
 }
 
-function otherMaintenance({ othersNodes: [other] }: Surroundings) {
+function otherMaintenance({ othersNodes: [other] }: RebootPreconditions) {
   return other && `NodeMaintenance '${other.by}' has ${other.name}, and one node at a time may be down.`;
 }
 
-function absentNodes(surroundings: Surroundings) {
-  const absent = othersAbsent(surroundings)
+function absentNodes(preconditions: RebootPreconditions) {
+  const absent = othersAbsent(preconditions)
     .filter(({ mayBeOff }) => !mayBeOff)
     .map(({ name, detail }) => `${name} (${detail})`);
   return (
     absent.length > 0 &&
-    `Not available: ${someOf(absent)}. Bring it back, or name it in spec.nodesThatMayBeOff.`
+    `Not available: ${abbreviateList(absent)}. Bring it back, or name it in spec.nodesThatMayBeOff.`
   );
 }
 
 /** Returns the unavailable nodes. The node to reboot may itself be in HA maintenance mode. */
-function othersAbsent({ node, cluster, spec: { nodesThatMayBeOff = [] } }: Surroundings) {
+function othersAbsent({ node, cluster, spec: { nodesThatMayBeOff = [] } }: RebootPreconditions) {
   return cluster.nodes
     .flatMap((each) => (each.availability === 'Online' ? [] : [each]))
     .filter(({ name, availability }) => name !== node || availability !== 'Maintenance')
@@ -111,35 +119,36 @@ function othersAbsent({ node, cluster, spec: { nodesThatMayBeOff = [] } }: Surro
  * Reports nodes that have just booted and may not be ready for load. The node to reboot needs a minimum
  * uptime too, because its reboot is later detected by a short uptime.
  */
-function youngNodes({ node, cluster }: Surroundings) {
+function recentlyBootedNodes({ node, cluster }: RebootPreconditions) {
   const young = cluster.nodes
     .filter(({ name, availability }) => name === node || availability === 'Online')
     .filter(({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS);
-  return young.length > 0 && `Up for less than 5 minutes: ${someOf(young.map(({ name }) => name))}.`;
+  return young.length > 0 && `Up for less than 5 minutes: ${abbreviateList(young.map(({ name }) => name))}.`;
 }
 
-function busyHa({ cluster: { guests, ha } }: Surroundings) {
+function busyHa({ cluster: { guests, ha } }: RebootPreconditions) {
   const managed = guests.filter((guest) => guest.ha !== undefined);
   // HA does nothing with a guest in `error` until a person clears that.
   const busy = managed
-    .filter((guest) => !HA_AT_REST.includes(guest.ha?.state) && guest.ha?.state !== 'error')
+    .filter((guest) => !HA_IDLE_STATES.includes(guest.ha?.state) && guest.ha?.state !== 'error')
     .sort((one, other) => one.vmid - other.vmid)
     .map((guest) => `${guest.vmid} (${guest.ha?.state})`);
-  if (busy.length > 0) return `Proxmox HA is busy with guests: ${someOf(busy)}.`;
+  if (busy.length > 0) return `Proxmox HA is busy with guests: ${abbreviateList(busy)}.`;
   return managed.length > 0 && ha.hold !== undefined && `Proxmox HA moves no guest now: ${ha.hold}.`;
 }
 
-function tasks({ node, stake, foreignMigrations }: Surroundings) {
-  const [old] = stake.oldTasks;
+function tasks({ node, impact, foreignMigrations }: RebootPreconditions) {
+  const [old] = impact.oldTasks;
   return present([
-    stake.tasks.length > 0 && `Tasks run on ${node}: ${someOf(stake.tasks)}.`,
+    impact.tasks.length > 0 && `Tasks run on ${node}: ${abbreviateList(impact.tasks)}.`,
     old &&
       `${old.name} has run for more than a day. If it hangs, stop it: \`pvesh delete /nodes/${node}/tasks/${old.upid}\`.`,
-    foreignMigrations.length > 0 && `Another client is migrating guests: ${someOf(foreignMigrations)}.`,
+    foreignMigrations.length > 0 &&
+      `Another client is migrating guests: ${abbreviateList(foreignMigrations)}.`,
   ]).join(' ');
 }
 
-function unwantedStarts({ node, wouldStart, spec }: Surroundings) {
+function unwantedStarts({ node, wouldStart, spec }: RebootPreconditions) {
   const [first] = wouldStart;
   if (!first || spec.stoppedGuestsWithOnboot !== 'Wait') return undefined;
   const command = `${first.type === 'qemu' ? 'qm' : 'pct'} set ${first.vmid} --onboot 0`;
@@ -148,22 +157,22 @@ function unwantedStarts({ node, wouldStart, spec }: Surroundings) {
 }
 
 function nameAll(guests: readonly Guest[]): string {
-  return someOf(guests.map(({ vmid, name }) => `${vmid} (${name})`));
+  return abbreviateList(guests.map(({ vmid, name }) => `${vmid} (${name})`));
 }
 
 /** Returns the messages that are worth reporting but do not block the node. */
-export function notesOf(surroundings: Surroundings): readonly string[] {
-  const { node, wouldStart, cluster } = surroundings;
-  const off = othersAbsent(surroundings).filter(({ mayBeOff }) => mayBeOff);
-  const givenUp = cluster.guests.filter(({ ha }) => ha?.state === 'error');
-  const [first] = givenUp;
+export function notesOf(preconditions: RebootPreconditions): readonly string[] {
+  const { node, wouldStart, cluster } = preconditions;
+  const off = othersAbsent(preconditions).filter(({ mayBeOff }) => mayBeOff);
+  const inErrorState = cluster.guests.filter(({ ha }) => ha?.state === 'error');
+  const [first] = inErrorState;
   return present([
     wouldStart.length > 0 &&
       `The reboot of ${node} starts guests that are stopped now: ${nameAll(wouldStart)}.`,
-    off.length > 0 && `May be off: ${someOf(off.map(({ name }) => name))}.`,
-    ...assessShutdown(surroundings).notes.map(describeFinding),
+    off.length > 0 && `May be off: ${abbreviateList(off.map(({ name }) => name))}.`,
+    ...assessShutdown(preconditions).notes.map(describeFinding),
     first &&
-      `Guests are in the HA error state: ${someOf(givenUp.map(({ vmid }) => String(vmid)))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
+      `Guests are in the HA error state: ${abbreviateList(inErrorState.map(({ vmid }) => String(vmid)))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
   ]);
 }
 

@@ -6,7 +6,7 @@ import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
 import { parseKey } from '../../kubernetes/kubernetes-object.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { parseLock } from '../../proxmox/nodes/reboot-lock.ts';
-import type { AnsweringCluster } from '../physical-cluster/cluster-directory.ts';
+import type { ReachableCluster } from '../physical-cluster/cluster-directory.ts';
 import { type ClusterSource, clusterKeyOf, type FoundCluster } from '../physical-cluster/find-cluster.ts';
 import { maintenancePeer } from '../physical-cluster/peers.ts';
 import type { StoredMaintenance } from '../resources.ts';
@@ -15,14 +15,14 @@ import { FAILED_POLL_MS, recoveryOf } from './failed-node.ts';
 import { followReboot } from './follow-reboot.ts';
 import { createMaintenanceAnnouncer } from './maintenance-announcer.ts';
 import type {
-  MaintenanceCycle,
+  MaintenanceContext,
   MaintenanceReconcilerOptions,
   MaintenanceRecord,
 } from './maintenance-cycle.ts';
 import type { MaintenanceMemory } from './maintenance-memory.ts';
-import { createMaintenanceCycle } from './maintenance-migrations.ts';
+import { createMaintenanceContext } from './maintenance-migrations.ts';
 import { unfinishedReboot } from './node-entries.ts';
-import { AT_ONCE_MS, REBOOT_POLL_MS } from './poll-intervals.ts';
+import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS } from './poll-intervals.ts';
 import { isReleaseOverdue, releaseLock } from './release-hold.ts';
 import { withLock } from './restored-reboot.ts';
 
@@ -41,7 +41,7 @@ export function clusterOfReboot(
   { directory }: Pick<ClusterSource, 'directory'>,
 ): FoundCluster | undefined {
   const state = directory.get(clusterKeyOf(maintenance));
-  const answering = state?.kind === 'Ready' ? state : state?.answering;
+  const answering = state?.kind === 'Ready' ? state : state?.reachable;
   const reboot = maintenance.status?.reboot;
   if (!answering || (reboot && answering.identity !== reboot.identity)) return undefined;
   const { identity, identityProven, proxmox } = answering;
@@ -57,12 +57,12 @@ export async function followOrphan(
   const { last } = memory;
   const node = last && unfinishedReboot(last.status ?? {}, options.clock.now());
   if (!last || (!node && !last.status?.hold)) return undefined;
-  if (!node) options.holds.release(maintenancePeer(last).key);
+  if (!node) options.clusterLocks.release(maintenancePeer(last).key);
   const cluster = clusterOfReboot(last, options.clusters);
   if (!cluster) {
     const state = options.clusters.directory.get(clusterKeyOf(last));
     const mayReturn = node !== undefined || options.clusters.cluster(clusterKeyOf(last)) !== undefined;
-    if (mayReturn && state?.kind === 'NotReady' && !state.answering)
+    if (mayReturn && state?.kind === 'NotReady' && !state.reachable)
       return { kind: 'RequeueAfter', milliseconds: REBOOT_POLL_MS };
     const { guests = [] } = last.status?.reboot ?? {};
     logger.warn(
@@ -75,16 +75,16 @@ export async function followOrphan(
   const record = recordInMemory(last, memory, options.clock);
   const announce = createMaintenanceAnnouncer(last, SILENT, logger);
   const shared = { ...options, memory, record, announce, logger, signal, ended: ended.signal };
-  const cycle = createMaintenanceCycle(shared, cluster);
+  const context = createMaintenanceContext(shared, cluster);
   try {
     // The lock is released last, because it is the only remaining record of the stopped guests.
-    if (!node) return await releaseOrphanedLock(cycle);
+    if (!node) return await releaseOrphanedLock(context);
     if (node.state !== 'Failed')
-      return { kind: 'RequeueAfter', milliseconds: await followReboot(cycle, node) };
+      return { kind: 'RequeueAfter', milliseconds: await followReboot(context, node) };
     const inventory = await cluster.proxmox.readInventory(signal, ended.signal);
-    const recovery = inventory.quorate ? await recoveryOf(cycle, node, inventory) : undefined;
+    const recovery = inventory.quorate ? await recoveryOf(context, node, inventory) : undefined;
     if (recovery) await record.store(recovery);
-    return { kind: 'RequeueAfter', milliseconds: recovery ? AT_ONCE_MS : FAILED_POLL_MS };
+    return { kind: 'RequeueAfter', milliseconds: recovery ? IMMEDIATE_REQUEUE_MS : FAILED_POLL_MS };
   } catch (error) {
     return { kind: 'Retry', error, withinMs: REBOOT_POLL_MS };
   } finally {
@@ -95,12 +95,12 @@ export async function followOrphan(
 /**
  * Retries until the lock is released. A deleted PveCluster's credentials are used for a limited time only.
  */
-async function releaseOrphanedLock(cycle: MaintenanceCycle): Promise<ReconcileResult | undefined> {
-  const left = await releaseLock(cycle, cycle.proxmox);
+async function releaseOrphanedLock(context: MaintenanceContext): Promise<ReconcileResult | undefined> {
+  const left = await releaseLock(context, context.proxmox);
   if (!left) return undefined;
-  cycle.logger.warn({ detail: left.message }, 'Could not release the lock of a deleted maintenance');
-  if (!isReleaseOverdue(cycle)) return { kind: 'RequeueAfter', milliseconds: REBOOT_POLL_MS };
-  const hasCluster = cycle.clusters.cluster(clusterKeyOf(cycle.record.object)) !== undefined;
+  context.logger.warn({ detail: left.message }, 'Could not release the lock of a deleted maintenance');
+  if (!isReleaseOverdue(context)) return { kind: 'RequeueAfter', milliseconds: REBOOT_POLL_MS };
+  const hasCluster = context.clusters.cluster(clusterKeyOf(context.record.object)) !== undefined;
   return hasCluster ? { kind: 'RequeueAfter', milliseconds: FAILED_POLL_MS } : undefined;
 }
 
@@ -139,7 +139,7 @@ export async function adoptOrphan(
   return key;
 }
 
-export interface ProbedCluster extends AnsweringCluster {
+export interface ProbedCluster extends ReachableCluster {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
@@ -156,10 +156,10 @@ function recordInMemory(
   memory: MaintenanceMemory,
   clock: Pick<Clock, 'now'>,
 ): MaintenanceRecord {
-  const keeper = { object: last, store: change, storeSurely: change };
+  const statusStore = { object: last, store: change, storeWithRetry: change };
   async function change(update: StatusChangeOf<NodeMaintenanceStatus>): Promise<void> {
-    keeper.object = { ...keeper.object, status: update(keeper.object.status ?? {}) };
-    memory.last = keeper.object;
+    statusStore.object = { ...statusStore.object, status: update(statusStore.object.status ?? {}) };
+    memory.last = statusStore.object;
   }
-  return Object.assign(recordOf(keeper, clock), { keep: async () => undefined });
+  return Object.assign(recordOf(statusStore, clock), { setFinalizer: async () => undefined });
 }

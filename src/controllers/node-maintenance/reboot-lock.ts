@@ -7,8 +7,8 @@ import type { RebootHolder } from '../../proxmox/nodes/node-power.ts';
 import { isLockOf, parseLock, REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import { assessLock, isExpired } from './foreign-lock.ts';
-import { type MaintenanceCycle, timeoutOf } from './maintenance-cycle.ts';
-import type { Why } from './obstacles.ts';
+import { type MaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /**
  * The lock that lets one maintenance at a time drain and reboot a node of a physical cluster, also among
@@ -24,9 +24,9 @@ export type LockResult =
   /** `time` is when the lock was last written, in Proxmox time. */
   | { readonly kind: 'Taken'; readonly time: number }
   | { readonly kind: 'Forbidden' }
-  | { readonly kind: 'Held' | 'Failed'; readonly why: Why };
+  | { readonly kind: 'Held' | 'Failed'; readonly why: WaitReason };
 
-type Owner = Pick<MaintenanceCycle, 'record' | 'clusters'>;
+type Owner = Pick<MaintenanceContext, 'record' | 'clusters'>;
 
 /**
  * Returns the lock's ID if the lock belongs to this maintenance. A restored or recreated object has a new
@@ -56,23 +56,23 @@ export function ownLockId({ record, clusters }: Owner, comment: string): string 
  * @param reboot The reboot to record in the lock. Such a lock never expires, unlike a drain lease.
  */
 export async function holdLock(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   node: string,
   inventory: Inventory,
   reboot?: RebootIntent,
 ): Promise<LockResult> {
-  const { proxmox, signal, record, clusters, leadership, memory, clock } = cycle;
+  const { proxmox, signal, record, clusters, leadership, memory, clock } = context;
   const { proxmoxTime } = inventory;
-  const heldBy = (by: string) => ({ kind: 'Held', why: assess(cycle, by, inventory) }) as const;
+  const heldBy = (by: string) => ({ kind: 'Held', why: assess(context, by, inventory) }) as const;
   const comment = await proxmox.readRebootLock(signal);
   const found = parseLock(comment ?? '');
-  const ownId = ownLockId(cycle, comment ?? '');
+  const ownId = ownLockId(context, comment ?? '');
   if (comment !== undefined && ownId === undefined) {
     if (!found || !isExpired(found, proxmoxTime)) return heldBy(comment);
     await proxmox.releaseRebootLock(found.id, signal);
   }
   const id = ownId ?? record.object.metadata.uid;
-  if (!cycle.isNamespaced) await record.keep(REBOOT, true);
+  if (!context.isNamespaced) await record.setFinalizer(REBOOT, true);
   await record.store((status) => ({ ...status, hold: { ...status.hold, node, lockId: id } }));
   memory.lockCheckedAt = clock.monotonic();
   if (!reboot && found?.isLease && found.id === id && found.node === node) {
@@ -105,37 +105,43 @@ export async function holdLock(
 }
 
 /** Whether a step that polls every few seconds has to call `holdLock` again. */
-export function isRenewalDue({ memory: { lockCheckedAt }, clock }: MaintenanceCycle): boolean {
+export function isRenewalDue({ memory: { lockCheckedAt }, clock }: MaintenanceContext): boolean {
   return lockCheckedAt === undefined || clock.monotonic() - lockCheckedAt > RENEW_INTERVAL_MS;
 }
 
 /** The comment of a lock that another maintenance or a person holds. */
-async function foreignLock(cycle: MaintenanceCycle, { pools, proxmoxTime }: Inventory) {
+async function foreignLock(context: MaintenanceContext, { pools, proxmoxTime }: Inventory) {
   if (!pools.includes(REBOOT_POOL)) return undefined;
-  const comment = await cycle.proxmox.readRebootLock(cycle.signal);
-  if (comment === undefined || ownLockId(cycle, comment) !== undefined) return undefined;
+  const comment = await context.proxmox.readRebootLock(context.signal);
+  if (comment === undefined || ownLockId(context, comment) !== undefined) return undefined;
   const holder = parseLock(comment);
   return holder && isExpired(holder, proxmoxTime) ? undefined : comment;
 }
 
 /** Returns the reason to wait if another maintenance or a user holds the lock. */
-export async function whyLocked(cycle: MaintenanceCycle, inventory: Inventory): Promise<Why | undefined> {
-  const comment = await foreignLock(cycle, inventory);
-  return comment === undefined ? undefined : assess(cycle, comment, inventory);
+export async function whyLocked(
+  context: MaintenanceContext,
+  inventory: Inventory,
+): Promise<WaitReason | undefined> {
+  const comment = await foreignLock(context, inventory);
+  return comment === undefined ? undefined : assess(context, comment, inventory);
 }
 
 /**
  * Reports a foreign reboot lock that matters even if no node is due. The lock is either abandoned, or has
  * this object's name and may date from before a restore without status.
  */
-export async function whyUnfinished(cycle: MaintenanceCycle, inventory: Inventory): Promise<Why | undefined> {
-  const comment = (await foreignLock(cycle, inventory)) ?? '';
+export async function whyUnfinished(
+  context: MaintenanceContext,
+  inventory: Inventory,
+): Promise<WaitReason | undefined> {
+  const comment = (await foreignLock(context, inventory)) ?? '';
   const holder = parseLock(comment);
   if (!holder || holder.isLease) return undefined;
-  const why = assess(cycle, comment, inventory);
-  return why.stalled || holder.name === objectKey(cycle.record.object) ? why : undefined;
+  const why = assess(context, comment, inventory);
+  return why.stalled || holder.name === objectKey(context.record.object) ? why : undefined;
 }
 
-function assess({ record }: MaintenanceCycle, comment: string, inventory: Inventory): Why {
+function assess({ record }: MaintenanceContext, comment: string, inventory: Inventory): WaitReason {
   return assessLock(comment, inventory, timeoutOf(record.object.spec, 'reboot'));
 }

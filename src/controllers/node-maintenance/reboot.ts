@@ -1,30 +1,30 @@
 import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/target-block.ts';
-import { present, someOf } from '../../lib/listing.ts';
-import { ifNodeAnswers } from '../../lib/local-fault.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
+import { ifNodeResponds } from '../../lib/local-fault.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { NODES_APART_MS } from '../../proxmox/proxmox-cluster.ts';
-import { type MaintenanceCycle, timeoutOf } from './maintenance-cycle.ts';
-import type { Power, Rebooting, Settling } from './next-step.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import { type MaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
+import type { PowerState, RebootingFacts, SettlingFacts } from './next-step.ts';
 
 /** Reads a node's progress since its reboot request. */
 
 export async function readRebooting(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   { name }: MaintainedNode,
   reboot: RebootIntent,
-): Promise<Rebooting> {
-  const { proxmox, signal, record } = cycle;
-  const since = Date.parse(reboot.intentTime) - NODES_APART_MS;
+): Promise<RebootingFacts> {
+  const { proxmox, signal, record } = context;
+  const since = Date.parse(reboot.intentTime) - MAX_NODE_CLOCK_SKEW_MS;
   const now = await proxmox.readTime(signal);
-  const readPower = async (): Promise<Power> => {
+  const readPower = async (): Promise<PowerState> => {
     const { uptimeSeconds, proxmoxTime } = await proxmox.readUptime(name, signal);
     if (proxmoxTime - uptimeSeconds * 1_000 > since) return 'Booted';
     return (await proxmox.isShuttingDown(name, since, signal)) ? 'ShuttingDown' : 'Up';
   };
   return {
-    power: (await ifNodeAnswers(readPower())) ?? 'Down',
-    sinceRequestMs: timeSinceRequestMs(cycle, reboot, now),
+    power: (await ifNodeResponds(readPower())) ?? 'Down',
+    sinceRequestMs: timeSinceRequestMs(context, reboot, now),
     requests: reboot.requests,
     rebootTimeoutMs: timeoutOf(record.object.spec, 'reboot'),
   };
@@ -35,7 +35,7 @@ export async function readRebooting(
  * responses cannot prevent a timeout.
  */
 function timeSinceRequestMs(
-  { memory, clock }: MaintenanceCycle,
+  { memory, clock }: MaintenanceContext,
   { intentTime }: RebootIntent,
   proxmoxTime: number,
 ): number {
@@ -46,11 +46,11 @@ function timeSinceRequestMs(
 
 /** Checks whether a booted node is back in service. */
 export function readSettling(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   { name }: MaintainedNode,
   reboot: RebootIntent | undefined,
   { cluster, quorate, proxmoxTime }: Inventory,
-): Settling {
+): SettlingFacts {
   const node = cluster.nodes.find((each) => each.name === name);
   // A node that an admin has put into maintenance mode counts as back.
   const isBack = node?.availability === 'Online' || (node?.availability === 'Maintenance' && node.byRequest);
@@ -61,21 +61,21 @@ export function readSettling(
     return !known.shared || known.nodes.length > 0;
   });
   const detail = node && 'detail' in node ? node.detail : 'the cluster does not have it any more';
-  const sinceRequestMs = reboot ? timeSinceRequestMs(cycle, reboot, proxmoxTime) : Number.POSITIVE_INFINITY;
+  const sinceRequestMs = reboot ? timeSinceRequestMs(context, reboot, proxmoxTime) : Number.POSITIVE_INFINITY;
   // Statistics from before the reboot would show stopped guests as running.
-  const isStale = (node?.uptimeSeconds ?? 0) * 1_000 > sinceRequestMs + NODES_APART_MS;
+  const isStale = (node?.uptimeSeconds ?? 0) * 1_000 > sinceRequestMs + MAX_NODE_CLOCK_SKEW_MS;
   const isYoung = (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
   return {
     missing: present([
       !quorate && 'The cluster has no quorum.',
       !isBack && `${name} is not available: ${detail}.`,
       isStale && `The cluster still reports the uptime of ${name} from before its reboot.`,
-      inactive.length > 0 && `Storages are not active on ${name}: ${someOf(inactive)}.`,
+      inactive.length > 0 && `Storages are not active on ${name}: ${abbreviateList(inactive)}.`,
     ]),
     unfinished: isYoung ? ['It has been up for less than 5 minutes.'] : [],
     toStart: [],
     sinceRequestMs,
-    rebootTimeoutMs: timeoutOf(cycle.record.object.spec, 'reboot'),
+    rebootTimeoutMs: timeoutOf(context.record.object.spec, 'reboot'),
   };
 }
 
@@ -84,15 +84,15 @@ export function readSettling(
  * would disconnect the guests on one node after another.
  */
 export async function readLostInterfaces(
-  { proxmox, signal }: MaintenanceCycle,
+  { proxmox, signal }: MaintenanceContext,
   { node, interfaces = [] }: RebootIntent,
 ): Promise<readonly string[]> {
   if (interfaces.length === 0) return [];
-  const found = await ifNodeAnswers(proxmox.readInterfaces(node, signal));
+  const found = await ifNodeResponds(proxmox.readInterfaces(node, signal));
   if (!found) return [`The network interfaces of ${node} could not be read.`];
   const lost = interfaces.filter((name) => found.missing.includes(name));
   if (lost.length === 0) return [];
   return [
-    `${node} has no network interface ${someOf(lost)} any more. Its new kernel may have renamed it: compare \`ip link\` with /etc/network/interfaces.`,
+    `${node} has no network interface ${abbreviateList(lost)} any more. Its new kernel may have renamed it: compare \`ip link\` with /etc/network/interfaces.`,
   ];
 }

@@ -5,14 +5,14 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { StoredMaintenance } from '../resources.ts';
-import { isOffWithPermission } from './candidates.ts';
+import { isAllowedOffline } from './candidates.ts';
 import { withoutCordons } from './cordon-record.ts';
 import { unlockCommands } from './foreign-lock.ts';
 import { releaseKubernetesNodes } from './kubernetes-drain.ts';
 import { asSentence } from './maintenance-conditions.ts';
-import type { MaintenanceContext } from './maintenance-cycle.ts';
-import { nodeAtWork } from './node-entries.ts';
-import type { Why } from './obstacles.ts';
+import type { BaseMaintenanceContext } from './maintenance-cycle.ts';
+import { activeNode } from './node-entries.ts';
+import type { WaitReason } from './obstacles.ts';
 import { ownLockId } from './reboot-lock.ts';
 
 /** Releases what a maintenance holds for a node: the cluster's lock and the cordons of Kubernetes nodes. */
@@ -22,7 +22,7 @@ const RELEASE_TIMEOUT_MS = 10 * 60_000;
 
 /** Whether a node is being worked on. A drain that is paused or complete must not block other operators. */
 export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
-  const node = nodeAtWork(status);
+  const node = activeNode(status);
   if (!node || node.state === ACTIONS[spec.action].finalState) return false;
   return node.reason !== 'Suspended' && node.reason !== 'OutsideWindow';
 }
@@ -35,13 +35,13 @@ export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
  * @param inventory Used to find a lock that the status does not record.
  */
 export async function releaseHold(
-  context: MaintenanceContext,
+  context: BaseMaintenanceContext,
   proxmox: ProxmoxCluster | undefined,
   inventory?: Inventory,
-): Promise<Why | undefined> {
+): Promise<WaitReason | undefined> {
   const { record, signal } = context;
   const { hold } = record.status;
-  const isHostOff = hold && inventory && isOffWithPermission(record.object.spec, hold.node, inventory);
+  const isHostOff = hold && inventory && isAllowedOffline(record.object.spec, hold.node, inventory);
   const cordons = await releaseKubernetesNodes(context, record.object, signal, isHostOff);
   if (!cordons && hold?.cordoned) await record.store(withoutCordons);
   const left = [cordons, await releaseLock(context, proxmox, inventory)].filter((why) => why !== undefined);
@@ -52,25 +52,28 @@ export async function releaseHold(
   }
   context.memory.releasingSince = undefined;
   await record.store(({ hold: _, ...status }) => status);
-  if (record.object.metadata.deletionTimestamp === undefined) await record.keep(REBOOT, false);
+  if (record.object.metadata.deletionTimestamp === undefined) await record.setFinalizer(REBOOT, false);
   return undefined;
 }
 
 /** Whether the release has kept failing for too long. The first call starts the timeout. */
-export function isReleaseOverdue({ memory, clock }: Pick<MaintenanceContext, 'memory' | 'clock'>): boolean {
+export function isReleaseOverdue({
+  memory,
+  clock,
+}: Pick<BaseMaintenanceContext, 'memory' | 'clock'>): boolean {
   memory.releasingSince ??= clock.monotonic();
   return clock.monotonic() - memory.releasingSince >= RELEASE_TIMEOUT_MS;
 }
 
 /** Removes the lock if this maintenance holds it. Returns the reason if that fails. */
 export async function releaseLock(
-  context: MaintenanceContext,
+  context: BaseMaintenanceContext,
   proxmox: ProxmoxCluster | undefined,
   inventory?: Inventory,
-): Promise<Why | undefined> {
+): Promise<WaitReason | undefined> {
   const { record, signal } = context;
   if (!record.status.hold && !inventory?.pools.includes(REBOOT_POOL)) return undefined;
-  const failed = (cause: string): Why => ({
+  const failed = (cause: string): WaitReason => ({
     reason: 'ClusterHeld',
     message: `The pool ${REBOOT_POOL} may still lock the cluster. If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}. ${asSentence(cause)}`,
   });

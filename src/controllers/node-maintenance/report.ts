@@ -4,10 +4,10 @@ import { matchesAnyGlob } from '../../lib/glob.ts';
 import { findCondition, withConditions } from '../conditions.ts';
 import type { StatusChangeOf } from '../status-record.ts';
 import { escalate } from './long-wait.ts';
-import { conditionsOf, EXPECTED, progressOf } from './maintenance-conditions.ts';
-import type { MaintenanceCycle } from './maintenance-cycle.ts';
-import { waitsForNothing, withNode } from './node-entries.ts';
-import type { Why } from './obstacles.ts';
+import { conditionsOf, EXPECTED_REASONS, progressOf } from './maintenance-conditions.ts';
+import type { MaintenanceContext } from './maintenance-cycle.ts';
+import { isSkippedAsOffline, withNode } from './node-entries.ts';
+import type { WaitReason } from './obstacles.ts';
 import { WITHOUT_LOCK } from './reboot-lock.ts';
 
 /** The result of a step. */
@@ -15,7 +15,7 @@ export interface Outcome {
   /** The active node. Policies wait while it is set. */
   readonly node?: string | undefined;
   /** What the maintenance waits for. */
-  readonly why?: Why | undefined;
+  readonly why?: WaitReason | undefined;
   /** The node's new entry. */
   readonly entry?: MaintainedNode;
   /** Any other change to the status. */
@@ -23,20 +23,20 @@ export interface Outcome {
   /** The message of the Event for the node's new state. */
   readonly event?: string | undefined;
   /** The requeue delay. */
-  readonly pauseMs: number;
+  readonly requeueMs: number;
 }
 
 /** Stores a step's result with its conditions, and records its Events. Returns the requeue delay. */
 export async function report(
-  cycle: MaintenanceCycle,
-  { node, why: wait, entry, change = (status) => status, event, pauseMs }: Outcome,
+  context: MaintenanceContext,
+  { node, why: wait, entry, change = (status) => status, event, requeueMs }: Outcome,
 ): Promise<number> {
-  const { record, clock, holds, announce } = cycle;
+  const { record, clock, clusterLocks, announce } = context;
   const { spec, metadata } = record.object;
-  const why = escalate(cycle, wait);
-  const warning = cycle.memory.mayLock === false && rebootsNodes(spec.action) ? WITHOUT_LOCK : undefined;
+  const why = escalate(context, wait);
+  const warning = context.memory.mayLock === false && rebootsNodes(spec.action) ? WITHOUT_LOCK : undefined;
   const { generation = 0 } = metadata;
-  if (node === undefined) holds.release(cycle.ownKey);
+  if (node === undefined) clusterLocks.release(context.ownKey);
   const messages = () =>
     (['Ready', 'Stalled'] as const)
       .map((type) => findCondition(record.status.conditions, type)?.message)
@@ -48,9 +48,9 @@ export async function report(
     const { nodes = [] } = status;
     // Progress leaves out nodes that may be off, and finished nodes that the spec no longer selects.
     const counted = nodes.filter(
-      (each) => !waitsForNothing(each) && (each.state !== 'Done' || matchesAnyGlob(spec.nodes, each.name)),
+      (each) => !isSkippedAsOffline(each) && (each.state !== 'Done' || matchesAnyGlob(spec.nodes, each.name)),
     );
-    const off = nodes.filter(waitsForNothing).map(({ message = '' }) => message);
+    const off = nodes.filter(isSkippedAsOffline).map(({ message = '' }) => message);
     return {
       ...status,
       observedGeneration: generation,
@@ -64,6 +64,6 @@ export async function report(
     };
   });
   if (entry && event !== undefined) announce.reached(entry.name, entry.state, event);
-  if (why && !EXPECTED.includes(why.reason) && messages() !== before) announce.waiting(why);
-  return pauseMs;
+  if (why && !EXPECTED_REASONS.includes(why.reason) && messages() !== before) announce.waiting(why);
+  return requeueMs;
 }

@@ -1,17 +1,17 @@
 import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
 import type { Cluster } from '../../balancing/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { present, someOf } from '../../lib/listing.ts';
-import { ifNodeAnswers } from '../../lib/local-fault.ts';
+import { abbreviateList, present } from '../../lib/listing.ts';
+import { ifNodeResponds } from '../../lib/local-fault.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { sendOnce } from '../../migrations/send-once.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { vacateKubernetesNodes } from './kubernetes-drain.ts';
-import type { MaintenanceCycle } from './maintenance-cycle.ts';
+import { drainKubernetesNodes } from './kubernetes-drain.ts';
+import type { MaintenanceContext } from './maintenance-cycle.ts';
 import { nextStep } from './next-step.ts';
 import { inState, withNode } from './node-entries.ts';
-import { readBeforeReboot } from './node-facts.ts';
-import type { Why } from './obstacles.ts';
+import { readPreRebootFacts } from './node-facts.ts';
+import type { WaitReason } from './obstacles.ts';
 import { REBOOT_POLL_MS, WAITING_POLL_MS } from './poll-intervals.ts';
 import { holdLock, WITHOUT_LOCK } from './reboot-lock.ts';
 import { nextSlot } from './reboot-slot.ts';
@@ -46,8 +46,8 @@ export interface RebootRequest {
 
 /** Why no request was sent, and when to try again. */
 interface Postponed {
-  readonly why: Why;
-  readonly pauseMs: number;
+  readonly why: WaitReason;
+  readonly requeueMs: number;
 }
 
 interface Turn {
@@ -67,20 +67,20 @@ interface Intent extends Pick<Turn, 'deadline'> {
  * comes before the intent, because the next process has to count a stored intent as a request.
  */
 export async function requestReboot(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   request: RebootRequest,
 ): Promise<Postponed | undefined> {
-  const { clock, record } = cycle;
+  const { clock, record } = context;
   const { node, shutDown } = request;
   const { name } = node;
-  const { entry, devices } = await readBaseline(cycle, request);
-  const turn = await awaitTurn(cycle, request);
+  const { entry, devices } = await readBaseline(context, request);
+  const turn = await awaitTurn(context, request);
   if ('why' in turn) return turn;
   const before = record.status.reboot;
-  const why = await send(cycle, request, {
+  const why = await send(context, request, {
     reboot: {
       node: name,
-      identity: cycle.identity,
+      identity: context.identity,
       intentTime: formatTime(turn.proxmoxTime),
       requests: before?.node === name ? before.requests + 1 : 1,
       ...devices,
@@ -89,12 +89,12 @@ export async function requestReboot(
     entry: inState({ ...entry, rebootTime: formatTime(clock.now()) }, 'Rebooting', clock.now()),
     deadline: turn.deadline,
   });
-  return why && { why, pauseMs: why.reason === 'ClusterHeld' ? WAITING_POLL_MS : REBOOT_POLL_MS };
+  return why && { why, requeueMs: why.reason === 'ClusterHeld' ? WAITING_POLL_MS : REBOOT_POLL_MS };
 }
 
 /** Waits until the lock is old enough or, without the lock, until the node's time slot opens. */
 async function awaitTurn(
-  { proxmox, clock, signal, random }: MaintenanceCycle,
+  { proxmox, clock, signal, random }: MaintenanceContext,
   { node, inventory, lockTime }: RebootRequest,
 ): Promise<Turn | Postponed> {
   if (lockTime !== undefined) {
@@ -114,8 +114,8 @@ async function awaitTurn(
       const message = `${node.name} reboots in its time slot, at ${formatTime(opens)}.`;
       // A fixed interval could miss every slot of a clock that runs faster, such as the simulator's.
       const pollMs = REBOOT_POLL_MS * (1 + 2 * random());
-      const pauseMs = Math.min(pollMs, Math.max(0, waitMs - MAX_SLOT_WAIT_MS) + SLOT_POLL_MS);
-      return { why: { reason: 'Maintaining', message }, pauseMs };
+      const requeueMs = Math.min(pollMs, Math.max(0, waitMs - MAX_SLOT_WAIT_MS) + SLOT_POLL_MS);
+      return { why: { reason: 'Maintaining', message }, requeueMs };
     }
     await clock.sleep(Math.min(waitMs, SLOT_POLL_MS), signal);
   }
@@ -123,13 +123,13 @@ async function awaitTurn(
 
 /** Reads the kernels, storages and network interfaces with which the node is compared after its reboot. */
 async function readBaseline(
-  { proxmox, signal, record }: MaintenanceCycle,
+  { proxmox, signal, record }: MaintenanceContext,
   { node, inventory }: RebootRequest,
 ) {
   const { onlyIf = 'KernelOutdated' } = record.object.spec;
   const reading = proxmox.readKernels(node.name, signal);
   // The kernel versions are required only if the reboot is for a new kernel.
-  const kernels = onlyIf === 'KernelOutdated' ? await reading : await ifNodeAnswers(reading);
+  const kernels = onlyIf === 'KernelOutdated' ? await reading : await ifNodeResponds(reading);
   const interfaces = (await proxmox.readInterfaces(node.name, signal)).present
     .filter((each) => each.length <= MAX_INTERFACE_LENGTH)
     .slice(0, MAX_INTERFACES);
@@ -146,36 +146,36 @@ async function readBaseline(
 
 /** Sends the reboot request at most once. Returns the reason if it was not sent. */
 async function send(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   request: RebootRequest,
   intent: Intent,
-): Promise<Why | undefined> {
-  const { record, proxmox, clock, announce } = cycle;
+): Promise<WaitReason | undefined> {
+  const { record, proxmox, clock, announce } = context;
   const { node, shutDown, inventory, lockTime } = request;
   const { reboot, entry, deadline } = intent;
   const { name } = node;
   const before = record.status.reboot;
   const isInSlot = () => clock.monotonic() < deadline;
-  let why: Why | undefined;
-  const response = await sendOnce(cycle, {
-    longestMs: REQUEST_TIMEOUT_MS,
+  let why: WaitReason | undefined;
+  const response = await sendOnce(context, {
+    timeoutMs: REQUEST_TIMEOUT_MS,
     storeIntent: () => record.store((status) => ({ ...withNode(status, entry), node: name, reboot })),
-    async lastLook() {
-      why = await preflight(cycle, request, reboot);
+    async preflight() {
+      why = await preflight(context, request, reboot);
       return why === undefined;
     },
     send: (signal, maySend) => proxmox.rebootNode(name, signal, () => maySend() && isInSlot()),
-    async notSent() {
-      cycle.memory.unsentIntentTime = reboot.intentTime;
+    async onNotSent() {
+      context.memory.unsentIntentTime = reboot.intentTime;
       let isOurs = true;
-      await record.storeSurely((status) => {
+      await record.storeWithRetry((status) => {
         const { reboot: stored, ...rest } = status;
         // If this process was paused for long, another leader may have requested a reboot in the meantime.
         isOurs = stored?.intentTime === reboot.intentTime;
         return isOurs ? { ...withNode(rest, node), ...(before && { reboot: before }) } : status;
       });
       // The lock must not record a reboot that was never requested.
-      if (isOurs && lockTime !== undefined) await holdLock(cycle, name, inventory);
+      if (isOurs && lockTime !== undefined) await holdLock(context, name, inventory);
     },
   }).catch((error: unknown) => {
     if (isInSlot() || !isOperatorError(error, 'LeadershipUncertain')) throw error;
@@ -190,7 +190,7 @@ async function send(
     case 'Refused': {
       const message = `Proxmox rejected the request to reboot ${name}: ${response.message}`;
       const failed = inState(entry, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
-      await record.storeSurely((status) => withNode(status, failed));
+      await record.storeWithRetry((status) => withNode(status, failed));
       announce.reached(name, 'Failed', message);
       return undefined;
     }
@@ -202,7 +202,7 @@ async function send(
         message: `The preflight check of ${name} took longer than its time slot.`,
       };
     case 'Unknown':
-      cycle.logger.warn(
+      context.logger.warn(
         { node: name, detail: response.message },
         'Got no response to a reboot request; watching the node instead of repeating it',
       );
@@ -219,30 +219,30 @@ async function send(
  * - the Kubernetes nodes among those guests are still cordoned and empty.
  */
 async function preflight(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   request: RebootRequest,
   reboot: RebootIntent,
-): Promise<Why | undefined> {
+): Promise<WaitReason | undefined> {
   const { node, shutDown, lockTime } = request;
-  const changed: Why = {
+  const changed: WaitReason = {
     reason: 'Maintaining',
     message: `${node.name} is checked again, because something changed just before its reboot.`,
   };
   if (lockTime !== undefined) {
-    const lock = await holdLock(cycle, node.name, request.inventory, reboot);
+    const lock = await holdLock(context, node.name, request.inventory, reboot);
     if (lock.kind !== 'Taken') return lock.kind === 'Forbidden' ? changed : lock.why;
   }
-  const inventory = await cycle.migrations.readInventory(cycle.signal, cycle.ended);
+  const inventory = await context.migrations.readInventory(context.signal, context.ended);
   if (inventory.proxmoxTime < Date.parse(reboot.intentTime) - CLOCK_TOLERANCE_MS) {
     const message = `Proxmox sent outdated responses, so ${node.name} does not reboot: check the nodes' clocks and any caching proxy.`;
     return { reason: 'DataIncomplete', message };
   }
   if (!inventory.quorate) return { reason: 'NotQuorate', message: 'The cluster has lost its quorum.' };
-  const facts = await readBeforeReboot(cycle, node, inventory);
-  const step = nextStep(node, facts, cycle.clock.now());
+  const facts = await readPreRebootFacts(context, node, inventory);
+  const step = nextStep(node, facts, context.clock.now());
   if (step.kind !== 'Reboot') return step.kind === 'Wait' ? step.why : changed;
   if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changed;
-  return (await vacateKubernetesNodes(cycle, facts))?.why;
+  return (await drainKubernetesNodes(context, facts))?.why;
 }
 
 /** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */
@@ -251,7 +251,7 @@ export function describeReboot(node: string, shutDown: readonly number[], { gues
     (guest) =>
       guest.node === node && guest.ha && guest.status !== 'stopped' && !shutDown.includes(guest.vmid),
   );
-  const list = (vmids: readonly number[]) => someOf(vmids.map(String));
+  const list = (vmids: readonly number[]) => abbreviateList(vmids.map(String));
   const more = present([
     shutDown.length > 0 && `shuts down guests that cannot leave: ${list(shutDown)}`,
     movedByHa.length > 0 &&

@@ -1,8 +1,8 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-import { someOf } from '../../lib/listing.ts';
-import { type MaintenanceCycle, timeoutOf } from './maintenance-cycle.ts';
+import { abbreviateList } from '../../lib/listing.ts';
+import { type MaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
 import type { LeavingGuest } from './next-step.ts';
-import type { Why } from './obstacles.ts';
+import type { WaitReason } from './obstacles.ts';
 
 /** Stops a drain that another balancer, another maintenance or a person keeps undoing. */
 
@@ -16,34 +16,34 @@ const MAX_DEPARTURES = 2;
  * @param before The history at the start of this reconcile.
  */
 export function countDepartures(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   node: string,
   before: readonly HistoryEntry[],
 ): void {
-  const { record, memory, clock } = cycle;
+  const { record, memory, clock } = context;
   const added = (record.status.history ?? [])
     .filter(
       ({ id, source, outcome }) =>
         source === node && outcome === 'Succeeded' && !before.some((each) => each.id === id),
     )
     .map(({ vmid }) => ({ vmid, at: clock.monotonic() }));
-  memory.departures = [...recentDepartures(cycle), ...added];
+  memory.departures = [...recentDepartures(context), ...added];
 }
 
 /** Why the drain has to stop; undefined if no guest has come back too often. */
 export function whyUndone(
-  cycle: MaintenanceCycle,
+  context: MaintenanceContext,
   node: string,
   guests: readonly LeavingGuest[],
-): Why | undefined {
-  const byGuest = Map.groupBy(recentDepartures(cycle), ({ vmid }) => vmid);
+): WaitReason | undefined {
+  const byGuest = Map.groupBy(recentDepartures(context), ({ vmid }) => vmid);
   const back = guests.filter(({ vmid }) => (byGuest.get(vmid)?.length ?? 0) >= MAX_DEPARTURES);
   if (back.length === 0) return undefined;
-  const message = `Guests keep coming back to ${node}: ${someOf(back.map(({ vmid }) => String(vmid)))}. Stop whatever migrates them there: \`pvesh get /cluster/tasks\` shows its user.`;
+  const message = `Guests keep coming back to ${node}: ${abbreviateList(back.map(({ vmid }) => String(vmid)))}. Stop whatever migrates them there: \`pvesh get /cluster/tasks\` shows its user.`;
   return { reason: 'NodeFailed', message };
 }
 
-function recentDepartures({ memory, clock, record }: MaintenanceCycle) {
+function recentDepartures({ memory, clock, record }: MaintenanceContext) {
   const since = clock.monotonic() - timeoutOf(record.object.spec, 'drain');
   return memory.departures.filter(({ at }) => at > since);
 }

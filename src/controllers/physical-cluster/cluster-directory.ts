@@ -14,32 +14,32 @@ export interface ClusterDirectory {
   /** Calls `handler` after each `set` or `delete` that changes something for policies. */
   onChange(handler: (key: string) => void): void;
   /** Requests a new probe, because a policy ran into a cluster-wide error. */
-  doubt(key: string): void;
+  requestProbe(key: string): void;
   /** Calls `handler` whenever a probe is requested. */
-  onDoubt(handler: (key: string) => void): void;
+  onProbeRequested(handler: (key: string) => void): void;
 }
 
 /** A physical cluster whose API is reachable. */
-export interface AnsweringCluster extends ClusterIdentity {
+export interface ReachableCluster extends ClusterIdentity {
   readonly proxmox: ProxmoxCluster;
 }
 
 /** A probe result, with the `uid` and `generation` of the probed PveCluster. */
 export type ClusterState = { readonly uid: string; readonly generation: number } & (
-  | ({ readonly kind: 'Ready' } & AnsweringCluster)
+  | ({ readonly kind: 'Ready' } & ReachableCluster)
   | {
       readonly kind: 'NotReady';
       readonly reason: Reason;
       readonly message: string;
       /** Set if the cluster is still reachable, so that in-flight migrations can be tracked. */
-      readonly answering?: AnsweringCluster;
+      readonly reachable?: ReachableCluster;
     }
 );
 
 export function createClusterDirectory(): ClusterDirectory {
   const states = new Map<string, ClusterState>();
   const handlers: ((key: string) => void)[] = [];
-  const doubters: ((key: string) => void)[] = [];
+  const probeHandlers: ((key: string) => void)[] = [];
   const notify = (key: string) => {
     for (const handler of handlers) handler(key);
   };
@@ -54,9 +54,9 @@ export function createClusterDirectory(): ClusterDirectory {
       if (states.delete(key)) notify(key);
     },
     onChange: (handler) => void handlers.push(handler),
-    doubt(key) {
-      for (const handler of doubters) handler(key);
+    requestProbe(key) {
+      for (const handler of probeHandlers) handler(key);
     },
-    onDoubt: (handler) => void doubters.push(handler),
+    onProbeRequested: (handler) => void probeHandlers.push(handler),
   };
 }

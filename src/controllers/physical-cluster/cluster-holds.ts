@@ -5,20 +5,20 @@ import type { Peer } from './peers.ts';
  * Ensures that only one object acts on a physical cluster at a time. The holder is derived from the stored
  * objects. The in-memory state only covers the delay until the cache shows a new migration.
  */
-export interface ClusterHolds {
+export interface ClusterLocks {
   /**
    * Acquires the cluster for `own`, or returns the holder's key. The holder is the oldest peer with
    * migrations in flight, or else the oldest that could start one. Every peer gets the same result.
    */
-  take(identity: string, own: Peer, others: readonly Peer[], now: number): string | undefined;
+  acquire(identity: string, own: Peer, others: readonly Peer[], now: number): string | undefined;
   /** Releases the cluster held by the peer with this key. */
   release(key: string): void;
 }
 
-export function createClusterHolds(): ClusterHolds {
+export function createClusterLocks(): ClusterLocks {
   const held = new Map<string, string>();
   return {
-    take(identity, own, others, now) {
+    acquire(identity, own, others, now) {
       const byAge = [own, ...others].sort((one, other) => compareAge(one.metadata, other.metadata));
       const holder =
         byAge.find(
@@ -26,7 +26,7 @@ export function createClusterHolds(): ClusterHolds {
             held.get(key) === identity || record.migrations?.some((entry) => entry.identity === identity),
         ) ??
         // The caller has already checked that it could start migrations.
-        byAge.find((peer) => peer === own || peer.couldBegin(now));
+        byAge.find((peer) => peer === own || peer.couldStart(now));
       if (holder !== undefined && holder !== own) return holder.key;
       held.set(own.key, identity);
       return undefined;

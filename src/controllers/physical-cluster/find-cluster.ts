@@ -1,11 +1,11 @@
 import type { ReconcileResult } from '../../kubernetes/controller.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../resources.ts';
-import type { AnsweringCluster, ClusterDirectory } from './cluster-directory.ts';
+import type { ClusterDirectory, ReachableCluster } from './cluster-directory.ts';
 
 /** Finds the physical cluster that a policy or a maintenance is for. */
 
-export interface FoundCluster extends AnsweringCluster {
+export interface FoundCluster extends ReachableCluster {
   /** If set, in-flight migrations can be tracked, but nothing new may start. */
   readonly notReady: OperatorError | undefined;
 }
@@ -27,21 +27,21 @@ export function clusterKeyOf({ metadata, spec }: StoredPolicy | StoredMaintenanc
  * The reconcile result while `findCluster` returns undefined. Polling is needed because nothing signals that
  * the cache has caught up with a probe.
  */
-export const UNTIL_PROBED: ReconcileResult = { kind: 'RequeueAfter', milliseconds: 10_000 };
+export const REQUEUE_UNTIL_PROBED: ReconcileResult = { kind: 'RequeueAfter', milliseconds: 10_000 };
 
 /**
  * Whether a PveCluster used in this namespace has not been probed yet. It may be the same physical cluster,
  * whose policies and maintenances would then be missed. Other namespaces are ignored, so that they cannot
  * delay this one.
  */
-export function awaitsOthers({ metadata }: StoredMaintenance, source: ClusterSource): boolean {
+export function hasUnprobedClusters({ metadata }: StoredMaintenance, source: ClusterSource): boolean {
   return [...source.policies(), ...source.maintenances()].some((other) => {
     const key = clusterKeyOf(other);
     const cluster = source.cluster(key);
     // A PveCluster that is being deleted is never probed.
     const isAwaited = cluster !== undefined && cluster.metadata.deletionTimestamp === undefined;
-    const isUnseen = isAwaited && source.directory.get(key) === undefined;
-    return other.metadata.namespace === metadata.namespace && isUnseen;
+    const isUnprobed = isAwaited && source.directory.get(key) === undefined;
+    return other.metadata.namespace === metadata.namespace && isUnprobed;
   });
 }
 
@@ -78,15 +78,15 @@ export function findCluster(
           'ClusterNotReady',
           `PveCluster '${name}' is not ready (${state.reason}): ${state.message}`,
         );
-  const answering = state.kind === 'Ready' ? state : state.answering;
-  if (!answering) throw notReady;
-  const { identity, identityProven, proxmox } = answering;
+  const reachable = state.kind === 'Ready' ? state : state.reachable;
+  if (!reachable) throw notReady;
+  const { identity, identityProven, proxmox } = reachable;
   // A migration can only be tracked on the physical cluster where it started.
-  const stray = object.status?.migrations?.find((entry) => entry.identity !== identity);
-  if (stray) {
+  const mismatched = object.status?.migrations?.find((entry) => entry.identity !== identity);
+  if (mismatched) {
     throw new OperatorError(
       'ClusterChanged',
-      `PveCluster '${name}' now points to ${identity}, but guest ${stray.vmid} is migrating on ${stray.identity}: point it back there, or delete this policy and create it again`,
+      `PveCluster '${name}' now points to ${identity}, but guest ${mismatched.vmid} is migrating on ${mismatched.identity}: point it back there, or delete this policy and create it again`,
     );
   }
   return { identity, identityProven, proxmox, notReady };

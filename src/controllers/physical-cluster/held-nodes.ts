@@ -15,16 +15,25 @@ export interface HeldNode {
  * States in which a node is held, from the start of its drain until it is done. A failed node is held until
  * it recovers.
  */
-const HELD: readonly MaintainedNode['state'][] = ['Draining', 'Drained', 'Rebooting', 'Settling', 'Failed'];
+const HELD_STATES: readonly MaintainedNode['state'][] = [
+  'Draining',
+  'Drained',
+  'Rebooting',
+  'Settling',
+  'Failed',
+];
 /** States in which a suspended maintenance releases its node, which could stay half drained for weeks. */
-const BEFORE_REBOOT: readonly MaintainedNode['state'][] = ['Draining', 'Drained'];
+const RELEASED_WHEN_SUSPENDED: readonly MaintainedNode['state'][] = ['Draining', 'Drained'];
 
 export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
   return maintenances.flatMap((maintenance) => {
     const { action, suspend } = maintenance.spec;
-    const isLeft = suspend && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
+    const isReleased = suspend && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
     return (maintenance.status?.nodes ?? [])
-      .filter(({ state }) => HELD.includes(state) && !(isLeft && BEFORE_REBOOT.includes(state)))
+      .filter(
+        ({ state }) =>
+          HELD_STATES.includes(state) && !(isReleased && RELEASED_WHEN_SUSPENDED.includes(state)),
+      )
       .map(({ name }) => ({ name, by: objectKey(maintenance) }));
   });
 }
@@ -33,7 +42,7 @@ export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly 
  * Returns the node that is being drained or rebooted, or is about to be. Policies start no migration while
  * there is one.
  */
-export function nodeInWork(maintenances: readonly StoredMaintenance[]): HeldNode | undefined {
+export function activeMaintenanceNode(maintenances: readonly StoredMaintenance[]): HeldNode | undefined {
   for (const maintenance of maintenances) {
     const name = maintenance.status?.node;
     if (name !== undefined) return { name, by: objectKey(maintenance) };

@@ -16,16 +16,16 @@ export interface Peer {
   readonly clusterKey: string;
   readonly record: MigrationRecord;
   /** Whether the peer could start migrations if it held the cluster. */
-  couldBegin(now: number): boolean;
+  couldStart(now: number): boolean;
 }
 
 export function policyPeer(policy: StoredPolicy): Peer {
-  return { ...peerOf('BalancePolicy', policy), couldBegin: (now) => couldBegin(policy, now) };
+  return { ...peerOf('BalancePolicy', policy), couldStart: (now) => couldStart(policy, now) };
 }
 
 /** Returns the peer for a maintenance. It blocks other peers only after it has acquired the cluster. */
 export function maintenancePeer(maintenance: StoredMaintenance): Peer {
-  return { ...peerOf('NodeMaintenance', maintenance), couldBegin: () => false };
+  return { ...peerOf('NodeMaintenance', maintenance), couldStart: () => false };
 }
 
 /** Builds `Peer.key` from a kind and a `namespace/name` key. */
@@ -36,13 +36,13 @@ export function peerKeyOf(kind: 'BalancePolicy' | 'NodeMaintenance', key: string
 function peerOf(
   kind: 'BalancePolicy' | 'NodeMaintenance',
   object: StoredPolicy | StoredMaintenance,
-): Omit<Peer, 'couldBegin'> {
+): Omit<Peer, 'couldStart'> {
   const { metadata, status: record = {} } = object;
   return { key: peerKeyOf(kind, objectKey(object)), metadata, clusterKey: clusterKeyOf(object), record };
 }
 
 /** Activities in which a policy waits for a user or a timer, and so must not block other policies. */
-const KEPT_BACK: readonly BalancePolicyStatus['activity'][] = [
+const WAITING_ACTIVITIES: readonly BalancePolicyStatus['activity'][] = [
   'Stalled',
   'AwaitingApproval',
   'Stabilizing',
@@ -50,9 +50,9 @@ const KEPT_BACK: readonly BalancePolicyStatus['activity'][] = [
   'CooldownsFull',
 ];
 
-function couldBegin({ metadata, spec, status }: StoredPolicy, now: number): boolean {
+function couldStart({ metadata, spec, status }: StoredPolicy, now: number): boolean {
   if (spec.mode === 'DryRun' || spec.suspend || metadata.deletionTimestamp !== undefined) return false;
-  if (KEPT_BACK.includes(status?.activity)) return false;
+  if (WAITING_ACTIVITIES.includes(status?.activity)) return false;
   try {
     return windowState(spec.windows, now).kind === 'Open';
   } catch {
@@ -78,18 +78,19 @@ export interface Peers {
  * if both PveClusters have proven theirs.
  */
 export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSource): Peers {
-  const isHere = ({ metadata }: Peer, there: Partial<ClusterIdentity>) =>
-    there.identity === physical.identity &&
+  const isSameCluster = ({ metadata }: Peer, other: Partial<ClusterIdentity>) =>
+    other.identity === physical.identity &&
     (metadata.namespace === own.metadata.namespace ||
-      (physical.identityProven && there.identityProven === true));
-  const entriesOf = (peer: Peer) => (peer.record.migrations ?? []).filter((entry) => isHere(peer, entry));
-  const concerns = (peer: Peer) => {
+      (physical.identityProven && other.identityProven === true));
+  const entriesOf = (peer: Peer) =>
+    (peer.record.migrations ?? []).filter((entry) => isSameCluster(peer, entry));
+  const isPeer = (peer: Peer) => {
     const state = source.directory.get(peer.clusterKey);
-    const isOn = (state?.kind === 'Ready' && isHere(peer, state)) || entriesOf(peer).length > 0;
-    return peer.key !== own.key && isOn;
+    const isOnCluster = (state?.kind === 'Ready' && isSameCluster(peer, state)) || entriesOf(peer).length > 0;
+    return peer.key !== own.key && isOnCluster;
   };
-  const policies = source.policies().filter((policy) => concerns(policyPeer(policy)));
-  const maintenances = source.maintenances().filter((each) => concerns(maintenancePeer(each)));
+  const policies = source.policies().filter((policy) => isPeer(policyPeer(policy)));
+  const maintenances = source.maintenances().filter((each) => isPeer(maintenancePeer(each)));
   const all = [...policies.map(policyPeer), ...maintenances.map(maintenancePeer)];
   return { policies, maintenances, all, entries: all.flatMap(entriesOf) };
 }
@@ -111,7 +112,7 @@ export function migrationsOf(
     cooldowns: records.flatMap(({ cooldowns = [] }) => cooldowns),
     departures: records.flatMap(({ departures = [] }) => departures),
     hardToMigrate: records.flatMap(({ hardToMigrate = [] }) => hardToMigrate),
-    ends: [
+    endTimes: [
       ...records.flatMap(({ history = [] }) => history.map(({ endTime }) => Date.parse(endTime) || 0)),
       ...all.flatMap(({ key }) => lastEnd(key) ?? []),
     ],

@@ -13,15 +13,15 @@ const UNVERIFIED =
   'WARNING: its certificate is not verified (`spec.tls.insecureSkipVerify`), so an attacker on the network can read the credentials: set `spec.tls.caRef` or `spec.tls.fingerprints` instead.';
 
 /** The condition types of a PveCluster in addition to `Ready`, `Reconciling` and `Stalled`. */
-export const CLUSTER_FINDINGS = ['Reachable', 'Authorized', 'Quorate', 'IdentityProven'] as const;
+export const CLUSTER_CONDITION_TYPES = ['Reachable', 'Authorized', 'Quorate', 'IdentityProven'] as const;
 
 /** Why a reachable cluster cannot be used. */
-export interface Shortcoming {
+export interface ClusterProblem {
   readonly reason: 'Forbidden' | 'NotQuorate' | 'DuplicateCluster';
   readonly message: string;
 }
 
-export function shortcomingOf(probe: ClusterProbe, older: string | undefined): Shortcoming | undefined {
+export function clusterProblemOf(probe: ClusterProbe, older: string | undefined): ClusterProblem | undefined {
   if (probe.missingPrivileges.length > 0) {
     return { reason: 'Forbidden', message: describeMissing(probe.missingPrivileges) };
   }
@@ -51,18 +51,18 @@ export interface Warnings {
 
 export function probedConditions(
   probe: ClusterProbe,
-  shortcoming: Shortcoming | undefined,
+  problem: ClusterProblem | undefined,
   { unverified, unbound }: Warnings,
 ): readonly ConditionUpdate[] {
   const { total, online } = probe.nodes;
   const summary = `Proxmox VE ${probe.version}, ${online} of ${total} nodes online.`;
   // Quorum can return by itself. A user must fix the other problems.
-  const isStalled = shortcoming !== undefined && shortcoming.reason !== 'NotQuorate';
+  const isStalled = problem !== undefined && problem.reason !== 'NotQuorate';
   return [
-    shortcoming
-      ? { type: 'Ready', status: 'False', ...shortcoming }
+    problem
+      ? { type: 'Ready', status: 'False', ...problem }
       : { type: 'Ready', status: 'True', reason: 'Succeeded', message: summary },
-    isStalled ? { type: 'Stalled', status: 'True', ...shortcoming } : { type: 'Stalled', status: 'Absent' },
+    isStalled ? { type: 'Stalled', status: 'True', ...problem } : { type: 'Stalled', status: 'Absent' },
     { type: 'Reconciling', status: 'Absent' },
     reachable(summary, unverified),
     authorized(probe, unbound),
@@ -105,15 +105,15 @@ function identityProven({ identity, identityProven }: ClusterProbe): ConditionUp
 export function failedProbeConditions(error: unknown, unverified: boolean): readonly ConditionUpdate[] {
   const outcome = outcomeOfError(error);
   const { reason, message } = outcome;
-  const isAnswer = isOperatorError(error, 'Unauthorized', 'Forbidden');
-  const isAway = isOperatorError(error, 'Unreachable', 'DeadlineExceeded', 'CertificateUntrusted');
-  const isRefused = isAnswer || isOperatorError(error, 'CredentialsInvalid', 'CredentialsNotFound');
+  const hasResponded = isOperatorError(error, 'Unauthorized', 'Forbidden');
+  const isUnreachable = isOperatorError(error, 'Unreachable', 'DeadlineExceeded', 'CertificateUntrusted');
+  const isRejected = hasResponded || isOperatorError(error, 'CredentialsInvalid', 'CredentialsNotFound');
   return [
     ...failedConditions(outcome, []),
-    isAnswer
+    hasResponded
       ? reachable('An endpoint of the cluster responds.', unverified)
-      : { type: 'Reachable', status: isAway ? 'False' : 'Unknown', reason, message },
-    { type: 'Authorized', status: isRefused ? 'False' : 'Unknown', reason, message },
+      : { type: 'Reachable', status: isUnreachable ? 'False' : 'Unknown', reason, message },
+    { type: 'Authorized', status: isRejected ? 'False' : 'Unknown', reason, message },
     { type: 'Quorate', status: 'Unknown', reason, message },
   ];
 }

@@ -11,24 +11,24 @@ import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
-import { type ConditionUpdate, findCondition, unseenConditions, withConditions } from '../conditions.ts';
+import { type ConditionUpdate, findCondition, initialConditions, withConditions } from '../conditions.ts';
 import type { ControllerClient } from '../controller-client.ts';
 import { outcomeOfError } from '../error-outcomes.ts';
 import type { ProbedCluster } from '../node-maintenance/orphaned-reboot.ts';
 import type {
-  AnsweringCluster,
   ClusterDirectory,
   ClusterState,
+  ReachableCluster,
 } from '../physical-cluster/cluster-directory.ts';
-import { reconcileInFrame } from '../reconcile-frame.ts';
-import { requestIn } from '../request-annotation.ts';
+import { runReconcile } from '../reconcile-frame.ts';
+import { requestAnnotation } from '../request-annotation.ts';
 import { PVE_CLUSTERS, type StoredCluster } from '../resources.ts';
 import { createStatusRecord, type StatusRecord } from '../status-record.ts';
 import {
-  CLUSTER_FINDINGS,
+  CLUSTER_CONDITION_TYPES,
+  clusterProblemOf,
   failedProbeConditions,
   probedConditions,
-  shortcomingOf,
 } from './cluster-conditions.ts';
 import type { Connections } from './connections.ts';
 import { readConnection } from './credentials.ts';
@@ -55,23 +55,23 @@ export interface ClusterReconcilerOptions {
 }
 
 /** The result of a successful or failed probe. */
-interface Finding {
+interface ProbeResult {
   readonly state: ClusterState;
   readonly conditions: readonly ConditionUpdate[];
   /** The status fields to update. Fields that a failed probe could not read keep their values. */
-  readonly facts: PveClusterStatus;
+  readonly statusFields: PveClusterStatus;
   /** Whether a user must fix the credentials, their privileges or the certificates. */
   readonly needsCorrection: boolean;
   readonly failure?: { readonly error: unknown };
 }
 
-const NEEDED_POLL_MS = 10_000;
+const DELETION_POLL_MS = 10_000;
 const PROBE_JITTER = 0.1;
 /**
  * The probe interval while a user has to fix the Secret. The operator polls because permission to watch
  * Secrets would let it read all of them.
  */
-const CORRECTED_WITHIN_MS = 10_000;
+const STALLED_PROBE_INTERVAL_MS = 10_000;
 
 /** Probes one PveCluster, and publishes the result in its status and in the cluster directory. */
 export async function reconcileCluster(
@@ -84,7 +84,7 @@ export async function reconcileCluster(
   const { signal, stopSignal, logger } = context;
   const object = await client.get<StoredCluster>(PVE_CLUSTERS, namespace, name, signal);
   if (!object || object.metadata.deletionTimestamp !== undefined) {
-    if (options.isNeeded(key)) return { kind: 'RequeueAfter', milliseconds: NEEDED_POLL_MS };
+    if (options.isNeeded(key)) return { kind: 'RequeueAfter', milliseconds: DELETION_POLL_MS };
     directory.delete(key);
     await options.connections.close(key);
     return { kind: 'Done' };
@@ -94,53 +94,56 @@ export async function reconcileCluster(
     kind: PVE_CLUSTERS,
     object,
   });
-  return await reconcileInFrame(context, record, {
-    unseen: unseenConditions('The operator has not probed the cluster yet.', CLUSTER_FINDINGS),
-    async takeSteps() {
-      const { finding, ...answering } = await probe(key, record.object, options, signal);
-      await options.onProbed({ namespace, name, uid: object.metadata.uid, ...answering }, signal);
-      return await tell(key, record, finding, options, logger);
+  return await runReconcile(context, record, {
+    initialConditions: initialConditions(
+      'The operator has not probed the cluster yet.',
+      CLUSTER_CONDITION_TYPES,
+    ),
+    async reconcile() {
+      const { result, ...reachable } = await probe(key, record.object, options, signal);
+      await options.onProbed({ namespace, name, uid: object.metadata.uid, ...reachable }, signal);
+      return await publishResult(key, record, result, options, logger);
     },
-    fail: (error) => tell(key, record, failed(error, record.object), options, logger),
+    fail: (error) => publishResult(key, record, failedProbeResult(error, record.object), options, logger),
   });
 }
 
 type ClusterRecord = StatusRecord<StoredCluster, PveClusterStatus>;
 
 /** Publishes a probe result and returns when the next probe is due. */
-async function tell(
+async function publishResult(
   key: string,
   record: ClusterRecord,
-  finding: Finding,
+  result: ProbeResult,
   { directory, clock, random, events, kubernetesOf }: ClusterReconcilerOptions,
   logger: Logger,
 ): Promise<ReconcileResult> {
   const before = record.object;
-  directory.set(key, finding.state);
+  directory.set(key, result.state);
   const { generation = 0 } = before.metadata;
-  const request = requestIn(before.metadata, REQUESTED_AT);
+  const request = requestAnnotation(before.metadata, REQUESTED_AT);
   const kubernetes = kubernetesOf(key);
   await record.store((stored) => {
-    const { lastProbeTime: _, ...then } = stored;
-    const { activeEndpoint: __, lastHandledReconcileAt: ___, kubernetes: ____, ...known } = then;
-    const now: PveClusterStatus = {
+    const { lastProbeTime: _, ...previous } = stored;
+    const { activeEndpoint: __, lastHandledReconcileAt: ___, kubernetes: ____, ...known } = previous;
+    const updated: PveClusterStatus = {
       ...known,
       observedGeneration: generation,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
       ...(kubernetes && { kubernetes }),
-      ...finding.facts,
-      conditions: withConditions(stored.conditions, finding.conditions, generation, clock.now()),
+      ...result.statusFields,
+      conditions: withConditions(stored.conditions, result.conditions, generation, clock.now()),
     };
     // The time of the probe alone is not worth a write.
-    return statusEquals(now, then) ? stored : { ...now, lastProbeTime: formatTime(clock.now()) };
+    return statusEquals(updated, previous) ? stored : { ...updated, lastProbeTime: formatTime(clock.now()) };
   });
-  announce(before, record.object, events, logger, finding.failure);
+  announce(before, record.object, events, logger, result.failure);
   const interval = parseDuration(before.spec.probeInterval) ?? 60_000;
-  const pause = finding.needsCorrection ? Math.min(interval, CORRECTED_WITHIN_MS) : interval;
-  const milliseconds = withJitter(pause, PROBE_JITTER, random);
-  if (!finding.failure) return { kind: 'RequeueAfter', milliseconds };
+  const delayMs = result.needsCorrection ? Math.min(interval, STALLED_PROBE_INTERVAL_MS) : interval;
+  const milliseconds = withJitter(delayMs, PROBE_JITTER, random);
+  if (!result.failure) return { kind: 'RequeueAfter', milliseconds };
   // Retry with backoff: most failures are brief, and policies are blocked until a probe succeeds.
-  return { kind: 'Retry', withinMs: milliseconds, failure: finding.needsCorrection ? 'Stalled' : 'Failed' };
+  return { kind: 'Retry', withinMs: milliseconds, failure: result.needsCorrection ? 'Stalled' : 'Failed' };
 }
 
 async function probe(
@@ -148,47 +151,47 @@ async function probe(
   cluster: StoredCluster,
   options: ClusterReconcilerOptions,
   signal: AbortSignal,
-): Promise<AnsweringCluster & { readonly finding: Finding }> {
+): Promise<ReachableCluster & { readonly result: ProbeResult }> {
   const requestTimeoutMs = parseDuration(cluster.spec.requestTimeout);
   if (requestTimeoutMs === undefined) {
     const message = `\`spec.requestTimeout\` is '${cluster.spec.requestTimeout}', it must be a duration such as '35s'`;
     throw new OperatorError('InvalidSpec', message);
   }
   const { unbound, ...connection } = await readConnection(options.client, cluster, signal);
-  const request = requestIn(cluster.metadata, REQUESTED_AT);
+  const request = requestAnnotation(cluster.metadata, REQUESTED_AT);
   const owned = { ...connection, requestTimeoutMs, tenant: cluster.metadata.namespace };
   const proxmox = await options.connections.open(key, owned, request);
   const probe = await proxmox.probe(signal);
   const { identity, identityProven, version, nodes, guests, missingPrivileges } = probe;
-  const shortcoming = shortcomingOf(probe, olderDuplicate(cluster, probe, options.clusters()));
+  const problem = clusterProblemOf(probe, olderDuplicate(cluster, probe, options.clusters()));
   const { uid, generation = 0 } = cluster.metadata;
-  const answering = { identity, identityProven, proxmox };
+  const reachable = { identity, identityProven, proxmox };
   const { activeEndpoint } = proxmox;
-  const finding: Finding = {
-    state: shortcoming
-      ? { kind: 'NotReady', uid, generation, ...shortcoming, answering }
-      : { kind: 'Ready', uid, generation, ...answering },
-    conditions: probedConditions(probe, shortcoming, { unverified: skipsVerification(cluster), unbound }),
-    facts: {
+  const result: ProbeResult = {
+    state: problem
+      ? { kind: 'NotReady', uid, generation, ...problem, reachable }
+      : { kind: 'Ready', uid, generation, ...reachable },
+    conditions: probedConditions(probe, problem, { unverified: skipsVerification(cluster), unbound }),
+    statusFields: {
       ...{ identity, version, nodes, guests, missingPrivileges },
       ...(activeEndpoint !== undefined && { activeEndpoint }),
     },
-    needsCorrection: shortcoming?.reason === 'Forbidden',
+    needsCorrection: problem?.reason === 'Forbidden',
   };
-  return { ...answering, finding };
+  return { ...reachable, result };
 }
 
-function failed(error: unknown, cluster: StoredCluster): Finding {
+function failedProbeResult(error: unknown, cluster: StoredCluster): ProbeResult {
   const { reason, message, stalled } = outcomeOfError(error);
   const { uid, generation = 0 } = cluster.metadata;
   const { activeEndpoint } = cluster.status ?? {};
   // An endpoint that rejects the credentials is still reachable.
-  const answers = isOperatorError(error, 'Unauthorized', 'Forbidden');
+  const hasResponded = isOperatorError(error, 'Unauthorized', 'Forbidden');
   return {
     state: { kind: 'NotReady', uid, generation, reason, message },
     conditions: failedProbeConditions(error, skipsVerification(cluster)),
-    facts: {
-      ...(answers && activeEndpoint !== undefined && { activeEndpoint }),
+    statusFields: {
+      ...(hasResponded && activeEndpoint !== undefined && { activeEndpoint }),
       ...(error instanceof MissingPrivilegesError && { missingPrivileges: error.missing }),
     },
     needsCorrection: stalled,
@@ -214,12 +217,12 @@ function announce(
   after: StoredCluster,
   events: EventRecorder,
   logger: Logger,
-  failure: Finding['failure'],
+  failure: ProbeResult['failure'],
 ): void {
   const changeOf = (type: 'Ready' | 'Reachable' | 'Authorized') => {
-    const was = findCondition(before.status?.conditions, type);
-    const is = findCondition(after.status?.conditions, type);
-    return was?.status === is?.status && was?.reason === is?.reason ? undefined : is;
+    const previous = findCondition(before.status?.conditions, type);
+    const current = findCondition(after.status?.conditions, type);
+    return previous?.status === current?.status && previous?.reason === current?.reason ? undefined : current;
   };
   for (const risk of [changeOf('Reachable'), changeOf('Authorized')]) {
     if (risk?.reason !== 'CertificateUnverified' && risk?.reason !== 'SecretUnbound') continue;
@@ -232,10 +235,10 @@ function announce(
   const ready = changeOf('Ready');
   if (!ready) return;
   const { reason, message } = ready;
-  const isGood = ready.status === 'True';
-  const type = isGood ? 'Normal' : 'Warning';
-  events.record(after, { type, reason: isGood ? 'Ready' : reason, action: 'Probe', message });
-  if (isGood) logger.info({ reason, detail: message }, 'Cluster is ready');
+  const isReady = ready.status === 'True';
+  const type = isReady ? 'Normal' : 'Warning';
+  events.record(after, { type, reason: isReady ? 'Ready' : reason, action: 'Probe', message });
+  if (isReady) logger.info({ reason, detail: message }, 'Cluster is ready');
   else logger.warn({ reason, detail: message }, 'Cluster is not ready');
   if (failure && !isOperatorError(failure.error)) {
     logger.error({ err: failure.error }, 'Unexpected error');

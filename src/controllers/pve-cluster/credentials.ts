@@ -29,7 +29,7 @@ export async function readConnection(
   const { name } = cluster.spec.credentialsSecretRef;
   const data = await readSecret(client, { namespace, name }, SECRET_TYPE, signal);
   const credentials = credentialsIn(data, `Secret '${namespace}/${name}'`);
-  const trust = await boundTrust(cluster, data, () => readAuthority(client, cluster, signal));
+  const trust = await boundTrust(cluster, data, () => readCaCertificate(client, cluster, signal));
   return { endpoints: cluster.spec.endpoints, credentials, ...trust };
 }
 
@@ -40,7 +40,7 @@ export async function readConnection(
 export async function readSecret(
   client: Pick<ApiClient, 'get'>,
   { namespace, name }: NamespacedName,
-  wanted: string,
+  expectedType: string,
   signal: AbortSignal,
 ): Promise<SecretData> {
   const { type = 'Opaque', data = {} } = await read<SecretObject>(
@@ -49,13 +49,13 @@ export async function readSecret(
     { namespace, name },
     signal,
   );
-  if (type === wanted) return data;
+  if (type === expectedType) return data;
   throw invalid(
-    `Secret '${namespace}/${name}' is of type '${type}', it must be '${wanted}': recreate it with --type=${wanted}`,
+    `Secret '${namespace}/${name}' is of type '${type}', it must be '${expectedType}': recreate it with --type=${expectedType}`,
   );
 }
 
-async function readAuthority(
+async function readCaCertificate(
   client: Pick<ApiClient, 'get'>,
   cluster: StoredCluster,
   signal: AbortSignal,

@@ -22,7 +22,7 @@ type PveClusterTls = Partial<NonNullable<StoredCluster['spec']['tls']>>;
 export async function boundTrust(
   cluster: StoredCluster,
   data: SecretData,
-  readAuthority: () => Promise<string | undefined>,
+  readCaCertificate: () => Promise<string | undefined>,
 ): Promise<BoundTrust> {
   const { caRef, fingerprints, insecureSkipVerify } = cluster.spec.tls ?? {};
   const secret = `Secret '${cluster.metadata.namespace}/${cluster.spec.credentialsSecretRef.name}'`;
@@ -33,19 +33,19 @@ export async function boundTrust(
     );
   }
   requireEndpoints(cluster, data);
-  const authority = textOf(data, 'ca.crt', secret);
+  const caCertificate = textOf(data, 'ca.crt', secret);
   const pinned = textOf(data, 'fingerprints', secret);
   const trustsPublicCas = caRef === undefined && !fingerprints?.length && insecureSkipVerify !== true;
-  const isOpen = data.endpoints !== undefined && binding === undefined && !trustsPublicCas;
+  const isUnbound = data.endpoints !== undefined && binding === undefined && !trustsPublicCas;
   return {
-    caCertificates: authority ?? (await readAuthority()),
+    caCertificates: caCertificate ?? (await readCaCertificate()),
     fingerprints: pinned === undefined ? fingerprints : fingerprintsIn(pinned, secret),
     insecureSkipVerify,
-    ...(isOpen && { unbound: describeUnbound(secret, cluster.spec.tls) }),
+    ...(isUnbound && { unbound: describeUnbound(secret, cluster.spec.tls) }),
     settingNames: {
       ...PVE_CLUSTER_SETTINGS,
       ...(caRef === undefined && { caCertificates: `the key \`ca.crt\` of ${secret} or in spec.tls.caRef` }),
-      ...(authority !== undefined && { caCertificates: `the key \`ca.crt\` of ${secret}` }),
+      ...(caCertificate !== undefined && { caCertificates: `the key \`ca.crt\` of ${secret}` }),
       ...(pinned !== undefined && { fingerprints: `the key \`fingerprints\` of ${secret}` }),
     },
   };
@@ -62,11 +62,11 @@ function describeUnbound(secret: string, { fingerprints, insecureSkipVerify }: P
 function requireEndpoints({ spec }: StoredCluster, data: SecretData): void {
   const bound = decode(data.endpoints);
   if (bound === undefined) return;
-  const allowed = partsOf(bound).map(withoutTrailingSlash);
-  const stray = spec.endpoints.find((endpoint) => !allowed.includes(withoutTrailingSlash(endpoint)));
-  if (stray === undefined) return;
+  const allowed = splitList(bound).map(withoutTrailingSlash);
+  const unlisted = spec.endpoints.find((endpoint) => !allowed.includes(withoutTrailingSlash(endpoint)));
+  if (unlisted === undefined) return;
   throw invalid(
-    `Secret '${spec.credentialsSecretRef.name}' may not be sent to '${stray}', its key \`endpoints\` does not list it: add it there or remove it from spec.endpoints`,
+    `Secret '${spec.credentialsSecretRef.name}' may not be sent to '${unlisted}', its key \`endpoints\` does not list it: add it there or remove it from spec.endpoints`,
   );
 }
 
@@ -81,7 +81,7 @@ function textOf(data: SecretData, key: 'ca.crt' | 'fingerprints', secret: string
 }
 
 function fingerprintsIn(text: string, secret: string): readonly string[] {
-  const fingerprints = partsOf(text.toUpperCase());
+  const fingerprints = splitList(text.toUpperCase());
   if (fingerprints.every(isFingerprint)) return fingerprints;
   throw invalid(
     `${secret} has something other than SHA-256 fingerprints in its key \`fingerprints\`: put them there as \`pvenode cert info\` shows them`,
@@ -89,7 +89,7 @@ function fingerprintsIn(text: string, secret: string): readonly string[] {
 }
 
 /** Splits a list at line breaks, spaces or commas. */
-function partsOf(text: string): readonly string[] {
+function splitList(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter((part) => part !== '');
 }
 

@@ -4,19 +4,19 @@ import { dirname, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { isatty } from 'node:tty';
 import { bufferFromFileOrString } from '@kubernetes/client-node';
-import { type Fields, fieldsIn, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
-import type { ConnectionTerms, KubeCluster } from './kubeconfig.ts';
+import { type Fields, fieldsOf, listOf, parseFields, textOf } from '../../lib/fields.ts';
+import type { KubeCluster, KubeConnectionSettings } from './kubeconfig.ts';
 import { allowedPlugin } from './kuberc.ts';
 
 /** The credentials for the API server. The certificate and the key are PEM-encoded. */
-export interface Login {
+export interface KubeCredentials {
   readonly token?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
 }
 
 /** Credentials with their expiry time, in milliseconds since the epoch. */
-type PluginLogin = Login & { readonly expiresAt: number };
+type ExpiringCredentials = KubeCredentials & { readonly expiresAt: number };
 
 /**
  * Runs a credential plugin as kubectl does. The plugin may prompt on the terminal, so there is no timeout.
@@ -24,8 +24,8 @@ type PluginLogin = Login & { readonly expiresAt: number };
  */
 export async function runCredentialPlugin(
   exec: Fields,
-  { user, cluster, env, usesKuberc }: ConnectionTerms,
-): Promise<PluginLogin> {
+  { user, cluster, env, usesKuberc }: KubeConnectionSettings,
+): Promise<ExpiringCredentials> {
   const { apiVersion, interactiveMode, provideClusterInfo } = exec;
   const name = textOf(exec.command) ?? '';
   // A command without a slash is looked up on the PATH.
@@ -56,14 +56,14 @@ export async function runCredentialPlugin(
   });
   const [printed, [exitCode]] = await Promise.all([text(child.stdout), ended]);
   if (exitCode !== 0) throw new Error(`the credential plugin ${command} failed with exit code ${exitCode}`);
-  const credential = fieldsIn(printed);
+  const credential = parseFields(printed);
   if (credential.apiVersion !== apiVersion) {
     throw new Error(`the credential plugin ${command} did not return an ExecCredential of ${apiVersion}`);
   }
-  return loginOf(fieldsOf(credential.status), command);
+  return credentialsOf(fieldsOf(credential.status), command);
 }
 
-function loginOf(status: Fields, command: string): PluginLogin {
+function credentialsOf(status: Fields, command: string): ExpiringCredentials {
   const token = textOf(status.token);
   const cert = textOf(status.clientCertificateData);
   const key = textOf(status.clientKeyData);

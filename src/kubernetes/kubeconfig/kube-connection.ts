@@ -1,6 +1,6 @@
-import type { ConnectionTerms } from './kubeconfig.ts';
+import type { KubeConnectionSettings } from './kubeconfig.ts';
 import { createLogin, impersonationOf } from './login.ts';
-import { PooledKubeConfig, type Prepared } from './pooled-kube-config.ts';
+import { PooledKubeConfig, type PreparedRequest } from './pooled-kube-config.ts';
 
 /** A connection to an API server, including the credentials. */
 export type KubeConnection = ReturnType<typeof openConnection>;
@@ -9,23 +9,23 @@ export type KubeConnection = ReturnType<typeof openConnection>;
  * Creates a connection to an API server.
  * @throws Error if the user has an auth-provider that Kubernetes has removed
  */
-export function openConnection(terms: ConnectionTerms) {
-  const { namespace, cluster } = terms;
+export function openConnection(settings: KubeConnectionSettings) {
+  const { namespace, cluster } = settings;
   const { server } = cluster;
   // Like kubectl, send no credentials to a server without TLS, such as `kubectl proxy`.
   const isAnonymous = server.startsWith('http:') && !cluster.skipTLSVerify;
-  const user = isAnonymous ? { name: '' } : terms.user;
+  const user = isAnonymous ? { name: '' } : settings.user;
   const config = new PooledKubeConfig();
   config.loadFromClusterAndUser(
     {
       ...cluster,
-      proxyUrl: cluster.proxyUrl || terms.proxyFor(new URL(server)) || '',
+      proxyUrl: cluster.proxyUrl || settings.proxyFor(new URL(server)) || '',
       skipTLSVerify: isAnonymous || cluster.skipTLSVerify,
     },
     // `createLogin` handles credential plugins and auth-providers in place of client-node.
     { ...user, exec: undefined, authProvider: undefined },
   );
-  const login = createLogin({ ...terms, user });
+  const login = createLogin({ ...settings, user });
   const impersonation = impersonationOf(user);
   config.addAuthenticator({
     isAuthProvider: () => true,
@@ -41,7 +41,7 @@ export function openConnection(terms: ConnectionTerms) {
     /** The namespace of the kubeconfig's context. */
     namespace,
     /** Returns the headers and the dispatcher for the next request. A credential plugin may prompt first. */
-    async prepare(): Promise<Prepared> {
+    async prepare(): Promise<PreparedRequest> {
       const { headers, dispatcher } = await config.prepare();
       return { headers: { ...headers, ...impersonation }, dispatcher };
     },

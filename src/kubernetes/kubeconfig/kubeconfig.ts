@@ -15,7 +15,7 @@ export interface KubeUser extends User {
 }
 
 /** The settings needed to connect and authenticate to an API server. */
-export interface ConnectionTerms {
+export interface KubeConnectionSettings {
   readonly cluster: KubeCluster;
   readonly user: KubeUser;
   readonly namespace: string | undefined;
@@ -28,7 +28,7 @@ export interface ConnectionTerms {
 }
 
 /** The keys whose values are always strings, even if they look like numbers. */
-const NAMES = ['name', 'cluster', 'user', 'namespace', 'current-context'];
+const STRING_KEYS = ['name', 'cluster', 'user', 'namespace', 'current-context'];
 
 /**
  * Parses a kubeconfig into client-node's model, and makes its paths absolute.
@@ -37,7 +37,7 @@ const NAMES = ['name', 'cluster', 'user', 'namespace', 'current-context'];
 export function parseKubeconfig(text: string, path: string): KubeConfig {
   const file = resolve(path);
   const named = (key: unknown, value: unknown) =>
-    NAMES.includes(String(key)) && typeof value !== 'object' ? String(value) : value;
+    STRING_KEYS.includes(String(key)) && typeof value !== 'object' ? String(value) : value;
   const root = fieldsOf(parse(text, named, { version: '1.1', logLevel: 'error' }));
   const written = (list: string, name: string) =>
     listOf(root[list])

@@ -24,7 +24,7 @@ export interface KubeConfigSource {
   readonly warn?: (message: string) => void;
 }
 
-const TOKEN_OF_POD = '/var/run/secrets/kubernetes.io/serviceaccount/token';
+const SERVICE_ACCOUNT_TOKEN_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/token';
 
 /**
  * Finds the API server as kubectl does. `context` is undefined if the pod's ServiceAccount is used.
@@ -40,7 +40,7 @@ export function loadKubeConfig(
   const context = source.context ?? (config.getCurrentContext() || undefined);
   if (source.context !== undefined) config.setCurrentContext(source.context);
   else if (!config.contexts.length && !config.clusters.length && isInPod(env)) config.loadFromCluster();
-  const { cluster, user, namespace } = chosen(config, origin);
+  const { cluster, user, namespace } = resolveContext(config, origin);
   try {
     const connection = openConnection({
       cluster: { ...cluster, server: urlOf(cluster, user) },
@@ -77,10 +77,10 @@ function readConfig(file: string, mustExist: boolean): readonly KubeConfig[] {
 }
 
 function isInPod({ KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port }: Environment): boolean {
-  return Boolean(host && port) && existsSync(TOKEN_OF_POD);
+  return Boolean(host && port) && existsSync(SERVICE_ACCOUNT_TOKEN_FILE);
 }
 
-function chosen(config: KubeConfig, origin: string) {
+function resolveContext(config: KubeConfig, origin: string) {
   const name = config.getCurrentContext();
   const known = config.contexts.map((context) => context.name).join(', ') || 'none';
   if (!name) {

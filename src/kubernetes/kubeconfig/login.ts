@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
-import { type Login, runCredentialPlugin } from './credential-plugin.ts';
-import type { ConnectionTerms, KubeUser } from './kubeconfig.ts';
+import { type KubeCredentials, runCredentialPlugin } from './credential-plugin.ts';
+import type { KubeConnectionSettings, KubeUser } from './kubeconfig.ts';
 import { isValidToken, renewToken } from './oidc-token.ts';
-import type { Prepared } from './pooled-kube-config.ts';
+import type { PreparedRequest } from './pooled-kube-config.ts';
 
 interface Source<T> {
   /** Returns the value for the next request. Token files are read each time, because they are rotated. */
@@ -17,9 +17,9 @@ interface Source<T> {
  * and certificates of the kubeconfig.
  * @throws Error if the user has an auth-provider that Kubernetes has removed
  */
-export function createLogin(terms: ConnectionTerms): Source<Login> {
-  const { user } = terms;
-  const source = (get: () => Promise<Login>) => ({ get, forget: () => undefined });
+export function createLogin(settings: KubeConnectionSettings): Source<KubeCredentials> {
+  const { user } = settings;
+  const source = (get: () => Promise<KubeCredentials>) => ({ get, forget: () => undefined });
   const provider = fieldsOf(user.authProvider);
   let config = fieldsOf(provider.config);
   const tokenFile = textOf(config.tokenFile);
@@ -27,8 +27,8 @@ export function createLogin(terms: ConnectionTerms): Source<Login> {
   // As in kubectl, static credentials take precedence over a plugin.
   if (user.token || user.username || user.certData || user.certFile) return source(async () => ({}));
   if (user.exec) {
-    return remembered(
-      () => runCredentialPlugin(fieldsOf(user.exec), terms),
+    return cached(
+      () => runCredentialPlugin(fieldsOf(user.exec), settings),
       ({ expiresAt }) => Date.now() < expiresAt,
     );
   }
@@ -39,8 +39,8 @@ export function createLogin(terms: ConnectionTerms): Source<Login> {
     );
   }
   const isValid = (known: Fields) => isValidToken(known['id-token']);
-  const renewed = remembered(async () => {
-    if (!isValid(config)) config = await renewToken(config, terms);
+  const renewed = cached(async () => {
+    if (!isValid(config)) config = await renewToken(config, settings);
     return config;
   }, isValid);
   return source(async () => ({ token: textOf((await renewed.get())['id-token']) }));
@@ -50,7 +50,7 @@ export function createLogin(terms: ConnectionTerms): Source<Login> {
  * Returns the impersonation headers that client-node omits or joins into one value.
  * @throws Error if a UID, groups or extras are impersonated without a user
  */
-export function impersonationOf({ impersonateUser, written = {} }: KubeUser): Prepared['headers'] {
+export function impersonationOf({ impersonateUser, written = {} }: KubeUser): PreparedRequest['headers'] {
   const uid = textOf(written['as-uid']);
   const groups = listOf(written['as-groups']).map(String);
   const extra = Object.entries(fieldsOf(written['as-user-extra']));
@@ -74,13 +74,13 @@ function headerName(key: string): string {
 }
 
 /** Caches the result of `get` while that result is valid. Concurrent requests share one call. */
-function remembered<T>(get: () => Promise<T>, holds: (value: T) => boolean): Source<T> {
+function cached<T>(get: () => Promise<T>, isFresh: (value: T) => boolean): Source<T> {
   let known: Promise<T> | undefined;
   return {
     async get() {
       const asked = known;
       const value = await asked?.catch(() => undefined);
-      if (value !== undefined && holds(value)) return value;
+      if (value !== undefined && isFresh(value)) return value;
       // Another request may have started a refresh in the meantime.
       const next = known === undefined || known === asked ? get() : known;
       known = next;

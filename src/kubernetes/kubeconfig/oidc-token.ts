@@ -2,26 +2,26 @@ import { open, readFile, rm, writeFile } from 'node:fs/promises';
 import { type Dispatcher, request } from 'undici';
 import { isMap, parseDocument } from 'yaml';
 import { messageOf } from '../../lib/errors.ts';
-import { type Fields, fieldsIn, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
+import { type Fields, fieldsOf, listOf, parseFields, textOf } from '../../lib/fields.ts';
 import { trimEndOf } from '../../lib/trim-end.ts';
-import type { ConnectionTerms, KubeUser } from './kubeconfig.ts';
+import type { KubeConnectionSettings, KubeUser } from './kubeconfig.ts';
 import { PooledKubeConfig } from './pooled-kube-config.ts';
 
 /** How long before its expiry a token is renewed, to allow for request latency and clock skew. */
-const MARGIN_MS = 10_000;
+const EXPIRY_MARGIN_MS = 10_000;
 
 /** Whether the id-token of the `oidc` auth-provider is still valid. */
 export function isValidToken(token: unknown): boolean {
   const [, payload = ''] = textOf(token)?.split('.') ?? [];
-  const { exp } = fieldsIn(Buffer.from(payload, 'base64url').toString());
-  return typeof exp === 'number' && exp * 1_000 > Date.now() + MARGIN_MS;
+  const { exp } = parseFields(Buffer.from(payload, 'base64url').toString());
+  return typeof exp === 'number' && exp * 1_000 > Date.now() + EXPIRY_MARGIN_MS;
 }
 
 /**
  * Gets a new id-token from the issuer, which may also rotate the refresh token, and writes both to the
  * kubeconfig.
  */
-export async function renewToken(config: Fields, terms: ConnectionTerms): Promise<Fields> {
+export async function renewToken(config: Fields, settings: KubeConnectionSettings): Promise<Fields> {
   const server = trimEndOf(textOf(config['idp-issuer-url']) ?? '', '/');
   const caData = textOf(config['idp-certificate-authority-data']) ?? '';
   const issuer = new PooledKubeConfig();
@@ -32,14 +32,16 @@ export async function renewToken(config: Fields, terms: ConnectionTerms): Promis
       skipTLSVerify: false,
       caData,
       caFile: caData ? '' : (textOf(config['idp-certificate-authority']) ?? ''),
-      proxyUrl: terms.proxyFor(new URL(server)) ?? '',
+      proxyUrl: settings.proxyFor(new URL(server)) ?? '',
     },
     { name: '' },
   );
   try {
     const renewed = await refresh(server, config, (await issuer.prepare()).dispatcher);
-    await storeTokens(terms.user, renewed).catch((error: Error) =>
-      terms.warn(`The new token could not be stored, so you may have to log in again soon: ${error.message}`),
+    await storeTokens(settings.user, renewed).catch((error: Error) =>
+      settings.warn(
+        `The new token could not be stored, so you may have to log in again soon: ${error.message}`,
+      ),
     );
     return renewed;
   } finally {
@@ -50,14 +52,17 @@ export async function renewToken(config: Fields, terms: ConnectionTerms): Promis
 async function refresh(issuer: string, config: Fields, dispatcher: Dispatcher): Promise<Fields> {
   const refreshToken = textOf(config['refresh-token']);
   if (!refreshToken) throw new Error('the id-token has expired, and there is no refresh-token: log in again');
-  const { token_endpoint: endpoint } = await answerOf(`${issuer}/.well-known/openid-configuration`, {
+  const { token_endpoint: endpoint } = await requestJson(`${issuer}/.well-known/openid-configuration`, {
     dispatcher,
   });
   const [id, secret] = [textOf(config['client-id']) ?? '', textOf(config['client-secret']) ?? ''];
   const form = { grant_type: 'refresh_token', refresh_token: refreshToken };
   const inBody = { client_id: id, ...(secret === '' ? {} : { client_secret: secret }) };
-  const ask = (headers: Readonly<Record<string, string>>, fields: Readonly<Record<string, string>>) =>
-    answerOf(String(endpoint), {
+  const requestToken = (
+    headers: Readonly<Record<string, string>>,
+    fields: Readonly<Record<string, string>>,
+  ) =>
+    requestJson(String(endpoint), {
       dispatcher,
       method: 'POST',
       headers: { 'content-type': 'application/x-www-form-urlencoded', ...headers },
@@ -65,16 +70,18 @@ async function refresh(issuer: string, config: Fields, dispatcher: Dispatcher): 
     });
   const basic = `Basic ${Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`).toString('base64')}`;
   // OAuth 2.0 puts the client secret in a header, but some issuers accept it only in the body.
-  const answer =
+  const response =
     secret === ''
-      ? await ask({}, { ...form, ...inBody })
-      : await ask({ authorization: basic }, form).catch(() => ask({}, { ...form, ...inBody }));
-  const token = textOf(answer.id_token);
+      ? await requestToken({}, { ...form, ...inBody })
+      : await requestToken({ authorization: basic }, form).catch(() =>
+          requestToken({}, { ...form, ...inBody }),
+        );
+  const token = textOf(response.id_token);
   if (token === undefined) throw new Error(`${issuer} gave no id_token: log in again with the scope openid`);
-  return { ...config, 'id-token': token, 'refresh-token': textOf(answer.refresh_token) ?? refreshToken };
+  return { ...config, 'id-token': token, 'refresh-token': textOf(response.refresh_token) ?? refreshToken };
 }
 
-async function answerOf(url: string, options: Parameters<typeof request>[1]): Promise<Fields> {
+async function requestJson(url: string, options: Parameters<typeof request>[1]): Promise<Fields> {
   const { statusCode, body } = await request(url, options);
   const text = await body.text();
   if (statusCode !== 200) throw new Error(`${url} answered ${statusCode}: ${text.slice(0, 200)}`);

@@ -4,7 +4,7 @@ import { Agent, type buildConnector, type Dispatcher, Headers, ProxyAgent, Socks
 import { withoutWarnings } from '../../lib/without-warnings.ts';
 
 /** The authentication headers and the connection pool for a request. */
-export interface Prepared {
+export interface PreparedRequest {
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
   readonly dispatcher: Dispatcher;
 }
@@ -30,7 +30,7 @@ export class PooledKubeConfig extends KubeConfig {
     return { type: 'none' };
   }
 
-  async prepare(): Promise<Prepared> {
+  async prepare(): Promise<PreparedRequest> {
     const request = new RequestContext(this.getCurrentCluster()?.server ?? '', HttpMethod.GET);
     await this.applySecurityAuthentication(request);
     const dispatcher = this.#pools.at(-1);

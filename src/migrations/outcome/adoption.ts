@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { type Guest, guestRoomBytes } from '../../balancing/cluster.ts';
+import { type Guest, requiredMemoryBytes } from '../../balancing/cluster.ts';
 import { indexCluster } from '../../balancing/cluster-index.ts';
-import { MOST_COMPANIONS } from '../../balancing/guest-block.ts';
+import { MAX_COMPANIONS } from '../../balancing/guest-block.ts';
 import { NO_PLACEMENT } from '../../balancing/placement.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { OperatorError } from '../../lib/errors.ts';
@@ -13,8 +13,8 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { companionsField } from '../record/companions.ts';
-import { LONGEST_NAME, withAdopted } from '../record/migration-record.ts';
-import { unaccounted } from '../record/under-way.ts';
+import { MAX_NAME_LENGTH, withAdopted } from '../record/migration-record.ts';
+import { untrackedMigrations } from '../record/under-way.ts';
 
 /** A task logs its target within this time, or not at all. */
 const LOG_DELAY_MS = 10_000;
@@ -22,18 +22,22 @@ const LOG_DELAY_MS = 10_000;
 /** The user of the tasks by which Proxmox HA migrates guests, whichever user asked for it. */
 const HA_USER = 'root@pam';
 /** HA picks up a request within two cycles of its managers. */
-const TAKEN_UP_WITHIN_MS = 60_000;
+const HA_PICKUP_TIMEOUT_MS = 60_000;
 
 /**
  * Adopts running migrations of our Proxmox user that are in no record, and returns whether there were any.
  * Only an owner that has never planned adopts, because its status may have been wiped or its object
  * recreated. Throws DataIncomplete if such a task has just started and none has logged its target yet.
  */
-export async function adoptLost(context: MigrationContext, inventory: Inventory): Promise<boolean> {
+export async function adoptUntrackedMigrations(
+  context: MigrationContext,
+  inventory: Inventory,
+): Promise<boolean> {
   const { proxmox, memory, record, announce } = context;
   if (record.status.lastEvaluationTime !== undefined) return false;
   const recorded = context.others().entries;
-  const unrecorded = (user: string) => unaccounted(recorded, inventory.runningMigrations, user, memory.ended);
+  const unrecorded = (user: string) =>
+    untrackedMigrations(recorded, inventory.runningMigrations, user, memory.ended);
   const requests = await requestsToHa(context, unrecorded(HA_USER));
   const lost = [...unrecorded(proxmox.user), ...requests];
   const entries = lost.flatMap((task) => adoptedEntry(context, task, inventory) ?? []);
@@ -48,7 +52,7 @@ export async function adoptLost(context: MigrationContext, inventory: Inventory)
     );
   }
   for (const entry of entries) {
-    await record.storeSurely((status) => withAdopted(status, entry));
+    await record.storeWithRetry((status) => withAdopted(status, entry));
     announce.adopted(entry);
   }
   return entries.length > 0;
@@ -69,7 +73,7 @@ async function requestsToHa(
       ({ upid, user, startTime }) =>
         user === proxmox.user &&
         isRequestToHa(upid) &&
-        Math.abs(migration.startTime - startTime) < TAKEN_UP_WITHIN_MS,
+        Math.abs(migration.startTime - startTime) < HA_PICKUP_TIMEOUT_MS,
     );
     if (request) requests.push({ ...migration, ...request });
   }
@@ -86,15 +90,15 @@ function adoptedEntry(
   const guest = inventory.cluster.guests.find((each) => each.vmid === vmid);
   const companions = guest && isRequestToHa(upid) ? companionsOf(guest, inventory) : [];
   const bytes = companions.reduce(
-    (sum, each) => sum + guestRoomBytes(each),
-    guest ? guestRoomBytes(guest) : 0,
+    (sum, each) => sum + requiredMemoryBytes(each),
+    guest ? requiredMemoryBytes(guest) : 0,
   );
   const time = formatTime(startTime);
   return {
     id: `adopted-${createHash('sha256').update(upid).digest('hex').slice(0, 12)}`,
     vmid,
     type,
-    name: shorten(guest?.name ?? '', LONGEST_NAME),
+    name: shorten(guest?.name ?? '', MAX_NAME_LENGTH),
     source: node,
     target,
     ...(guest && { memory: formatBytes(bytes) }),
@@ -115,5 +119,5 @@ function companionsOf(guest: Guest, { cluster }: Inventory): readonly Guest[] {
     .movesWith(guest.vmid)
     .flatMap((vmid) => index.guest(vmid) ?? [])
     .filter(({ node, ha }) => node === guest.node && ha !== undefined)
-    .slice(0, MOST_COMPANIONS);
+    .slice(0, MAX_COMPANIONS);
 }

@@ -18,7 +18,7 @@ export type Arrival =
 type Present = GuestReading & { readonly kind: 'Present' };
 
 /** How long a guest may take to start. Without a timeout, a stuck guest would block its policy forever. */
-const COMES_UP_WITHIN_MS = 600_000;
+const STARTUP_TIMEOUT_MS = 600_000;
 
 /**
  * Reads whether a migrated guest has come up on the target.
@@ -32,18 +32,18 @@ export async function readArrival(
   reading: Present,
   { since, unclearSince }: { readonly since: number; readonly unclearSince: Map<number, number> },
 ): Promise<Arrival> {
-  const arrival = await judgeArrival(context, guest, reading, since);
+  const arrival = await evaluateArrival(context, guest, reading, since);
   if (arrival.kind !== 'Unclear') return arrival;
   const now = context.clock.monotonic();
   const first = unclearSince.get(guest.vmid) ?? now;
   unclearSince.set(guest.vmid, first);
-  return now - first < COMES_UP_WITHIN_MS ? arrival : neverCameUp(guest, reading);
+  return now - first < STARTUP_TIMEOUT_MS ? arrival : neverCameUp(guest, reading);
 }
 
 const RUNNING_STATES = ['running', 'suspended'];
-const PASSING_STATES = ['inmigrate', 'finish-migrate', 'restore-vm', 'save-vm'];
+const TRANSIENT_STATES = ['inmigrate', 'finish-migrate', 'restore-vm', 'save-vm'];
 
-async function judgeArrival(
+async function evaluateArrival(
   { proxmox, signal }: Pick<MigrationContext, 'proxmox' | 'signal'>,
   guest: GuestOnNode,
   reading: Present,
@@ -51,7 +51,7 @@ async function judgeArrival(
 ): Promise<Arrival> {
   const { status, lock, haManaged, haState } = reading;
   if (RUNNING_STATES.includes(status)) return { kind: 'Up' };
-  if (PASSING_STATES.includes(status)) return { kind: 'Unclear' };
+  if (TRANSIENT_STATES.includes(status)) return { kind: 'Unclear' };
   // Any lock other than `migrate` comes from a user action, such as a hibernation, a backup or a rollback.
   if (lock !== undefined && lock !== 'migrate') return { kind: 'Up' };
   // HA keeps a guest stopped when a user told it to.
@@ -63,7 +63,11 @@ async function judgeArrival(
     case 'Pending':
       return { kind: 'Unclear' };
     case 'StartFailed':
-      return isDown(guest, reading, `It did not start${cause.errorText ? ` (${cause.errorText})` : ''}.`);
+      return downArrival(
+        guest,
+        reading,
+        `It did not start${cause.errorText ? ` (${cause.errorText})` : ''}.`,
+      );
     case 'Unexplained':
       // HA restarts or relocates a stopped guest, but treats a paused VM as running.
       return haManaged && status === 'stopped' ? { kind: 'Unclear' } : neverCameUp(guest, reading);
@@ -71,14 +75,14 @@ async function judgeArrival(
 }
 
 function neverCameUp(guest: GuestOnNode, reading: Present): Arrival {
-  return isDown(guest, reading, `After its migration it was ${reading.status}.`);
+  return downArrival(guest, reading, `After its migration it was ${reading.status}.`);
 }
 
-function isDown({ vmid, type, node }: GuestOnNode, { status }: Present, why: string): Arrival {
+function downArrival({ vmid, type, node }: GuestOnNode, { status }: Present, reason: string): Arrival {
   const command = `${type === 'qemu' ? 'qm' : 'pct'} ${remedyFor(status)} ${vmid}`;
   return {
     kind: 'Down',
-    message: `Down on ${node}: repair the cause, then run \`${command}\` there. ${why}`,
+    message: `Down on ${node}: repair the cause, then run \`${command}\` there. ${reason}`,
   };
 }
 

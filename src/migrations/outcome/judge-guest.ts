@@ -1,4 +1,4 @@
-import { HA_AT_REST } from '../../balancing/high-availability.ts';
+import { HA_IDLE_STATES } from '../../balancing/high-availability.ts';
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import { type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
@@ -62,34 +62,34 @@ export interface HaRequest extends TaskEnd {
   readonly impact?: GuestImpact;
 }
 
-type Place = 'Source' | 'Target' | 'Neither';
+type GuestLocation = 'Source' | 'Target' | 'Neither';
 
-export function judgeGuest(guest: GuestFindings): Verdict {
+export function evaluateGuest(guest: GuestFindings): Verdict {
   const { request, arrival, vmid, source, target } = guest;
-  const place: Place =
+  const location: GuestLocation =
     target.kind === 'Present' ? 'Target' : source.kind === 'Present' ? 'Source' : 'Neither';
-  const downGuest = place === 'Target' ? vmid : undefined;
+  const downGuest = location === 'Target' ? vmid : undefined;
   if (request.by === 'HA') {
     if (request.newerTasks.some(({ running }) => running)) return UNDECIDED;
     if (isGuestInError(guest)) return { ...IN_ERROR, downGuest };
-    const reading = place === 'Target' ? target : source;
-    if (reading.kind === 'Present' && !isAtRest(reading, request.newerTasks)) return UNDECIDED;
+    const reading = location === 'Target' ? target : source;
+    if (reading.kind === 'Present' && !isSettled(reading, request.newerTasks)) return UNDECIDED;
   }
   if (arrival?.kind === 'Unclear') return UNDECIDED;
   if (arrival?.kind === 'Down') return { ...ended('Failed', arrival.message), downGuest };
   switch (request.by) {
     case 'None':
-      return NEVER_ARRIVED[place];
+      return NEVER_ARRIVED[location];
     case 'Task':
-      return afterTask(request, place, guest);
+      return evaluateTask(request, location, guest);
     case 'HA':
-      return afterHa(request, place, guest);
+      return evaluateHaRequest(request, location, guest);
   }
 }
 
 const UNDECIDED: Verdict = { kind: 'Undecided' };
 
-const NEVER_ARRIVED: Readonly<Record<Place, Verdict>> = {
+const NEVER_ARRIVED: Readonly<Record<GuestLocation, Verdict>> = {
   Source: ended(
     'NotStarted',
     'Proxmox VE has no task for it and the guest is unlocked on its source: the request never arrived.',
@@ -105,11 +105,11 @@ const NEVER_ARRIVED: Readonly<Record<Place, Verdict>> = {
  * Exit statuses that reveal neither the guest's location nor its state (docs/development/proxmox-api.md
  * §6.6).
  */
-const VAGUE = ['migration problems', 'unexpected status'];
+const INCONCLUSIVE_EXIT_STATUSES = ['migration problems', 'unexpected status'];
 
-function afterTask(
+function evaluateTask(
   { exitStatus, errorText }: TaskEnd,
-  place: Place,
+  location: GuestLocation,
   { source, target }: GuestFindings,
 ): Verdict {
   if (exitStatus !== undefined && succeeded(exitStatus)) {
@@ -118,15 +118,17 @@ function afterTask(
     return ended('Succeeded', `Migrated${warnings}.`);
   }
   const how = exitStatus ?? 'log pruned';
-  if (place === 'Target')
+  if (location === 'Target')
     return ended(
       'Succeeded',
       `The guest is on the target (${stateOf(target)}), though the task ended with '${how}': check its log.`,
     );
-  if (place === 'Neither')
+  if (location === 'Neither')
     return ended('Unknown', `The task ended with '${how}' and the guest is on neither node: look for it.`);
   if (exitStatus !== undefined) {
-    const where = VAGUE.includes(exitStatus) ? ` The guest is on its source (${stateOf(source)}).` : '';
+    const where = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
+      ? ` The guest is on its source (${stateOf(source)}).`
+      : '';
     return ended('Failed', `${withCause(exitStatus, errorText)}${where}`);
   }
   // A task that runs for days can outlive its log.
@@ -144,7 +146,7 @@ function stateOf(reading: GuestReading): string {
 }
 
 /** How long the guest must stay on the target. HA may still move it back in its next cycles. */
-const STAYS_MS = 25_000;
+const MIN_TIME_ON_TARGET_MS = 25_000;
 /** After this time the request counts as dropped. HA picks up a request within two cycles of its managers. */
 const DROPPED_AFTER_MS = 60_000;
 /** How long to wait for a guest that is on neither node. HA takes a minute to recover a guest. */
@@ -155,22 +157,26 @@ const IN_ERROR = ended(
   "HA put the guest into the state 'error': clear it with ha-manager, then look at its task log.",
 );
 
-function afterHa(request: HaRequest, place: Place, { source, target }: GuestFindings): Verdict {
+function evaluateHaRequest(
+  request: HaRequest,
+  location: GuestLocation,
+  { source, target }: GuestFindings,
+): Verdict {
   const { sinceRequestMs, sinceArrivalMs = 0, targetNode, wasStopped } = request;
-  if (place === 'Source') return leftBehind(request, source);
-  if (place === 'Neither') {
+  if (location === 'Source') return evaluateOnSource(request, source);
+  if (location === 'Neither') {
     if (sinceRequestMs < LOST_AFTER_MS) return UNDECIDED;
     return ended('Unknown', 'HA moved the guest to another node, or the guest is gone.');
   }
-  if (sinceArrivalMs < STAYS_MS) return UNDECIDED;
+  if (sinceArrivalMs < MIN_TIME_ON_TARGET_MS) return UNDECIDED;
   const haState = haStateOf(target);
-  const rest = wasStopped ? 'still stopped' : `and then ${describeRest(haState)}`;
-  const how = haState === 'started' ? `, and started on ${targetNode}` : ` to ${targetNode}, ${rest}`;
+  const finalState = wasStopped ? 'still stopped' : `and then ${describeHaState(haState)}`;
+  const how = haState === 'started' ? `, and started on ${targetNode}` : ` to ${targetNode}, ${finalState}`;
   return ended('Succeeded', `Migrated by HA${how}.${lockOf(target)}`);
 }
 
 /** Evaluates a guest that is on the source and has no HA operation in progress. */
-function leftBehind(
+function evaluateOnSource(
   { sinceRequestMs, sinceArrivalMs, targetNode, wasStopped, newerTasks, exitStatus, errorText }: HaRequest,
   source: GuestReading,
 ): Verdict {
@@ -183,7 +189,7 @@ function leftBehind(
     );
   if (sinceRequestMs < DROPPED_AFTER_MS) return UNDECIDED;
   if (haState !== (wasStopped ? 'stopped' : 'started'))
-    return ended('Failed', `The guest was ${describeRest(haState)} before HA moved it.`);
+    return ended('Failed', `The guest was ${describeHaState(haState)} before HA moved it.`);
   if (newerTasks.length === 0)
     return ended(
       'Refused',
@@ -205,7 +211,7 @@ function lockOf(reading: GuestReading): string {
   return ` It is still locked (${reading.lock}): look at its task log.`;
 }
 
-function describeRest(haState: string | undefined): string {
+function describeHaState(haState: string | undefined): string {
   return haState === undefined || haState === 'ignored' ? 'taken from HA' : `${haState} in HA`;
 }
 
@@ -216,7 +222,7 @@ export function isGuestInError({ source, target }: GuestFindings): boolean {
 
 /** Whether the guest is on the target and has no HA operation in progress. */
 export function hasArrived({ target, request }: GuestFindings): boolean {
-  return request.by === 'HA' && target.kind === 'Present' && isAtRest(target, request.newerTasks);
+  return request.by === 'HA' && target.kind === 'Present' && isSettled(target, request.newerTasks);
 }
 
 /**
@@ -224,24 +230,24 @@ export function hasArrived({ target, request }: GuestFindings): boolean {
  * removed from HA, which cancels the request. A migration that is killed or fails to clean up leaves its lock
  * behind. The HA state distinguishes such a stale lock from a migration in progress.
  */
-function isAtRest(
+function isSettled(
   { haState, lock }: GuestReading & { readonly kind: 'Present' },
   newerTasks: readonly MigrateTask[],
 ): boolean {
-  const isLeftBehind =
+  const isStaleLock =
     lock === 'migrate' && newerTasks.length > 0 && newerTasks.every(({ running }) => !running);
-  return (lock === undefined || isLeftBehind) && HA_AT_REST.includes(haState);
+  return (lock === undefined || isStaleLock) && HA_IDLE_STATES.includes(haState);
 }
 
 /** Matches a rejection by HA: `command 'ha-manager migrate vm:100 pve2' failed: exit code 255`. */
-const REFUSED_BY_HA = /^command '.*' failed: exit code \d+$/;
+const HA_REJECTION_PATTERN = /^command '.*' failed: exit code \d+$/;
 
 /**
  * Returns the verdict Refused if HA rejected the request. After any other task failure, HA may already have
  * received the request and will still execute it.
  */
-export function refusalOfHa({ exitStatus, errorText }: TaskEnd): Ended | undefined {
-  if (exitStatus === undefined || !REFUSED_BY_HA.test(exitStatus)) return undefined;
+export function haRejection({ exitStatus, errorText }: TaskEnd): Ended | undefined {
+  if (exitStatus === undefined || !HA_REJECTION_PATTERN.test(exitStatus)) return undefined;
   return ended('Refused', withCause(exitStatus, errorText));
 }
 

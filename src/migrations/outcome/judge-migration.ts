@@ -1,12 +1,12 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import type { Outcome } from '../record/migration-record.ts';
 import {
   type Ended,
+  evaluateGuest,
   type GuestFindings,
   hasArrived,
   isGuestInError,
-  judgeGuest,
   type Verdict,
 } from './judge-guest.ts';
 
@@ -16,7 +16,7 @@ import {
  */
 
 /** How long HA gets to reunite a split group: enough for several HA cycles and a container restart. */
-const BROUGHT_TOGETHER_MS = 180_000;
+const REGROUP_TIMEOUT_MS = 180_000;
 
 type EndedGuest = GuestFindings & Ended;
 
@@ -26,13 +26,13 @@ type EndedGuest = GuestFindings & Ended;
  * @param guests The requested guest, followed by its companions.
  * @param sinceApartMs How long the guests have been on different nodes while HA was idle.
  */
-export function judgeMigration(
+export function evaluateMigration(
   { source, target }: Pick<MigrationEntry, 'source' | 'target'>,
   guests: readonly GuestFindings[],
   sinceApartMs: number,
 ): Verdict {
   const ended = guests.flatMap((each): readonly EndedGuest[] => {
-    const verdict = judgeGuest(each);
+    const verdict = evaluateGuest(each);
     return verdict.kind === 'Ended' ? [{ ...each, ...verdict }] : [];
   });
   const [lead, ...companions] = ended;
@@ -41,31 +41,31 @@ export function judgeMigration(
   const end = (outcome: Outcome, message: string): Ended => ({ kind: 'Ended', outcome, message, downGuest });
   if (companions.length === 0) return end(lead.outcome, lead.message);
 
-  const there = ended.filter((each) => each.target.kind === 'Present');
-  const left = ended.filter((each) => each.source.kind === 'Present');
-  const isApart = there.length > 0 && left.length > 0;
-  if (isApart && !ended.some(isGuestInError) && sinceApartMs < BROUGHT_TOGETHER_MS)
+  const onTarget = ended.filter((each) => each.target.kind === 'Present');
+  const onSource = ended.filter((each) => each.source.kind === 'Present');
+  const isApart = onTarget.length > 0 && onSource.length > 0;
+  if (isApart && !ended.some(isGuestInError) && sinceApartMs < REGROUP_TIMEOUT_MS)
     return { kind: 'Undecided', isApart };
 
   const named = listOf(companions);
-  const remarkable = ended.find((each) => each.outcome !== 'Succeeded' || !isStartedOnTarget(each));
-  if (remarkable === undefined)
+  const abnormal = ended.find((each) => each.outcome !== 'Succeeded' || !isStartedOnTarget(each));
+  if (abnormal === undefined)
     return end('Succeeded', `Migrated by HA with ${named}, and started on ${target}.`);
   const outcome = outcomeOf(ended);
   if (outcome === 'Refused') return end(outcome, `With ${named}: ${lead.message}`);
-  const lost = ended.filter((each) => !there.includes(each) && !left.includes(each));
+  const lost = ended.filter((each) => !onTarget.includes(each) && !onSource.includes(each));
   const places = [
-    [target, there],
-    [source, left],
+    [target, onTarget],
+    [source, onSource],
     ['neither node', lost],
   ] as const;
   const where = places.flatMap(([node, some]) => (some.length === 0 ? [] : [`On ${node}: ${listOf(some)}`]));
-  const told = ended.find((each) => each.outcome === 'Failed') ?? remarkable;
-  return end(outcome, `${where.join('; ')}. Guest ${told.vmid}: ${told.message}`);
+  const reported = ended.find((each) => each.outcome === 'Failed') ?? abnormal;
+  return end(outcome, `${where.join('; ')}. Guest ${reported.vmid}: ${reported.message}`);
 }
 
 function listOf(guests: readonly GuestFindings[]): string {
-  return someOf(guests.map(({ vmid }) => String(vmid)));
+  return abbreviateList(guests.map(({ vmid }) => String(vmid)));
 }
 
 function outcomeOf(ended: readonly EndedGuest[]): Outcome {

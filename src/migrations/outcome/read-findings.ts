@@ -3,7 +3,7 @@ import { tasksNewerThan } from '../../proxmox/answers/upid.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { entryMemory } from '../migration-memory.ts';
 import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
-import { beginTimeOf, WITHOUT_MEMORY } from '../record/migration-record.ts';
+import { migrationStartTime, STOPPED_GUEST_MEMORY } from '../record/migration-record.ts';
 import { readArrival } from './arrival.ts';
 import type { GuestFindings, HaRequest, RequestEnd } from './judge-guest.ts';
 
@@ -20,12 +20,15 @@ export async function readGuestFindings(
   // A guest is on only one node, so skip the target. It may be down, which would explain a failed migration.
   if (source.kind === 'Present')
     return { vmid, source, target: { kind: 'Absent', proxmoxTime: source.proxmoxTime }, request };
-  const there = { ...place, node: entry.target };
-  const target = await proxmox.readGuest(there, signal);
-  const isExpectedUp = request.by === 'HA' || entry.memory !== WITHOUT_MEMORY;
+  const onTarget = { ...place, node: entry.target };
+  const target = await proxmox.readGuest(onTarget, signal);
+  const isExpectedUp = request.by === 'HA' || entry.memory !== STOPPED_GUEST_MEMORY;
   if (target.kind === 'Absent' || !isExpectedUp) return { vmid, source, target, request };
   const { unclearSince } = entryMemory(memory, entry.id);
-  const arrival = await readArrival(context, there, target, { since: beginTimeOf(entry), unclearSince });
+  const arrival = await readArrival(context, onTarget, target, {
+    since: migrationStartTime(entry),
+    unclearSince,
+  });
   return { vmid, source, target, arrival, request };
 }
 
@@ -63,9 +66,9 @@ async function readHaRequest(
   const arrivedTime = entryMemory(memory, entry.id).arrivals.get(guest.vmid);
   return {
     by: 'HA',
-    sinceRequestMs: time - beginTimeOf(entry),
+    sinceRequestMs: time - migrationStartTime(entry),
     targetNode: entry.target,
-    wasStopped: entry.memory === WITHOUT_MEMORY,
+    wasStopped: entry.memory === STOPPED_GUEST_MEMORY,
     newerTasks,
     ...(reading && reading.kind !== 'Pruned' && { impact: reading }),
     exitStatus: end?.exitStatus,

@@ -7,29 +7,29 @@ import { withDepartures } from '../record/departures.ts';
 import { withTargetOutcome } from '../record/failing-targets.ts';
 import { withHarmedGuests } from '../record/hard-to-migrate.ts';
 import {
-  beginTimeOf,
-  endedEntry,
-  isOfPlan,
+  belongsToPlan,
   type MigrationEnd,
-  WITHOUT_MEMORY,
+  migrationStartTime,
+  STOPPED_GUEST_MEMORY,
+  toHistoryEntry,
   withEnd,
   withEntry,
 } from '../record/migration-record.ts';
-import { watch } from './watch-containers.ts';
+import { watchIfFailed } from './watch-containers.ts';
 
 /**
  * Returns the Proxmox time for measuring a migration's timeouts. It keeps advancing if the cluster's clock is
  * set back, so that the owner is not blocked until that clock catches up.
  */
-export function waitingTime(
+export function steadyProxmoxTime(
   { memory, clock }: MigrationContext,
   { id, intentTime }: MigrationEntry,
   proxmoxTime: number,
 ): number {
-  const remembered = entryMemory(memory, id);
+  const entryState = entryMemory(memory, id);
   const now = clock.monotonic();
-  remembered.followedSince ??= now;
-  return Math.max(proxmoxTime, Date.parse(intentTime) + now - remembered.followedSince);
+  entryState.trackedSince ??= now;
+  return Math.max(proxmoxTime, Date.parse(intentTime) + now - entryState.trackedSince);
 }
 
 export type Progress = Pick<
@@ -44,7 +44,7 @@ export async function recordProgress(
   proxmoxTime: number,
   progress: Progress = {},
 ): Promise<void> {
-  const elapsedMs = waitingTime(context, entry, proxmoxTime) - beginTimeOf(entry);
+  const elapsedMs = steadyProxmoxTime(context, entry, proxmoxTime) - migrationStartTime(entry);
   const isOverdue = elapsedMs > context.limits().timeoutMs;
   const change = isOverdue ? { ...progress, state: 'Overdue' as const } : progress;
   await context.record.store((status) =>
@@ -71,26 +71,26 @@ export async function recordEnd(
   end: MigrationEnd,
 ): Promise<void> {
   const { historyLimit, cooldownMs } = limits();
-  await record.storeSurely((status) => {
+  await record.storeWithRetry((status) => {
     const ended = withEnd(status, entry.id, end, historyLimit);
     // If the entry is gone, an earlier write has already stored the outcome and the cooldowns.
     if (ended === status) return status;
     // Migrating a stopped guest does not prove that guests can start on the target.
-    const tellsNothing = end.outcome === 'Succeeded' && entry.memory === WITHOUT_MEMORY;
+    const isInconclusive = end.outcome === 'Succeeded' && entry.memory === STOPPED_GUEST_MEMORY;
     const now = clock.now();
-    const rested = movedGuests(entry).reduce(
+    const withCooldowns = movedGuests(entry).reduce(
       (status, guest) => withCooldown(status, guest, end.outcome, cooldownMs, now),
-      withHarmedGuests(tellsNothing ? ended : withTargetOutcome(ended, entry.target, end), entry, end, now),
+      withHarmedGuests(isInconclusive ? ended : withTargetOutcome(ended, entry.target, end), entry, end, now),
     );
-    if (end.outcome !== 'Succeeded') return rested;
+    if (end.outcome !== 'Succeeded') return withCooldowns;
     const moves = guestMovesOf(entry).map((move) => ({ ...move, millisecondsAgo: 0 }));
-    return withDepartures(rested, moves, now);
+    return withDepartures(withCooldowns, moves, now);
   });
   memory.entries.delete(entry.id);
   if (entry.upid !== undefined) memory.ended.add(entry.upid);
-  watch(memory, endedEntry(entry, end));
+  watchIfFailed(memory, toHistoryEntry(entry, end));
   memory.lastEnd = Math.max(memory.lastEnd ?? 0, end.endTime);
-  noteInRun(memory, entry, end);
+  recordInRun(memory, entry, end);
   announce.ended(entry, end);
 }
 
@@ -98,9 +98,13 @@ export async function recordEnd(
  * Adds the finished migration to its run and clears the poll delay, so that dependent steps are checked
  * again.
  */
-function noteInRun(memory: MigrationMemory, entry: MigrationEntry, { outcome, endTime }: MigrationEnd): void {
+function recordInRun(
+  memory: MigrationMemory,
+  entry: MigrationEntry,
+  { outcome, endTime }: MigrationEnd,
+): void {
   const { run } = memory;
-  if (!run || !isOfPlan(entry, run.planId)) return;
+  if (!run || !belongsToPlan(entry, run.planId)) return;
   const ended = guestMovesOf(entry).map((move) => ({ ...move, succeeded: outcome === 'Succeeded', endTime }));
   const { waitsUntil: _, ...rest } = run;
   memory.run = { ...rest, ended: [...run.ended, ...ended] };

@@ -1,6 +1,6 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
-import { isLocalFault } from '../../lib/local-fault.ts';
+import { isLocalError } from '../../lib/local-fault.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { isRequestToHa, tasksNewerThan } from '../../proxmox/answers/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
@@ -9,11 +9,11 @@ import { entryMemory } from '../migration-memory.ts';
 import { movedGuests, onSource } from '../record/companions.ts';
 import { formatDowntime, worstImpact } from '../record/downtime.ts';
 import { withTask } from '../record/migration-record.ts';
-import { hasArrived, judgeGuest, type RequestEnd, refusalOfHa, type Verdict } from './judge-guest.ts';
-import { judgeMigration } from './judge-migration.ts';
+import { evaluateGuest, haRejection, hasArrived, type RequestEnd, type Verdict } from './judge-guest.ts';
+import { evaluateMigration } from './judge-migration.ts';
 import { readGuestFindings, readHaFindings } from './read-findings.ts';
-import { type Progress, recordEnd, recordProgress, waitingTime } from './record-outcome.ts';
-import { judgeUnanswered } from './unanswered.ts';
+import { type Progress, recordEnd, recordProgress, steadyProxmoxTime } from './record-outcome.ts';
+import { evaluateLostResponse } from './unanswered.ts';
 
 /**
  * Polls every in-flight migration and stores its progress or outcome. An entry stays in flight while its
@@ -30,11 +30,11 @@ export async function settleMigrations(context: MigrationContext): Promise<void>
   for (const entry of entries) {
     try {
       await settleEntry(context, entry);
-      const remembered = memory.entries.get(entry.id);
-      if (remembered) remembered.fault = undefined;
+      const entryState = memory.entries.get(entry.id);
+      if (entryState) entryState.pollError = undefined;
     } catch (error) {
       if (isOperatorError(error, 'Forbidden')) forbidden ??= error;
-      else if (isLocalFault(error)) await tolerateFault(context, entry, error);
+      else if (isLocalError(error)) await handlePollError(context, entry, error);
       else throw error;
     }
   }
@@ -42,26 +42,29 @@ export async function settleMigrations(context: MigrationContext): Promise<void>
 }
 
 /** How long to wait for an unreachable node. A reboot usually takes less time. */
-const GIVEN_UP_AFTER_MS = 300_000;
+const UNREACHABLE_TIMEOUT_MS = 300_000;
 /** The interval between checks for whether to give up a migration whose node stays unreachable. */
-const LOOKS_APART_MS = 60_000;
+const GIVE_UP_CHECK_INTERVAL_MS = 60_000;
 
 /**
  * Handles a failed poll, and logs the error once. The entry can still become Overdue, so that a hanging node
  * does not hide it. If a node is dead the migration is given up, because the remaining nodes need balancing.
  */
-async function tolerateFault(
+async function handlePollError(
   context: MigrationContext,
   entry: MigrationEntry,
-  fault: OperatorError,
+  error: OperatorError,
 ): Promise<void> {
   const memory = entryMemory(context.memory, entry.id);
   const now = context.clock.monotonic();
-  if (memory.fault?.code !== fault.code)
-    context.logger.warn({ migration: entry, error: fault.message }, 'Could not follow migration');
-  const lookTime = memory.fault?.lookTime ?? now + GIVEN_UP_AFTER_MS;
-  memory.fault = { code: fault.code, lookTime: now < lookTime ? lookTime : now + LOOKS_APART_MS };
-  const message = now < lookTime ? undefined : await whyGivenUp(context, entry);
+  if (memory.pollError?.code !== error.code)
+    context.logger.warn({ migration: entry, error: error.message }, 'Could not follow migration');
+  const nextCheckTime = memory.pollError?.nextCheckTime ?? now + UNREACHABLE_TIMEOUT_MS;
+  memory.pollError = {
+    code: error.code,
+    nextCheckTime: now < nextCheckTime ? nextCheckTime : now + GIVE_UP_CHECK_INTERVAL_MS,
+  };
+  const message = now < nextCheckTime ? undefined : await giveUpReason(context, entry);
   const proxmoxTime = await context.proxmox.readTime(context.signal);
   if (message !== undefined)
     await recordEnd(context, entry, { outcome: 'Unknown', message, endTime: proxmoxTime });
@@ -69,7 +72,7 @@ async function tolerateFault(
 }
 
 /** Returns why a migration with an unknown outcome cannot be running any more, or undefined if it may be. */
-async function whyGivenUp(context: MigrationContext, entry: MigrationEntry): Promise<string | undefined> {
+async function giveUpReason(context: MigrationContext, entry: MigrationEntry): Promise<string | undefined> {
   const { source, target } = entry;
   if (await hasLeftSource(context, entry))
     return `The guest has left ${source}, but ${target} does not respond: look for the guest there.`;
@@ -89,13 +92,13 @@ async function hasLeftSource({ proxmox, signal }: MigrationContext, entry: Migra
     }
     return true;
   } catch (error) {
-    if (!isLocalFault(error)) throw error;
+    if (!isLocalError(error)) throw error;
     return false;
   }
 }
 
 /** The result of polling one migration. */
-interface Look {
+interface PollResult {
   readonly verdict: Verdict;
   /** The progress to store while the verdict is Undecided. */
   readonly progress?: Progress;
@@ -111,18 +114,18 @@ async function settleEntry(context: MigrationContext, entry: MigrationEntry): Pr
     await recordEnd(context, entry, { outcome: 'NotStarted', message, endTime });
     return;
   }
-  const look = await (entry.upid === undefined
+  const result = await (entry.upid === undefined
     ? findTask(context, entry)
-    : followTask(context, entry, entry.upid));
-  if (!look) return;
-  const impact = worstImpact(look.impacts ?? []);
-  if (look.verdict.kind === 'Ended') {
-    await recordEnd(context, entry, { ...look.verdict, ...impact, endTime: look.proxmoxTime });
+    : pollTask(context, entry, entry.upid));
+  if (!result) return;
+  const impact = worstImpact(result.impacts ?? []);
+  if (result.verdict.kind === 'Ended') {
+    await recordEnd(context, entry, { ...result.verdict, ...impact, endTime: result.proxmoxTime });
     return;
   }
   const { notConverging, allowedDowntimeMs } = impact;
-  await recordProgress(context, entry, look.proxmoxTime, {
-    ...look.progress,
+  await recordProgress(context, entry, result.proxmoxTime, {
+    ...result.progress,
     ...(notConverging && { notConverging }),
     ...(allowedDowntimeMs !== undefined && { allowedDowntime: formatDowntime(allowedDowntimeMs) }),
   });
@@ -132,34 +135,34 @@ async function settleEntry(context: MigrationContext, entry: MigrationEntry): Pr
  * Searches for the task of a request that got no response. If the task is found, stores it and returns
  * undefined. Otherwise the guest's other tasks and its location decide the verdict.
  */
-async function findTask(context: MigrationContext, entry: MigrationEntry): Promise<Look | undefined> {
+async function findTask(context: MigrationContext, entry: MigrationEntry): Promise<PollResult | undefined> {
   const { proxmox, signal } = context;
   const memory = entryMemory(context.memory, entry.id);
   const user = memory.requestedAs ?? proxmox.user;
   const place = onSource(entry, entry);
   const { tasks, proxmoxTime } = await proxmox.listMigrateTasks(place, signal);
   const newerTasks = tasksNewerThan(entry.afterUpid, tasks);
-  const ours = newerTasks.find((task) => task.user === user);
-  const targetsOurs = ours && (await proxmox.taskTargets(ours.upid, entry.target, signal));
+  const ownTask = newerTasks.find((task) => task.user === user);
+  const matchesTarget = ownTask && (await proxmox.taskTargets(ownTask.upid, entry.target, signal));
   const source = await proxmox.readGuest(place, signal);
-  const time = waitingTime(context, entry, proxmoxTime);
+  const time = steadyProxmoxTime(context, entry, proxmoxTime);
   const isQuiet = source.kind === 'Absent' || source.lock === undefined;
   memory.quietSince = isQuiet ? (memory.quietSince ?? time) : undefined;
-  const verdict = judgeUnanswered({
-    ours,
-    targetsOurs,
+  const verdict = evaluateLostResponse({
+    ownTask,
+    matchesTarget,
     newerTasks,
     waitedMs: time - Date.parse(entry.intentTime),
     quietMs: time - (memory.quietSince ?? time),
   });
-  if (verdict.kind === 'Silent') return await judge(context, entry, { by: 'None' }, proxmoxTime);
+  if (verdict.kind === 'Silent') return await evaluateRequest(context, entry, { by: 'None' }, proxmoxTime);
   if (verdict.kind !== 'Found') return { verdict, proxmoxTime };
   context.logger.info({ migration: entry, upid: verdict.upid }, 'Found the task of migration');
-  await context.record.storeSurely((status) => withTask(status, entry.id, verdict));
+  await context.record.storeWithRetry((status) => withTask(status, entry.id, verdict));
   return undefined;
 }
 
-async function followTask(context: MigrationContext, entry: MigrationEntry, upid: string): Promise<Look> {
+async function pollTask(context: MigrationContext, entry: MigrationEntry, upid: string): Promise<PollResult> {
   const reading = await context.proxmox.readTask(upid, context.signal);
   const { proxmoxTime } = reading;
   if (reading.kind === 'Running') {
@@ -172,11 +175,11 @@ async function followTask(context: MigrationContext, entry: MigrationEntry, upid
   }
   const end = reading.kind === 'Stopped' ? reading : { exitStatus: undefined, errorText: undefined };
   if (!isRequestToHa(upid)) {
-    const look = await judge(context, entry, { by: 'Task', ...end }, proxmoxTime);
-    return reading.kind === 'Stopped' ? { ...look, impacts: [reading, ...(look.impacts ?? [])] } : look;
+    const result = await evaluateRequest(context, entry, { by: 'Task', ...end }, proxmoxTime);
+    return reading.kind === 'Stopped' ? { ...result, impacts: [reading, ...(result.impacts ?? [])] } : result;
   }
-  const refusal = refusalOfHa(end);
-  return refusal ? { verdict: refusal, proxmoxTime } : await followHa(context, entry, proxmoxTime);
+  const rejection = haRejection(end);
+  return rejection ? { verdict: rejection, proxmoxTime } : await pollHaMigration(context, entry, proxmoxTime);
 }
 
 /** Rounds progress down to 10 % steps, so that a long migration costs ten writes instead of one per poll. */
@@ -184,30 +187,32 @@ function progressStep(percent: number | undefined): Pick<MigrationEntry, 'progre
   return percent === undefined ? {} : { progress: `${Math.floor(Math.min(100, percent) / 10) * 10}%` };
 }
 
-async function judge(
+async function evaluateRequest(
   context: MigrationContext,
   entry: MigrationEntry,
   request: RequestEnd,
   proxmoxTime: number,
-): Promise<Look> {
+): Promise<PollResult> {
   const isGroup = entry.companions !== undefined;
-  if (isGroup && request.by === 'Task') return await followHa(context, entry, proxmoxTime);
-  const verdict = judgeGuest(await readGuestFindings(context, entry, entry, request));
-  const isThere = verdict.kind === 'Ended' && verdict.outcome === 'Succeeded';
+  if (isGroup && request.by === 'Task') return await pollHaMigration(context, entry, proxmoxTime);
+  const verdict = evaluateGuest(await readGuestFindings(context, entry, entry, request));
+  const hasSucceeded = verdict.kind === 'Ended' && verdict.outcome === 'Succeeded';
   // One guest's arrival does not prove that its companions have arrived.
-  return isGroup && isThere ? await followHa(context, entry, proxmoxTime) : { verdict, proxmoxTime };
+  return isGroup && hasSucceeded
+    ? await pollHaMigration(context, entry, proxmoxTime)
+    : { verdict, proxmoxTime };
 }
 
 /** Polls a migration run by Proxmox HA. */
-async function followHa(
+async function pollHaMigration(
   context: MigrationContext,
   entry: MigrationEntry,
   proxmoxTime: number,
-): Promise<Look> {
+): Promise<PollResult> {
   const memory = entryMemory(context.memory, entry.id);
-  const time = waitingTime(context, entry, proxmoxTime);
+  const time = steadyProxmoxTime(context, entry, proxmoxTime);
   const guests = await readHaFindings(context, entry, time);
-  const verdict = judgeMigration(entry, guests, time - (memory.apartSince ?? time));
+  const verdict = evaluateMigration(entry, guests, time - (memory.apartSince ?? time));
   if (verdict.kind === 'Undecided') {
     for (const guest of guests) {
       // HA may still move a group member that is on the source. A single guest would have a verdict by now.

@@ -1,6 +1,6 @@
 import { SETTLE_SECONDS } from '../../proxmox/inventory/guest-entry.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import { latestPast } from '../record/migration-record.ts';
+import { latestPastTime } from '../record/migration-record.ts';
 
 /**
  * Returns the milliseconds until the cluster's statistics reflect the last migration of any owner, or 0 if
@@ -8,13 +8,13 @@ import { latestPast } from '../record/migration-record.ts';
  *
  * @param readTime When the statistics were read, in Proxmox time. Defaults to now.
  */
-export async function untilStatistics(context: MigrationContext, readTime?: number): Promise<number> {
+export async function statisticsDelayMs(context: MigrationContext, readTime?: number): Promise<number> {
   const { record, memory, proxmox, signal } = context;
   const { history = [] } = record.status;
-  const ends = [...history.map(({ endTime }) => Date.parse(endTime) || 0), ...context.others().ends];
+  const ends = [...history.map(({ endTime }) => Date.parse(endTime) || 0), ...context.others().endTimes];
   // The history is empty if `historyLimit` is 0.
   if (memory.lastEnd !== undefined) ends.push(memory.lastEnd);
   if (ends.length === 0) return 0;
   const now = readTime ?? (await proxmox.readTime(signal));
-  return Math.max(0, (latestPast(ends, now) ?? Number.NEGATIVE_INFINITY) + SETTLE_SECONDS * 1_000 - now);
+  return Math.max(0, (latestPastTime(ends, now) ?? Number.NEGATIVE_INFINITY) + SETTLE_SECONDS * 1_000 - now);
 }

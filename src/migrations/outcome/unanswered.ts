@@ -12,44 +12,46 @@ import type { Ended, Verdict } from './judge-guest.ts';
  */
 const NOT_STARTED_AFTER_MS = 120_000;
 /** The guest must also be unlocked or absent in two reads this far apart. */
-const QUIET_READS_APART_MS = 15_000;
+const MIN_QUIET_MS = 15_000;
 
-export interface UnansweredFindings {
+export interface LostResponseFindings {
   /** Migrate tasks of the guest on the source node newer than the intent, oldest first. */
   readonly newerTasks: readonly MigrateTask[];
   /** The first of `newerTasks` that belongs to the requesting user. */
-  readonly ours: MigrateTask | undefined;
+  readonly ownTask: MigrateTask | undefined;
   /** Whether the log of `ownTask` names the requested target. Undefined if it names no target. */
-  readonly targetsOurs: boolean | undefined;
+  readonly matchesTarget: boolean | undefined;
   /** Time since the intent was stored. */
   readonly waitedMs: number;
   /** How long every poll of the source has found the guest unlocked or absent. */
   readonly quietMs: number;
 }
 
-export type UnansweredVerdict =
+export type LostResponseVerdict =
   | Verdict
   /** Our task was found. */
   | { readonly kind: 'Found'; readonly upid: string; readonly startTime: number }
   /** No task appeared in time, so the guest's location decides the outcome. */
   | { readonly kind: 'Silent' };
 
-export function judgeUnanswered({
+export function evaluateLostResponse({
   newerTasks,
-  ours,
-  targetsOurs,
+  ownTask,
+  matchesTarget,
   waitedMs,
   quietMs,
-}: UnansweredFindings): UnansweredVerdict {
-  const foreign = newerTasks.find((task) => task.user !== ours?.user && !isWorkOfHa(task, ours, newerTasks));
+}: LostResponseFindings): LostResponseVerdict {
+  const foreign = newerTasks.find(
+    (task) => task.user !== ownTask?.user && !isStartedByHa(task, ownTask, newerTasks),
+  );
   // A finished task without a logged target failed early or lost its log. Its exit status will show which.
-  if (ours && (targetsOurs ?? !ours.running))
-    return { kind: 'Found', upid: ours.upid, startTime: ours.startTime };
+  if (ownTask && (matchesTarget ?? !ownTask.running))
+    return { kind: 'Found', upid: ownTask.upid, startTime: ownTask.startTime };
   if (foreign) return superseded(`${foreign.user} migrated the guest meanwhile (${foreign.upid})`);
-  if (ours && targetsOurs === false)
-    return superseded(`another migration of the guest was started meanwhile (${ours.upid})`);
+  if (ownTask && matchesTarget === false)
+    return superseded(`another migration of the guest was started meanwhile (${ownTask.upid})`);
   // If our task has not logged its target yet, wait until it does or ends.
-  const isSilent = !ours && waitedMs >= NOT_STARTED_AFTER_MS && quietMs >= QUIET_READS_APART_MS;
+  const isSilent = !ownTask && waitedMs >= NOT_STARTED_AFTER_MS && quietMs >= MIN_QUIET_MS;
   return { kind: isSilent ? 'Silent' : 'Undecided' };
 }
 
@@ -57,15 +59,15 @@ export function judgeUnanswered({
  * Whether HA started this task for our request. HA runs its tasks as root (docs/development/proxmox-api.md
  * §6.4).
  */
-function isWorkOfHa(
+function isStartedByHa(
   task: MigrateTask,
-  ours: MigrateTask | undefined,
+  ownTask: MigrateTask | undefined,
   oldestFirst: readonly MigrateTask[],
 ): boolean {
-  if (!ours || !isRequestToHa(ours.upid) || task.user !== 'root@pam') return false;
-  return !isRequestToHa(task.upid) && oldestFirst.indexOf(task) > oldestFirst.indexOf(ours);
+  if (!ownTask || !isRequestToHa(ownTask.upid) || task.user !== 'root@pam') return false;
+  return !isRequestToHa(task.upid) && oldestFirst.indexOf(task) > oldestFirst.indexOf(ownTask);
 }
 
-function superseded(why: string): Ended {
-  return { kind: 'Ended', outcome: 'Superseded', message: `Given up: ${why}.` };
+function superseded(reason: string): Ended {
+  return { kind: 'Ended', outcome: 'Superseded', message: `Given up: ${reason}.` };
 }

@@ -1,9 +1,9 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-import { isLocalFault } from '../../lib/local-fault.ts';
+import { isLocalError } from '../../lib/local-fault.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory } from '../migration-memory.ts';
 import { movedGuests } from '../record/companions.ts';
-import { WITHOUT_MEMORY } from '../record/migration-record.ts';
+import { STOPPED_GUEST_MEMORY } from '../record/migration-record.ts';
 
 /**
  * Reports containers that a failed migration leaves stopped. Proxmox VE aborts the migration if the shutdown
@@ -12,12 +12,12 @@ import { WITHOUT_MEMORY } from '../record/migration-record.ts';
  */
 
 /** How long a container is watched after the failure, in Proxmox time. */
-const WATCHED_MS = 600_000;
+const WATCH_PERIOD_MS = 600_000;
 const POLL_MS = 30_000;
 
 /** Starts watching the containers of a migration if it failed, including companions. */
-export function watch({ watched }: MigrationMemory, ended: HistoryEntry): void {
-  if (ended.outcome !== 'Failed' || ended.memory === WITHOUT_MEMORY) return;
+export function watchIfFailed({ watched }: MigrationMemory, ended: HistoryEntry): void {
+  if (ended.outcome !== 'Failed' || ended.memory === STOPPED_GUEST_MEMORY) return;
   for (const guest of movedGuests(ended)) {
     const key = `${ended.id} ${guest.vmid}`;
     if (guest.type === 'lxc' && !watched.has(key)) watched.set(key, { ...ended, ...guest });
@@ -30,14 +30,14 @@ export function watch({ watched }: MigrationMemory, ended: HistoryEntry): void {
  */
 export async function watchContainers(context: MigrationContext): Promise<number | undefined> {
   const { record, memory, proxmox, signal } = context;
-  for (const entry of record.status.history ?? []) watch(memory, entry);
+  for (const entry of record.status.history ?? []) watchIfFailed(memory, entry);
   const left = [...memory.watched].flatMap(([key, entry]) => (entry ? [{ key, entry }] : []));
   if (left.length === 0) return undefined;
   const proxmoxTime = await proxmox.readTime(signal);
   let watching = false;
   for (const { key, entry } of left) {
     // Allow one final poll after the watch period.
-    const isRecent = Math.abs(proxmoxTime - Date.parse(entry.endTime)) < WATCHED_MS + POLL_MS;
+    const isRecent = Math.abs(proxmoxTime - Date.parse(entry.endTime)) < WATCH_PERIOD_MS + POLL_MS;
     if (isRecent && (await isStillWatched(context, entry))) watching = true;
     else memory.watched.set(key, undefined);
   }
@@ -56,7 +56,7 @@ async function isStillWatched(context: MigrationContext, entry: HistoryEntry): P
     }
     return true;
   } catch (error) {
-    if (!isLocalFault(error)) throw error;
+    if (!isLocalError(error)) throw error;
     return true;
   }
 }

@@ -6,7 +6,7 @@ import { guestBlock } from '../../balancing/guest-block.ts';
 import type { GuestExamination } from '../../balancing/guest-examination.ts';
 import { withTieWarnings } from '../../balancing/node-ties.ts';
 import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/plan.ts';
-import { orAborted, withTimeLimit } from '../../lib/abort.ts';
+import { orAborted, withTimeout } from '../../lib/abort.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';
 
@@ -92,7 +92,7 @@ async function awaitBackground({ proxmox, clock, signal }: Context): Promise<voi
   if (batch === undefined) return;
   const isEmpty = proxmox.cachedExaminations().size === 0;
   const timeout = { clock, milliseconds: isEmpty ? FIRST_READ_TIMEOUT_MS : BACKGROUND_TIMEOUT_MS };
-  await withTimeLimit(timeout, signal, (limited) => orAborted(batch, limited)).catch(() =>
+  await withTimeout(timeout, signal, (limited) => orAborted(batch, limited)).catch(() =>
     signal.throwIfAborted(),
   );
 }

@@ -6,14 +6,14 @@ import { isConfirmed } from '../../balancing/recheck.ts';
 import { movedGuests } from '../record/companions.ts';
 
 /** Limits how many guests one evaluation examines. */
-export interface Looks {
+export interface ExaminationBudget {
   /** The maximum number of guests to examine. Each takes two API calls. */
-  readonly most: number;
+  readonly maxGuests: number;
   /**
    * Examinations of blocked guests from earlier evaluations that ran out of budget. They are reused until an
    * evaluation completes, so that each one makes progress. `makeExaminedPlan` updates this map in place.
    */
-  readonly held: Map<number, GuestExamination>;
+  readonly carriedOver: Map<number, GuestExamination>;
 }
 
 export interface ExaminedPlanOptions {
@@ -23,7 +23,7 @@ export interface ExaminedPlanOptions {
   /** The settings that `makePlan` uses. */
   readonly settings: BalanceSettings;
   /** If unset, any number of guests may be examined. */
-  readonly looks?: Looks;
+  readonly budget?: ExaminationBudget;
 }
 
 /**
@@ -35,14 +35,14 @@ export async function makeExaminedPlan({
   examine,
   makePlan,
   settings,
-  looks = { most: Number.POSITIVE_INFINITY, held: new Map() },
+  budget = { maxGuests: Number.POSITIVE_INFINITY, carriedOver: new Map() },
 }: ExaminedPlanOptions): Promise<Plan> {
-  const examinations = new Map(looks.held);
-  looks.held.clear();
+  const examinations = new Map(budget.carriedOver);
+  budget.carriedOver.clear();
   let known = withExaminations(cluster, examinations);
-  let left = looks.most;
-  async function look(guests: readonly Guest[]): Promise<void> {
-    left -= guests.length;
+  let remaining = budget.maxGuests;
+  async function examineAll(guests: readonly Guest[]): Promise<void> {
+    remaining -= guests.length;
     const examined = await Promise.all(
       guests.map(async (guest) => [guest.vmid, await examine(guest)] as const),
     );
@@ -50,26 +50,26 @@ export async function makeExaminedPlan({
     known = withExaminations(known, new Map(examined));
   }
   // The plan needs the memory of guests with hugepages, even if it does not move them.
-  await look(known.guests.filter(mayHideHugepages).slice(0, left));
+  await examineAll(known.guests.filter(mayHideHugepages).slice(0, remaining));
   for (;;) {
     const plan = await makePlan(known);
     const unexamined = unexaminedOf(plan, known);
     if (unexamined.length === 0) {
-      const last = lastCandidatesOf(plan, known).slice(0, left);
+      const last = lastCandidatesOf(plan, known).slice(0, remaining);
       if (last.length === 0) return plan;
-      await look(last);
+      await examineAll(last);
       continue;
     }
-    const looked = unexamined.slice(0, left);
-    await look(looked);
-    if (looked.length === unexamined.length) {
-      if (isConfirmed(plan, new Set(looked.map(({ vmid }) => vmid)), known, settings)) return plan;
+    const batch = unexamined.slice(0, remaining);
+    await examineAll(batch);
+    if (batch.length === unexamined.length) {
+      if (isConfirmed(plan, new Set(batch.map(({ vmid }) => vmid)), known, settings)) return plan;
       continue;
     }
-    const found = await makePlan(withoutOthers(known, looks.most));
+    const found = await makePlan(withUnexaminedBlocked(known, budget.maxGuests));
     for (const { vmid } of found.skipped) {
       const examination = examinations.get(vmid);
-      if (examination) looks.held.set(vmid, examination);
+      if (examination) budget.carriedOver.set(vmid, examination);
     }
     return found;
   }
@@ -100,8 +100,8 @@ function lastCandidatesOf({ strategy, exhausted, skipped }: Plan, { guests }: Cl
 }
 
 /** Marks all unexamined guests as unreadable, so that the plan does not move them. */
-function withoutOthers(cluster: Cluster, most: number): Cluster {
-  const detail = `an evaluation reads at most ${most} guests, and will read this one later`;
+function withUnexaminedBlocked(cluster: Cluster, maxGuests: number): Cluster {
+  const detail = `an evaluation reads at most ${maxGuests} guests, and will read this one later`;
   const later: GuestExamination = { kind: 'Unread', detail };
   const guests = cluster.guests.map((guest) => ({ ...guest, examination: guest.examination ?? later }));
   return { ...cluster, guests };

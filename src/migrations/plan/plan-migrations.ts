@@ -6,11 +6,11 @@ import type { Planner } from '../../planning/planner.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { movedGuests } from '../record/companions.ts';
-import { restEnds } from '../record/cooldowns.ts';
+import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { liveDepartures } from '../record/departures.ts';
 import { withFailingTargets } from '../record/failing-targets.ts';
-import type { Past } from '../record/migration-record.ts';
-import { withEntriesIncoming } from '../record/under-way.ts';
+import type { MigrationRestrictions } from '../record/migration-record.ts';
+import { withIncomingMemory } from '../record/under-way.ts';
 import { makeCachedPlan } from './cached-plan.ts';
 
 /** The inputs of `planMigrations`. */
@@ -19,7 +19,7 @@ export interface PlanRequest {
   readonly settings: BalanceSettings;
   /** The window over which loads are averaged. With 0, the current loads are used. */
   readonly loadWindowMs: number;
-  readonly past: Past;
+  readonly restrictions: MigrationRestrictions;
   readonly planner: Planner;
   /** The namespace that the plan is for (`PlanRequest` of the planner). */
   readonly tenant: string;
@@ -33,7 +33,7 @@ export interface LivePlan {
   readonly settings: BalanceSettings;
   /** The cluster that the plan was made for, without the guests' cooldowns. */
   readonly cluster: Cluster;
-  readonly rested: Cluster;
+  readonly clusterWithCooldowns: Cluster;
   /**
    * The earliest time at which a migration blocked only by cooldowns becomes possible. Undefined if there is
    * none.
@@ -42,7 +42,7 @@ export interface LivePlan {
 }
 
 /** How many guests one plan examines. */
-const MOST_LOOKS = 100;
+const MAX_EXAMINATIONS = 100;
 
 /**
  * Makes a plan from the inventory, the load history, in-flight migrations and the results of earlier
@@ -50,51 +50,62 @@ const MOST_LOOKS = 100;
  */
 export async function planMigrations(
   context: MigrationContext,
-  { inventory, settings, loadWindowMs, past, planner, tenant, isRequested = false }: PlanRequest,
+  { inventory, settings, loadWindowMs, restrictions, planner, tenant, isRequested = false }: PlanRequest,
 ): Promise<LivePlan> {
   const { proxmox, memory, clock, signal } = context;
   const { proxmoxTime } = inventory;
   const now = clock.now();
   const window = { now: proxmoxTime, milliseconds: loadWindowMs };
-  const expected = withEntriesIncoming(inventory.cluster, context.others().entries);
+  const expected = withIncomingMemory(inventory.cluster, context.others().entries);
   const cluster = withFailingTargets(
     withAverageLoads(expected, proxmox.loadHistory(), window),
-    past.failingTargets,
+    restrictions.failingTargets,
     proxmoxTime,
     settings.terms,
   );
-  const present = withLeftNodes(cluster, past, now, proxmoxTime);
-  const rests = restEnds(past.cooldowns, now);
-  const rested = withResting(present, rests);
+  const present = markDepartures(cluster, restrictions, now, proxmoxTime);
+  const cooldownEnds = cooldownEndTimes(restrictions.cooldowns, now);
+  const clusterWithCooldowns = markCooldowns(present, cooldownEnds);
   const makePlan = (wanted: Cluster) => planner.makePlan(wanted, settings, { tenant, signal });
   const { plan, examinations } = await makeCachedPlan(context, {
-    cluster: rested,
+    cluster: clusterWithCooldowns,
     proxmoxTime,
     isRequested,
     makePlan,
     settings,
-    looks: { most: MOST_LOOKS, held: memory.examinations },
+    budget: { maxGuests: MAX_EXAMINATIONS, carriedOver: memory.examinations },
   });
-  const isResting = rested.guests.some(({ restsUntil }) => restsUntil !== undefined);
+  const hasCooldowns = clusterWithCooldowns.guests.some(({ cooldownUntil }) => cooldownUntil !== undefined);
   const coolingUntil =
-    plan.exhausted !== undefined && isResting
-      ? whenCooled(await makePlan(withExaminations(present, examinations)), rests)
+    plan.exhausted !== undefined && hasCooldowns
+      ? earliestCooldownEnd(await makePlan(withExaminations(present, examinations)), cooldownEnds)
       : undefined;
-  return { plan, settings, cluster: withExaminations(cluster, examinations), rested, coolingUntil };
+  return {
+    plan,
+    settings,
+    cluster: withExaminations(cluster, examinations),
+    clusterWithCooldowns,
+    coolingUntil,
+  };
 }
 
 /** Returns the cluster with recent departures marked on its guests and nodes. */
-function withLeftNodes(cluster: Cluster, past: Past, now: number, proxmoxTime: number): Cluster {
-  const live = liveDepartures(past, now);
+function markDepartures(
+  cluster: Cluster,
+  restrictions: MigrationRestrictions,
+  now: number,
+  proxmoxTime: number,
+): Cluster {
+  const live = liveDepartures(restrictions, now);
   if (live.length === 0) return cluster;
-  const ofGuests = Map.groupBy(live, ({ vmid }) => vmid);
-  const fromNodes = Map.groupBy(live, ({ node }) => node);
+  const byGuest = Map.groupBy(live, ({ vmid }) => vmid);
+  const byNode = Map.groupBy(live, ({ node }) => node);
   const guests = cluster.guests.map((guest) => {
-    const left = ofGuests.get(guest.vmid);
+    const left = byGuest.get(guest.vmid);
     return left ? { ...guest, leftNodes: left.map(({ node }) => node) } : guest;
   });
   const nodes = cluster.nodes.map((node) => {
-    const left = fromNodes.get(node.name);
+    const left = byNode.get(node.name);
     if (!left || node.availability !== 'Online') return node;
     const last = Math.max(...left.map(({ time }) => Date.parse(time)));
     return { ...node, lastLeftTime: last - now + proxmoxTime };
@@ -103,11 +114,11 @@ function withLeftNodes(cluster: Cluster, past: Past, now: number, proxmoxTime: n
 }
 
 /** Returns the cluster with each guest in cooldown marked. */
-function withResting(cluster: Cluster, rests: ReadonlyMap<number, number>): Cluster {
-  if (rests.size === 0) return cluster;
+function markCooldowns(cluster: Cluster, cooldownEnds: ReadonlyMap<number, number>): Cluster {
+  if (cooldownEnds.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
-    const end = rests.get(guest.vmid);
-    return end === undefined ? guest : { ...guest, restsUntil: formatTime(end) };
+    const end = cooldownEnds.get(guest.vmid);
+    return end === undefined ? guest : { ...guest, cooldownUntil: formatTime(end) };
   });
   return { ...cluster, guests };
 }
@@ -116,9 +127,12 @@ function withResting(cluster: Cluster, rests: ReadonlyMap<number, number>): Clus
  * Returns when the first migration of a plan comes out of cooldown. The plan must have been made without
  * cooldowns.
  */
-function whenCooled({ migrations }: Plan, rests: ReadonlyMap<number, number>): number | undefined {
+function earliestCooldownEnd(
+  { migrations }: Plan,
+  cooldownEnds: ReadonlyMap<number, number>,
+): number | undefined {
   const ends = migrations
-    .map((migration) => Math.max(...movedGuests(migration).map(({ vmid }) => rests.get(vmid) ?? 0)))
+    .map((migration) => Math.max(...movedGuests(migration).map(({ vmid }) => cooldownEnds.get(vmid) ?? 0)))
     .filter((end) => end > 0);
   return ends.length === 0 ? undefined : Math.min(...ends);
 }

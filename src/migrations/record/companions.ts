@@ -7,10 +7,10 @@ import type { GuestOnNode } from '../../proxmox/answers/guest-answers.ts';
 /** Companions are the guests that Proxmox HA moves together with the requested guest. */
 
 // The CRD's bounds.
-const LONGEST_NAME = 20;
-export const MOST_PLANNED_COMPANIONS = 40;
-export const MOST_COMPANIONS_UNDER_WAY = 64;
-export const MOST_PAST_COMPANIONS = 48;
+const MAX_NAME_LENGTH = 20;
+export const MAX_PLANNED_COMPANIONS = 40;
+export const MAX_IN_FLIGHT_COMPANIONS = 64;
+export const MAX_HISTORY_COMPANIONS = 48;
 
 export interface MovedGuest {
   readonly vmid: number;
@@ -24,7 +24,11 @@ type Entry = Pick<MigrationEntry | HistoryEntry | PlanEntry, 'companions'>;
 export function companionsField(companions: readonly MovedGuest[] | undefined): Pick<Entry, 'companions'> {
   if (companions === undefined || companions.length === 0) return {};
   return {
-    companions: companions.map(({ vmid, type, name }) => ({ vmid, type, name: shorten(name, LONGEST_NAME) })),
+    companions: companions.map(({ vmid, type, name }) => ({
+      vmid,
+      type,
+      name: shorten(name, MAX_NAME_LENGTH),
+    })),
   };
 }
 
@@ -45,14 +49,14 @@ export function onSource(
 }
 
 /** Returns the longest prefix of `entries` that has at most `max` companions in total. */
-export function withinCompanions<T extends { readonly companions?: readonly unknown[] }>(
+export function withinCompanionLimit<T extends { readonly companions?: readonly unknown[] }>(
   entries: readonly T[],
-  most: number,
+  max: number,
 ): readonly T[] {
   let count = 0;
   const end = entries.findIndex((entry) => {
     count += entry.companions?.length ?? 0;
-    return count > most;
+    return count > max;
   });
   return end === -1 ? entries : entries.slice(0, end);
 }

@@ -10,26 +10,29 @@ import type { MigrationRecord, Outcome } from './migration-record.ts';
  */
 
 /** The CRD's limit. No migration starts while the list is full, because its cooldown could not be stored. */
-export const MOST_COOLDOWNS = 1_000;
+export const MAX_COOLDOWNS = 1_000;
 
 /** The CRD's limit. The backoff reaches its maximum much earlier. */
-const MOST_FAILURES = 1_000;
+const MAX_FAILURES = 1_000;
 
-const FIRST_REST_MS = 600_000;
-const LONGEST_REST_MS = 86_400_000;
+const BACKOFF_BASE_MS = 600_000;
+const MAX_BACKOFF_MS = 86_400_000;
 /** How long a failure still counts after its cooldown. Another failure in this time doubles the backoff. */
-const FAILURE_MEMORY_MS = 86_400_000;
+const FAILURE_RETENTION_MS = 86_400_000;
 
 /** Returns the entries whose cooldown is active or whose failures still count. */
 export function liveCooldowns(status: MigrationRecord, now: number): readonly CooldownEntry[] {
   return (status.cooldowns ?? []).filter(({ until, failures }) => {
-    const end = Date.parse(until) + (failures > 0 ? FAILURE_MEMORY_MS : 0);
+    const end = Date.parse(until) + (failures > 0 ? FAILURE_RETENTION_MS : 0);
     return end > now;
   });
 }
 
 /** Returns the end of each active cooldown by VMID, in milliseconds since the epoch. */
-export function restEnds(cooldowns: readonly CooldownEntry[], now: number): ReadonlyMap<number, number> {
+export function cooldownEndTimes(
+  cooldowns: readonly CooldownEntry[],
+  now: number,
+): ReadonlyMap<number, number> {
   const ends = new Map<number, number>();
   for (const { vmid, until } of cooldowns) {
     const end = Date.parse(until);
@@ -43,20 +46,20 @@ export function restEnds(cooldowns: readonly CooldownEntry[], now: number): Read
  * the clock was set back, the status was edited or the policy's cooldown was shortened. The guest type is
  * filled in, because older entries and those for other users' migrations lack it.
  */
-export function reviewedCooldowns(
+export function normalizeCooldowns(
   { cooldowns = [] }: MigrationRecord,
   guests: readonly Pick<Guest, 'vmid' | 'type'>[],
   cooldownMs: number,
   now: number,
 ): readonly CooldownEntry[] {
   const types = new Map(guests.map(({ vmid, type }) => [vmid, type]));
-  const reviewed = cooldowns.map((entry) => {
-    const longest = now + longestRest(entry.failures, cooldownMs);
+  const normalized = cooldowns.map((entry) => {
+    const latestEnd = now + cooldownDurationMs(entry.failures, cooldownMs);
     const type = entry.type ?? types.get(entry.vmid);
-    const until = Date.parse(entry.until) > longest ? formatTime(longest) : entry.until;
+    const until = Date.parse(entry.until) > latestEnd ? formatTime(latestEnd) : entry.until;
     return { ...entry, until, ...(type && { type }) };
   });
-  return liveCooldowns({ cooldowns: reviewed }, now);
+  return liveCooldowns({ cooldowns: normalized }, now);
 }
 
 /** Returns the status with the guest's cooldown set according to the migration's outcome. */
@@ -71,11 +74,11 @@ export function withCooldown<S extends MigrationRecord>(
   const others = live.filter((entry) => entry.vmid !== vmid);
   const failedBefore = live.find((entry) => entry.vmid === vmid)?.failures ?? 0;
   const isFailure = ['Failed', 'Refused', 'Unknown'].includes(outcome);
-  const failures = isFailure ? Math.min(failedBefore + 1, MOST_FAILURES) : 0;
+  const failures = isFailure ? Math.min(failedBefore + 1, MAX_FAILURES) : 0;
   // A migration that never started did not affect the guest.
-  const restMs = outcome === 'NotStarted' ? 0 : longestRest(failures, cooldownMs);
-  const entry: CooldownEntry = { vmid, type, until: formatTime(now + restMs), failures };
-  const cooldowns = restMs > 0 ? [entry, ...others].slice(0, MOST_COOLDOWNS) : others;
+  const durationMs = outcome === 'NotStarted' ? 0 : cooldownDurationMs(failures, cooldownMs);
+  const entry: CooldownEntry = { vmid, type, until: formatTime(now + durationMs), failures };
+  const cooldowns = durationMs > 0 ? [entry, ...others].slice(0, MAX_COOLDOWNS) : others;
   return { ...status, cooldowns };
 }
 
@@ -95,17 +98,17 @@ export function withForeignMoves<S extends MigrationRecord>(
   now: number,
 ): S {
   const { cooldowns = [] } = status;
-  const more = moves.flatMap(({ vmid, millisecondsAgo }): readonly CooldownEntry[] => {
+  const added = moves.flatMap(({ vmid, millisecondsAgo }): readonly CooldownEntry[] => {
     const end = now + cooldownMs - Math.max(0, millisecondsAgo);
     const known = cooldowns.some((entry) => entry.vmid === vmid && Date.parse(entry.until) > now);
     return end <= now || known ? [] : [{ vmid, until: formatTime(end), failures: 0 }];
   });
-  if (more.length === 0) return status;
-  const others = cooldowns.filter(({ vmid }) => !more.some((entry) => entry.vmid === vmid));
-  return { ...status, cooldowns: [...more, ...others].slice(0, MOST_COOLDOWNS) };
+  if (added.length === 0) return status;
+  const others = cooldowns.filter(({ vmid }) => !added.some((entry) => entry.vmid === vmid));
+  return { ...status, cooldowns: [...added, ...others].slice(0, MAX_COOLDOWNS) };
 }
 
-function longestRest(failures: number, cooldownMs: number): number {
+function cooldownDurationMs(failures: number, cooldownMs: number): number {
   if (failures === 0) return cooldownMs;
-  return Math.max(cooldownMs, exponentialBackoff(failures - 1, FIRST_REST_MS, LONGEST_REST_MS));
+  return Math.max(cooldownMs, exponentialBackoff(failures - 1, BACKOFF_BASE_MS, MAX_BACKOFF_MS));
 }

@@ -9,17 +9,17 @@ import type { MigrationRecord } from './migration-record.ts';
  * clock.
  */
 
-const REMEMBERED_MS = 86_400_000;
+const RETENTION_MS = 86_400_000;
 /** The CRD's bound. */
-const MOST_DEPARTURES = 64;
+const MAX_DEPARTURES = 64;
 /** Proxmox's clock and ours drift, so the same migration may seem to have ended a little later at the next evaluation. */
-const SAME_MS = 60_000;
+const CLOCK_DRIFT_TOLERANCE_MS = 60_000;
 
 export function liveDepartures(
   { departures = [] }: Pick<MigrationRecord, 'departures'>,
   now: number,
 ): readonly Departure[] {
-  return departures.filter(({ time }) => now - Date.parse(time) < REMEMBERED_MS);
+  return departures.filter(({ time }) => now - Date.parse(time) < RETENTION_MS);
 }
 
 /** Returns the status with a departure added for each move that is not recorded yet. */
@@ -29,17 +29,18 @@ export function withDepartures<S extends MigrationRecord>(
   now: number,
 ): S {
   const known = liveDepartures(status, now);
-  const more = moves.flatMap(({ vmid, source: node, millisecondsAgo }): readonly Departure[] => {
-    if (node === undefined || millisecondsAgo >= REMEMBERED_MS) return [];
+  const added = moves.flatMap(({ vmid, source: node, millisecondsAgo }): readonly Departure[] => {
+    if (node === undefined || millisecondsAgo >= RETENTION_MS) return [];
     const time = now - Math.max(0, millisecondsAgo);
     const isKnown = known.some(
-      (each) => each.vmid === vmid && each.node === node && Date.parse(each.time) >= time - SAME_MS,
+      (each) =>
+        each.vmid === vmid && each.node === node && Date.parse(each.time) >= time - CLOCK_DRIFT_TOLERANCE_MS,
     );
     return isKnown ? [] : [{ vmid, node, time: formatTime(time) }];
   });
-  if (more.length === 0) return status;
+  if (added.length === 0) return status;
   const others = known.filter(
-    ({ vmid, node }) => !more.some((each) => each.vmid === vmid && each.node === node),
+    ({ vmid, node }) => !added.some((each) => each.vmid === vmid && each.node === node),
   );
-  return { ...status, departures: [...more, ...others].slice(0, MOST_DEPARTURES) };
+  return { ...status, departures: [...added, ...others].slice(0, MAX_DEPARTURES) };
 }

@@ -1,15 +1,15 @@
 import { exponentialBackoff } from '../../lib/backoff.ts';
-import { latestPast, type MigrationRecord } from './migration-record.ts';
+import { latestPastTime, type MigrationRecord } from './migration-record.ts';
 
 /**
  * The number of consecutive failures that pauses all migrations. They must involve several targets, which
  * suggests a cluster-wide cause.
  */
-const PAUSES_AFTER = 3;
-const FIRST_PAUSE_MS = 600_000;
-const LONGEST_PAUSE_MS = 21_600_000;
+const FAILURE_THRESHOLD = 3;
+const BACKOFF_BASE_MS = 600_000;
+const MAX_BACKOFF_MS = 21_600_000;
 
-export interface FailingPause {
+export interface FailureBackoff {
   readonly failures: number;
   /** When the backoff ends, in milliseconds of Proxmox time like the history. */
   readonly until: number;
@@ -20,18 +20,18 @@ export interface FailingPause {
  * tried, and another failure doubles the delay. A single bad target is avoided instead
  * (`failing-targets.ts`).
  */
-export function failingPause(
+export function failureBackoff(
   { history = [] }: Pick<MigrationRecord, 'history'>,
   proxmoxTime: number,
-): FailingPause | undefined {
-  const telling = history.filter(({ outcome }) => outcome !== 'NotStarted' && outcome !== 'Superseded');
-  const succeeded = telling.findIndex(({ outcome }) => outcome === 'Succeeded');
-  const failures = succeeded < 0 ? telling.length : succeeded;
-  const failed = telling.slice(0, failures);
-  if (failures < PAUSES_AFTER || new Set(failed.map(({ target }) => target)).size < 2) return undefined;
+): FailureBackoff | undefined {
+  const attempted = history.filter(({ outcome }) => outcome !== 'NotStarted' && outcome !== 'Superseded');
+  const succeeded = attempted.findIndex(({ outcome }) => outcome === 'Succeeded');
+  const failures = succeeded < 0 ? attempted.length : succeeded;
+  const failed = attempted.slice(0, failures);
+  if (failures < FAILURE_THRESHOLD || new Set(failed.map(({ target }) => target)).size < 2) return undefined;
   const ends = failed.map(({ endTime }) => Date.parse(endTime) || 0);
-  const last = latestPast(ends, proxmoxTime);
+  const last = latestPastTime(ends, proxmoxTime);
   if (last === undefined) return undefined;
-  const until = last + exponentialBackoff(failures - PAUSES_AFTER, FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
+  const until = last + exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
   return until > proxmoxTime ? { failures, until } : undefined;
 }

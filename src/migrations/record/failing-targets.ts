@@ -14,21 +14,21 @@ import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
  * The CRD's limit. More failing targets indicate a cluster-wide problem, and `MigrationsFailing` stops the
  * policy.
  */
-const MOST_TARGETS = 16;
-const MOST_FAILURES = 1_000;
+const MAX_TARGETS = 16;
+const MAX_FAILURES = 1_000;
 /**
  * The number of failures after which a target is avoided. A single failure is more often caused by the guest,
  * which gets its own cooldown.
  */
-const RESTS_AFTER = 2;
-const FIRST_REST_MS = 600_000;
-const LONGEST_REST_MS = 21_600_000;
+const FAILURE_THRESHOLD = 2;
+const BACKOFF_BASE_MS = 600_000;
+const MAX_BACKOFF_MS = 21_600_000;
 /** How long a failure counts towards the threshold. */
-const MEMORY_MS = 86_400_000;
+const FAILURE_RETENTION_MS = 86_400_000;
 /**
  * The maximum age of a guest's statistics. Right after a migration they still come from the previous node.
  */
-const FIGURES_AGE_MS = 30_000;
+const MAX_STATS_AGE_MS = 30_000;
 
 /** Returns the status with the target's failure entry updated for a migration's outcome. */
 export function withTargetOutcome<S extends MigrationRecord>(
@@ -45,10 +45,10 @@ export function withTargetOutcome<S extends MigrationRecord>(
   const entry: FailingTarget = {
     node,
     since: formatTime(endTime),
-    failures: Math.min((before?.failures ?? 0) + 1, MOST_FAILURES),
+    failures: Math.min((before?.failures ?? 0) + 1, MAX_FAILURES),
     ...(down === undefined ? {} : { downGuest: down }),
   };
-  return { ...status, failingTargets: [entry, ...others].slice(0, MOST_TARGETS) };
+  return { ...status, failingTargets: [entry, ...others].slice(0, MAX_TARGETS) };
 }
 
 /** Returns the targets that still count as failing, given a cluster read at `proxmoxTime`. */
@@ -58,18 +58,18 @@ export function stillFailing(
   proxmoxTime: number,
 ): readonly FailingTarget[] {
   const hasStarted = ({ node, since, downGuest }: FailingTarget) => {
-    const isRead = Math.abs(proxmoxTime - Date.parse(since)) > FIGURES_AGE_MS;
+    const hasFreshStats = Math.abs(proxmoxTime - Date.parse(since)) > MAX_STATS_AGE_MS;
     return guests.some(
       ({ vmid, status, uptimeSeconds, ...guest }) =>
         guest.node === node &&
         status === 'running' &&
-        ((isRead && vmid === downGuest) ||
-          proxmoxTime - uptimeSeconds * 1_000 > Date.parse(since) + FIGURES_AGE_MS),
+        ((hasFreshStats && vmid === downGuest) ||
+          proxmoxTime - uptimeSeconds * 1_000 > Date.parse(since) + MAX_STATS_AGE_MS),
     );
   };
   return targets.filter((target) => {
     if (target.downGuest !== undefined) return !hasStarted(target);
-    return Math.abs(proxmoxTime - Date.parse(target.since)) < MEMORY_MS;
+    return Math.abs(proxmoxTime - Date.parse(target.since)) < FAILURE_RETENTION_MS;
   });
 }
 
@@ -84,18 +84,18 @@ export function withFailingTargets(
   if (failing.length === 0) return cluster;
   const nodes = cluster.nodes.map((node) => {
     const reasons = failing.flatMap((target) =>
-      target.node === node.name ? (whyAvoided(target, proxmoxTime, terms) ?? []) : [],
+      target.node === node.name ? (avoidanceReason(target, proxmoxTime, terms) ?? []) : [],
     );
-    const receivesNothing = reasons.at(-1);
-    return receivesNothing === undefined ? node : { ...node, receivesNothing };
+    const closedReason = reasons.at(-1);
+    return closedReason === undefined ? node : { ...node, closedReason };
   });
   return { ...cluster, nodes };
 }
 
 /** Returns one message for each node that may not receive guests. */
 export function describeFailingTargets({ nodes }: Pick<Cluster, 'nodes'>): readonly string[] {
-  return nodes.flatMap(({ name, receivesNothing }) =>
-    receivesNothing === undefined ? [] : [`${name} ${receivesNothing}.`],
+  return nodes.flatMap(({ name, closedReason }) =>
+    closedReason === undefined ? [] : [`${name} ${closedReason}.`],
   );
 }
 
@@ -103,7 +103,7 @@ export function describeFailingTargets({ nodes }: Pick<Cluster, 'nodes'>): reado
  * Returns why the node is avoided, as a message fragment that follows its name. Undefined if it may receive
  * guests.
  */
-function whyAvoided(
+function avoidanceReason(
   { since, failures, downGuest }: FailingTarget,
   proxmoxTime: number,
   { retryNodes }: SettingTerms,
@@ -111,9 +111,9 @@ function whyAvoided(
   if (downGuest !== undefined) {
     return `receives no guests until one starts there, because guest ${downGuest} is down after its migration; once you have repaired the cause, you can also ${retryNodes}`;
   }
-  if (failures < RESTS_AFTER) return undefined;
-  const restMs = exponentialBackoff(failures - RESTS_AFTER, FIRST_REST_MS, LONGEST_REST_MS);
-  const end = Date.parse(since) + restMs;
+  if (failures < FAILURE_THRESHOLD) return undefined;
+  const backoffMs = exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
+  const end = Date.parse(since) + backoffMs;
   return end > proxmoxTime
     ? `receives no guests until ${formatTime(end)}, because the last ${failures} migrations to it failed`
     : undefined;

@@ -10,14 +10,14 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { shorten } from '../../lib/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
-import { NODES_APART_MS } from '../../proxmox/proxmox-cluster.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import {
   companionsField,
-  MOST_COMPANIONS_UNDER_WAY,
-  MOST_PAST_COMPANIONS,
+  MAX_HISTORY_COMPANIONS,
+  MAX_IN_FLIGHT_COMPANIONS,
   movedBytes,
-  withinCompanions,
+  withinCompanionLimit,
 } from './companions.ts';
 import { formatDowntime } from './downtime.ts';
 
@@ -41,12 +41,14 @@ export interface MigrationRecord {
 }
 
 /** The restrictions that earlier migrations put on new ones, from one or more records. */
-export type Past = Required<Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets'>>;
+export type MigrationRestrictions = Required<
+  Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets'>
+>;
 
 // The CRD's bounds.
-export const LONGEST_NAME = 64;
-const LONGEST_REASON = 160;
-const LONGEST_HISTORY_MESSAGE = 160;
+export const MAX_NAME_LENGTH = 64;
+const MAX_REASON_LENGTH = 160;
+const MAX_HISTORY_MESSAGE_LENGTH = 160;
 
 export const OUTCOMES = ['Succeeded', 'Failed', 'Refused', 'NotStarted', 'Superseded', 'Unknown'] as const;
 export type Outcome = (typeof OUTCOMES)[number];
@@ -56,18 +58,18 @@ export function entryId(planId: string, vmid: number, unique: string): string {
   return `${planId}-${vmid}-${unique}`;
 }
 
-export function isOfPlan({ id }: Pick<MigrationEntry, 'id'>, planId: string): boolean {
+export function belongsToPlan({ id }: Pick<MigrationEntry, 'id'>, planId: string): boolean {
   return id.startsWith(`${planId}-`);
 }
 
 /** The `memory` value of an entry whose guest was stopped when the migration was planned. */
-export const WITHOUT_MEMORY = formatBytes(0);
+export const STOPPED_GUEST_MEMORY = formatBytes(0);
 
 /**
  * Returns the migration's start time, or the intent time if its task is unknown, in milliseconds of Proxmox
  * time.
  */
-export function beginTimeOf({ startTime, intentTime }: MigrationEntry): number {
+export function migrationStartTime({ startTime, intentTime }: MigrationEntry): number {
   return Date.parse(startTime ?? intentTime);
 }
 
@@ -86,10 +88,10 @@ export function withIntent<S extends MigrationRecord>(status: S, intent: Intent)
     id: intent.id,
     vmid,
     type,
-    name: shorten(name, LONGEST_NAME),
+    name: shorten(name, MAX_NAME_LENGTH),
     source,
     target,
-    reason: shorten(reason, LONGEST_REASON),
+    reason: shorten(reason, MAX_REASON_LENGTH),
     memory: formatBytes(movedBytes(intent.migration)),
     ...companionsField(companions),
     state: 'Pending',
@@ -133,7 +135,7 @@ export function withAdopted<S extends MigrationRecord>(status: S, entry: Migrati
   const { companions: _, ...alone } = entry;
   const whole = [...migrations, entry];
   // Drop companions that exceed the CRD's limit, or the write would be rejected and the entry lost.
-  const fits = withinCompanions(whole, MOST_COMPANIONS_UNDER_WAY).length === whole.length;
+  const fits = withinCompanionLimit(whole, MAX_IN_FLIGHT_COMPANIONS).length === whole.length;
   return { ...status, migrations: fits ? whole : [...migrations, alone] };
 }
 
@@ -143,13 +145,13 @@ export function withAdopted<S extends MigrationRecord>(status: S, entry: Migrati
  *
  * @param inFlight The entries that this process last saw in the record.
  */
-export function withRemoved<S extends Pick<MigrationRecord, 'migrations' | 'history'>>(
+export function restoreRemovedEntries<S extends Pick<MigrationRecord, 'migrations' | 'history'>>(
   status: S,
-  underWay: readonly MigrationEntry[],
+  inFlight: readonly MigrationEntry[],
 ): S {
   const { migrations = [], history = [] } = status;
   const known = new Set([...migrations, ...history].map(({ id }) => id));
-  const removed = underWay.filter(({ id }) => !known.has(id));
+  const removed = inFlight.filter(({ id }) => !known.has(id));
   return removed.length === 0 ? status : { ...status, migrations: [...migrations, ...removed] };
 }
 
@@ -172,11 +174,11 @@ export function withEnd<S extends MigrationRecord>(
   const { migrations = [], history = [], totals = { succeeded: 0, failed: 0 } } = status;
   const entry = migrations.find((each) => each.id === id);
   if (!entry) return status;
-  const kept = [endedEntry(entry, end), ...history].slice(0, historyLimit);
+  const kept = [toHistoryEntry(entry, end), ...history].slice(0, historyLimit);
   return {
     ...status,
     migrations: migrations.filter((each) => each !== entry),
-    history: withinCompanions(kept, MOST_PAST_COMPANIONS),
+    history: withinCompanionLimit(kept, MAX_HISTORY_COMPANIONS),
     totals: {
       succeeded: totals.succeeded + Number(end.outcome === 'Succeeded'),
       failed: totals.failed + Number(end.outcome === 'Failed' || end.outcome === 'Refused'),
@@ -185,7 +187,7 @@ export function withEnd<S extends MigrationRecord>(
 }
 
 /** Converts an in-flight entry to a history entry. */
-export function endedEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEntry {
+export function toHistoryEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEntry {
   return {
     id: entry.id,
     vmid: entry.vmid,
@@ -197,7 +199,7 @@ export function endedEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEnt
     ...(entry.memory === undefined ? {} : { memory: entry.memory }),
     ...companionsField(entry.companions),
     outcome: end.outcome,
-    message: shorten(end.message, LONGEST_HISTORY_MESSAGE),
+    message: shorten(end.message, MAX_HISTORY_MESSAGE_LENGTH),
     ...(entry.upid === undefined ? {} : { upid: entry.upid }),
     ...(entry.startTime === undefined ? {} : { startTime: entry.startTime }),
     endTime: formatTime(end.endTime),
@@ -209,7 +211,7 @@ export function endedEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEnt
  * Returns the latest of `times` that is not in the future, if any. All are Proxmox time. A future time is
  * meaningless: it was edited by hand, or written before the cluster's clock was set back.
  */
-export function latestPast(times: readonly number[], proxmoxTime: number): number | undefined {
-  const past = times.filter((time) => time <= proxmoxTime + NODES_APART_MS);
+export function latestPastTime(times: readonly number[], proxmoxTime: number): number | undefined {
+  const past = times.filter((time) => time <= proxmoxTime + MAX_NODE_CLOCK_SKEW_MS);
   return past.length === 0 ? undefined : Math.max(...past);
 }

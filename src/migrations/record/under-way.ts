@@ -1,5 +1,5 @@
 import type { BalancePolicySpec, MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { type Cluster, guestRoomBytes } from '../../balancing/cluster.ts';
+import { type Cluster, requiredMemoryBytes } from '../../balancing/cluster.ts';
 import { parseBytes } from '../../lib/bytes.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { guestMovesOf, movedGuests } from './companions.ts';
@@ -38,7 +38,7 @@ export function foreignMigrations(
 }
 
 /** Returns the running migrations of our own user that have no entry and are not known to have ended. */
-export function unaccounted(
+export function untrackedMigrations(
   entries: readonly MigrationEntry[],
   running: readonly RunningMigration[],
   user: string,
@@ -59,8 +59,8 @@ function isEntryOf(entry: MigrationEntry, task: RunningMigration): boolean {
  * Returns the cluster with each in-flight guest's memory reserved on its target, unless a running task
  * already reserves it.
  */
-export function withEntriesIncoming(cluster: Cluster, entries: readonly MigrationEntry[]): Cluster {
-  const more = entries.flatMap((entry) =>
+export function withIncomingMemory(cluster: Cluster, entries: readonly MigrationEntry[]): Cluster {
+  const added = entries.flatMap((entry) =>
     movedGuests(entry).flatMap(({ vmid }) => {
       const node = entry.target;
       const guest = cluster.guests.find((each) => each.vmid === vmid);
@@ -69,11 +69,11 @@ export function withEntriesIncoming(cluster: Cluster, entries: readonly Migratio
       if (cluster.incoming.some((each) => each.vmid === vmid && each.node === node)) return [];
       // For an unreadable guest, use the entry's memory. That is an upper bound, as it covers the whole
       // group.
-      const bytes = guest ? guestRoomBytes(guest) : parseBytes(entry.memory ?? '');
+      const bytes = guest ? requiredMemoryBytes(guest) : parseBytes(entry.memory ?? '');
       return [{ node, vmid, bytes: bytes ?? 0 }];
     }),
   );
-  return more.length === 0 ? cluster : { ...cluster, incoming: [...cluster.incoming, ...more] };
+  return added.length === 0 ? cluster : { ...cluster, incoming: [...cluster.incoming, ...added] };
 }
 
 /** `perNode` counts a node as source or target. */
@@ -84,18 +84,18 @@ export type ConcurrencyLimits = BalancePolicySpec['migration']['concurrency'];
  * unknown target counts on every node. A group that is larger than the limits may start once nothing else is
  * in flight.
  */
-export function hasRoomFor(
+export function fitsConcurrencyLimits(
   next: { readonly source: string; readonly target: string; readonly companions?: readonly unknown[] },
-  underWay: readonly MigratingGuest[],
+  inFlight: readonly MigratingGuest[],
   limits: ConcurrencyLimits,
 ): boolean {
   const count = 1 + (next.companions?.length ?? 0);
-  if (count > 1 && count > Math.min(limits.total, limits.perNode)) return underWay.length === 0;
-  if (underWay.length + count > limits.total) return false;
-  return [next.source, next.target].every((node) => countOn(node, underWay) + count <= limits.perNode);
+  if (count > 1 && count > Math.min(limits.total, limits.perNode)) return inFlight.length === 0;
+  if (inFlight.length + count > limits.total) return false;
+  return [next.source, next.target].every((node) => countOn(node, inFlight) + count <= limits.perNode);
 }
 
-function countOn(node: string, underWay: readonly MigratingGuest[]): number {
-  return underWay.filter(({ source, target }) => source === node || target === node || target === undefined)
+function countOn(node: string, inFlight: readonly MigratingGuest[]): number {
+  return inFlight.filter(({ source, target }) => source === node || target === node || target === undefined)
     .length;
 }

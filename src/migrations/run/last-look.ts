@@ -6,18 +6,18 @@ import { tieWarnings } from '../../balancing/node-ties.ts';
 import type { BalanceSettings, PlannedMigration } from '../../balancing/plan.ts';
 import { whyNoLongerPossible } from '../../balancing/recheck.ts';
 import { localDisks } from '../../balancing/volumes.ts';
-import { makesNoCandidate } from '../../lib/local-fault.ts';
-import { standsFor } from '../../lib/shortened-text.ts';
+import { isLocalOrForbidden } from '../../lib/local-fault.ts';
+import { matchesShortened } from '../../lib/shortened-text.ts';
 import { isRequestToHa } from '../../proxmox/answers/upid.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrateTasks } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationContext, OtherMigrations } from '../migration-context.ts';
 import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
 import { withFailingTargets } from '../record/failing-targets.ts';
-import { withEntriesIncoming } from '../record/under-way.ts';
+import { withIncomingMemory } from '../record/under-way.ts';
 
 /** The inputs for starting a run's migrations. */
-export interface Start {
+export interface RunContext {
   readonly context: MigrationContext;
   /** A freshly read inventory. */
   readonly inventory: Inventory;
@@ -26,7 +26,10 @@ export interface Start {
 }
 
 /** Returns the in-flight entries of all owners in the cluster. */
-export function entriesOf({ context, others }: Pick<Start, 'context' | 'others'>): readonly MigrationEntry[] {
+export function allInFlightEntries({
+  context,
+  others,
+}: Pick<RunContext, 'context' | 'others'>): readonly MigrationEntry[] {
   return [...(context.record.status.migrations ?? []), ...others.entries];
 }
 
@@ -34,12 +37,12 @@ export function entriesOf({ context, others }: Pick<Start, 'context' | 'others'>
  * Returns the guest's status at planning time. Only a stopped guest has no memory to move. A group always
  * counts as running: its memory does not show each guest's status, and Proxmox tolerates the mismatch.
  */
-export function statusOf({ memoryBytes, companions }: PlannedMigration): 'running' | 'stopped' {
+export function plannedStatus({ memoryBytes, companions }: PlannedMigration): 'running' | 'stopped' {
   return memoryBytes === 0 && companions.length === 0 ? 'stopped' : 'running';
 }
 
 /** The result of the check that runs right before a migration is requested. */
-export type LastLook =
+export type PreflightResult =
   /** The migration may start. `before` lists the guest's earlier migrate tasks. */
   | {
       readonly kind: 'Clear';
@@ -47,7 +50,7 @@ export type LastLook =
       readonly withLocalDisks: boolean;
       readonly warnings: readonly string[];
     }
-  | { readonly kind: 'Prevented'; readonly why: string };
+  | { readonly kind: 'Prevented'; readonly reason: string };
 
 /**
  * Checks that a planned migration can still start:
@@ -57,29 +60,33 @@ export type LastLook =
  *
  * Throws errors that affect more than this guest.
  */
-export async function takeLastLook(start: Start, migration: PlannedMigration): Promise<LastLook> {
+export async function runPreflight(
+  runContext: RunContext,
+  migration: PlannedMigration,
+): Promise<PreflightResult> {
   try {
-    return await lookAt(start, migration);
+    return await checkMigration(runContext, migration);
   } catch (error) {
-    if (!makesNoCandidate(error)) throw error;
-    return { kind: 'Prevented', why: `its preflight check failed (${error.message})` };
+    if (!isLocalOrForbidden(error)) throw error;
+    return { kind: 'Prevented', reason: `its preflight check failed (${error.message})` };
   }
 }
 
-async function lookAt(start: Start, migration: PlannedMigration): Promise<LastLook> {
-  const { settings } = start;
-  const { proxmox, signal } = start.context;
-  const prevented = (why: string, { vmid }: Pick<MovedGuest, 'vmid'> = migration): LastLook => ({
+async function checkMigration(runContext: RunContext, migration: PlannedMigration): Promise<PreflightResult> {
+  const { settings } = runContext;
+  const { proxmox, signal } = runContext.context;
+  const prevented = (reason: string, { vmid }: Pick<MovedGuest, 'vmid'> = migration): PreflightResult => ({
     kind: 'Prevented',
-    why: vmid === migration.vmid ? why : `guest ${vmid}, which moves along: ${why}`,
+    reason: vmid === migration.vmid ? reason : `guest ${vmid}, which moves along: ${reason}`,
   });
-  const cluster = clusterNow(start);
-  const why = whyNotByEntries(start, migration) ?? whyNoLongerPossible(migration, cluster, settings);
-  if (why !== undefined) return prevented(why);
+  const cluster = currentCluster(runContext);
+  const reason =
+    checkInFlightEntries(runContext, migration) ?? whyNoLongerPossible(migration, cluster, settings);
+  if (reason !== undefined) return prevented(reason);
   const guests = movedGuests(migration);
   for (const guest of guests) {
-    const why = await whyNotByGuest(start, migration, guest);
-    if (why !== undefined) return prevented(why, guest);
+    const reason = await checkGuest(runContext, migration, guest);
+    if (reason !== undefined) return prevented(reason, guest);
   }
 
   const examinations = new Map<number, GuestExamination>();
@@ -92,10 +99,10 @@ async function lookAt(start: Start, migration: PlannedMigration): Promise<LastLo
   if (found !== undefined) return prevented(found);
 
   const before = await proxmox.listMigrateTasks(onSource(migration, migration), signal);
-  const busy = whyNotByTasks(before);
+  const busy = checkTasks(before);
   if (busy !== undefined) return prevented(busy);
   for (const companion of migration.companions) {
-    const busy = whyNotByTasks(await proxmox.listMigrateTasks(onSource(migration, companion), signal));
+    const busy = checkTasks(await proxmox.listMigrateTasks(onSource(migration, companion), signal));
     if (busy !== undefined) return prevented(busy, companion);
   }
   const examination = examinations.get(migration.vmid);
@@ -105,32 +112,34 @@ async function lookAt(start: Start, migration: PlannedMigration): Promise<LastLo
 }
 
 // Entries are checked as well as tasks, because a request without a response may have no task yet.
-function whyNotByEntries(start: Start, migration: PlannedMigration): string | undefined {
+function checkInFlightEntries(runContext: RunContext, migration: PlannedMigration): string | undefined {
   const moved = new Set(movedGuests(migration).map(({ vmid }) => vmid));
-  const open = entriesOf(start).find((entry) => movedGuests(entry).some(({ vmid }) => moved.has(vmid)));
+  const open = allInFlightEntries(runContext).find((entry) =>
+    movedGuests(entry).some(({ vmid }) => moved.has(vmid)),
+  );
   return open && `a migration of it from ${open.source} to ${open.target} is not over`;
 }
 
 /** Returns the inventory's cluster, updated with the current in-flight migrations and failing targets. */
-function clusterNow(start: Start): Cluster {
-  const { context, inventory, others, settings } = start;
+function currentCluster(runContext: RunContext): Cluster {
+  const { context, inventory, others, settings } = runContext;
   const failing = [...(context.record.status.failingTargets ?? []), ...others.failingTargets];
-  const cluster = withEntriesIncoming(inventory.cluster, entriesOf(start));
+  const cluster = withIncomingMemory(inventory.cluster, allInFlightEntries(runContext));
   return withFailingTargets(cluster, failing, inventory.proxmoxTime, settings.terms);
 }
 
-async function whyNotByGuest(
-  { context, inventory }: Start,
+async function checkGuest(
+  { context, inventory }: RunContext,
   migration: PlannedMigration,
   { vmid, type, name }: MovedGuest,
 ): Promise<string | undefined> {
   const known = inventory.cluster.guests.find((each) => each.vmid === vmid);
   const guest = await context.proxmox.readGuest(onSource(migration, { vmid, type }), context.signal);
   if (guest.kind === 'Absent') return `the guest is not on ${migration.source} any more`;
-  if (!standsFor(name, guest.name)) return `VMID ${vmid} is now another guest ('${guest.name}')`;
+  if (!matchesShortened(name, guest.name)) return `VMID ${vmid} is now another guest ('${guest.name}')`;
   if (guest.template) return 'the guest is a template now';
   if (guest.lock !== undefined) return `the guest is locked (${guest.lock})`;
-  const status = migration.companions.length === 0 ? statusOf(migration) : known?.status;
+  const status = migration.companions.length === 0 ? plannedStatus(migration) : known?.status;
   if (guest.status !== status) return `the guest is ${guest.status}`;
   // The plan applied HA's rules, or did not, depending on whether HA managed the guest.
   const managed = known?.ha !== undefined;
@@ -145,15 +154,15 @@ async function whyNotByGuest(
  * An upper bound on the time HA takes to act on a request. Until then the guest's state does not show the
  * request.
  */
-const REQUEST_LASTS_MS = 60_000;
+const HA_PICKUP_TIMEOUT_MS = 60_000;
 
-function whyNotByTasks({ tasks, proxmoxTime }: MigrateTasks): string | undefined {
+function checkTasks({ tasks, proxmoxTime }: MigrateTasks): string | undefined {
   // A task that has just started has not locked the guest yet.
   const running = tasks.find((task) => task.running);
   if (running) return `it is being migrated (${running.upid})`;
   // Count requests from every user, including our own, whose record may have been lost.
   const request = tasks.find(
-    ({ upid, startTime }) => isRequestToHa(upid) && proxmoxTime - startTime < REQUEST_LASTS_MS,
+    ({ upid, startTime }) => isRequestToHa(upid) && proxmoxTime - startTime < HA_PICKUP_TIMEOUT_MS,
   );
   return request && `HA may be about to migrate it (${request.upid})`;
 }

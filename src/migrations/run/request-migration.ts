@@ -8,20 +8,20 @@ import { onSource } from '../record/companions.ts';
 import { withDailyMigration } from '../record/daily-migrations.ts';
 import { entryId, withIntent, withTask } from '../record/migration-record.ts';
 import { sendOnce } from '../send-once.ts';
-import { type LastLook, statusOf } from './last-look.ts';
+import { type PreflightResult, plannedStatus } from './last-look.ts';
 
 /**
  * Proxmox responds within 30 s. After this timeout the operator searches for the task instead, so that a
  * hostile host cannot block other objects.
  */
-const LONGEST_REQUEST_MS = 120_000;
+const REQUEST_TIMEOUT_MS = 120_000;
 
 /** Stores the intent, sends the migrate request once, and records the response. */
 export async function requestMigration(
   context: MigrationContext,
   planId: string,
   migration: PlannedMigration,
-  { before, withLocalDisks, warnings }: LastLook & { readonly kind: 'Clear' },
+  { before, withLocalDisks, warnings }: PreflightResult & { readonly kind: 'Clear' },
 ): Promise<void> {
   const { record, memory, proxmox, identity, identityProven } = context;
   const { vmid, target } = migration;
@@ -29,17 +29,17 @@ export async function requestMigration(
   const request = {
     ...onSource(migration, migration),
     target,
-    stopped: statusOf(migration) === 'stopped',
+    stopped: plannedStatus(migration) === 'stopped',
     withLocalDisks,
     ...(bandwidthLimitBytes !== undefined && { bandwidthLimitBytes }),
   };
   const id = entryId(planId, vmid, randomUUID().slice(0, 8));
-  const remembered = entryMemory(memory, id);
-  remembered.requestedAs = proxmox.user;
+  const entryState = entryMemory(memory, id);
+  entryState.requestedAs = proxmox.user;
   // Set this before the write, because a write that fails may still have stored the intent.
-  remembered.neverSent = true;
-  const answer = await sendOnce(context, {
-    longestMs: LONGEST_REQUEST_MS,
+  entryState.neverSent = true;
+  const response = await sendOnce(context, {
+    timeoutMs: REQUEST_TIMEOUT_MS,
     async storeIntent() {
       const { tasks, proxmoxTime } = before;
       const intent = { id, migration, identity, identityProven, afterUpid: newestUpid(tasks), proxmoxTime };
@@ -50,25 +50,25 @@ export async function requestMigration(
     },
     send: (signal, maySend) => proxmox.startMigration(request, signal, maySend),
   });
-  remembered.neverSent = false;
-  if (answer.kind !== 'Refused') for (const warning of warnings) context.announce.tieOverridden(warning);
-  switch (answer.kind) {
+  entryState.neverSent = false;
+  if (response.kind !== 'Refused') for (const warning of warnings) context.announce.tieOverridden(warning);
+  switch (response.kind) {
     case 'Accepted':
-      await record.storeSurely((status) =>
-        withTask(status, id, { upid: answer.upid, startTime: answer.proxmoxTime }),
+      await record.storeWithRetry((status) =>
+        withTask(status, id, { upid: response.upid, startTime: response.proxmoxTime }),
       );
-      context.announce.started({ vmid }, answer.upid);
+      context.announce.started({ vmid }, response.upid);
       return;
     case 'Refused': {
       const entry = record.status.migrations?.find((each) => each.id === id);
-      const { message } = answer;
+      const { message } = response;
       if (entry)
         await recordEnd(context, entry, { outcome: 'Refused', message, endTime: before.proxmoxTime });
       return;
     }
     case 'Unknown':
       context.logger.warn(
-        { vmid, detail: answer.message },
+        { vmid, detail: response.message },
         'Got no response to a migrate request; looking for its task instead of repeating it',
       );
   }

@@ -4,7 +4,7 @@ import type { PlannedMigration } from '../../balancing/plan.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory, Run } from '../migration-memory.ts';
 import { guestMovesOf } from '../record/companions.ts';
-import type { RuleBonds, RunState } from './step-order.ts';
+import type { GuestRelations, RunState } from './step-order.ts';
 
 /**
  * A run is a plan that is being executed. It is kept only in memory, so the owner plans again after a
@@ -17,7 +17,7 @@ export function isBusy({ record, memory }: Pick<MigrationContext, 'record' | 'me
 }
 
 /** Creates the run for a plan. `continueRun` then requests its migrations in order. */
-export function beginRun(
+export function startRun(
   { memory, identity }: MigrationContext,
   run: Pick<Run, 'planId' | 'settings' | 'specDigest' | 'countsTowardsDailyLimit'> & {
     readonly migrations: readonly PlannedMigration[];
@@ -30,10 +30,10 @@ export function beginRun(
 /** Ends the run and reports the migrations that were not started. */
 export function dropRun(
   { memory, announce }: Pick<MigrationContext, 'memory' | 'announce'>,
-  why: string,
+  reason: string,
 ): void {
   const count = memory.run?.remaining.length ?? 0;
-  if (count > 0) announce.dropped(count, why);
+  if (count > 0) announce.dropped(count, reason);
   memory.run = undefined;
 }
 
@@ -43,26 +43,26 @@ export function dropRun(
  */
 export function endRunIfStopped(context: MigrationContext): boolean {
   const { run } = context.memory;
-  const why = run && context.whyStopped(run);
-  if (why === undefined) return false;
-  dropRun(context, why);
+  const reason = run && context.stopReason(run);
+  if (reason === undefined) return false;
+  dropRun(context, reason);
   return true;
 }
 
 /** Removes a step that has started or was dropped. */
-export function withoutStep(memory: MigrationMemory, step: PlannedMigration): void {
+export function removeStep(memory: MigrationMemory, step: PlannedMigration): void {
   const { run } = memory;
   if (run) memory.run = { ...run, remaining: run.remaining.filter((other) => other !== step) };
 }
 
-export function stateAt(
+export function runStateAt(
   run: Run,
   step: PlannedMigration,
-  underWay: readonly MigrationEntry[],
-  { bonds, proxmoxTime }: { readonly bonds: RuleBonds; readonly proxmoxTime: number },
+  inFlight: readonly MigrationEntry[],
+  { relations, proxmoxTime }: { readonly relations: GuestRelations; readonly proxmoxTime: number },
 ): RunState {
   const before = run.remaining.slice(0, run.remaining.indexOf(step)).flatMap(guestMovesOf);
-  return { before, underWay: underWay.flatMap(guestMovesOf), ended: run.ended, bonds, proxmoxTime };
+  return { before, inFlight: inFlight.flatMap(guestMovesOf), ended: run.ended, relations, proxmoxTime };
 }
 
 /** Returns a unique plan ID: the owner's generation and a digest of the owner, the time and the moves. */

@@ -17,38 +17,38 @@ export interface RunState {
   /** Earlier migrations of the plan that have not started. */
   readonly before: readonly GuestMove[];
   /** All our in-flight migrations in the cluster. */
-  readonly underWay: readonly GuestMove[];
+  readonly inFlight: readonly GuestMove[];
   /** The finished moves of this run, oldest first. */
   readonly ended: readonly EndedMove[];
-  readonly bonds: RuleBonds;
+  readonly relations: GuestRelations;
   readonly proxmoxTime: number;
 }
 
 export type Readiness =
   | { readonly kind: 'Now' }
-  | { readonly kind: 'Waits'; readonly why: string }
-  | { readonly kind: 'Never'; readonly why: string };
+  | { readonly kind: 'Waits'; readonly reason: string }
+  | { readonly kind: 'Never'; readonly reason: string };
 
 /** How long the statistics may lag behind a finished migration, including a margin. */
-const FIGURES_LAG_MS = 60_000;
+const STATS_LAG_MS = 60_000;
 
 /**
  * Returns whether the other migrations allow this move to start. The guest and the target are not checked.
  */
-export function readinessOf(step: GuestMove, { before, underWay, ended, bonds }: RunState): Readiness {
+export function readinessOf(step: GuestMove, { before, inFlight, ended, relations }: RunState): Readiness {
   const same = before.find(({ vmid }) => vmid === step.vmid);
   if (same) return waits(`it goes to ${same.target} first`);
-  if (underWay.some((move) => leadsTo(move, step))) return waits(`it is on its way to ${step.source}`);
+  if (inFlight.some((move) => leadsTo(move, step))) return waits(`it is on its way to ${step.source}`);
   const last = ended.findLast((move) => leadsTo(move, step));
   if (last && !last.succeeded) {
-    return { kind: 'Never', why: `its migration to ${step.source} did not succeed` };
+    return { kind: 'Never', reason: `its migration to ${step.source} did not succeed` };
   }
   const sameTarget = before.find(({ target }) => target === step.target);
   if (sameTarget) return waits(`guest ${sameTarget.vmid} comes to ${step.target} first`);
-  const bound = before.find(({ vmid }) => bonds.shareRule(vmid, step.vmid));
+  const bound = before.find(({ vmid }) => relations.shareRule(vmid, step.vmid));
   if (bound) return waits(`guest ${bound.vmid} of the same rule goes first`);
-  for (const { vmid } of underWay) {
-    const relation = bonds.whyNotAtOnce(vmid, step.vmid);
+  for (const { vmid } of inFlight) {
+    const relation = relations.concurrencyConflict(vmid, step.vmid);
     if (relation !== undefined) return waits(`guest ${vmid}${relation} is being migrated`);
   }
   return { kind: 'Now' };
@@ -56,12 +56,12 @@ export function readinessOf(step: GuestMove, { before, underWay, ended, bonds }:
 
 /** Whether an obstacle may disappear once other migrations have ended, and the statistics show it. */
 export function mayStillBecomePossible(step: GuestMove, state: RunState): boolean {
-  const { before, underWay, ended, bonds, proxmoxTime } = state;
-  const recent = ended.filter(({ endTime }) => proxmoxTime - endTime < FIGURES_LAG_MS);
+  const { before, inFlight, ended, relations, proxmoxTime } = state;
+  const recent = ended.filter(({ endTime }) => proxmoxTime - endTime < STATS_LAG_MS);
   return (
-    before.some((move) => makesWayFor(move, step, bonds)) ||
+    before.some((move) => mayUnblock(move, step, relations)) ||
     // For a while, an arriving guest counts twice: in the target's statistics, and as on its way there.
-    [...underWay, ...recent].some((move) => makesWayFor(move, step, bonds) || move.target === step.target)
+    [...inFlight, ...recent].some((move) => mayUnblock(move, step, relations) || move.target === step.target)
   );
 }
 
@@ -70,12 +70,12 @@ function leadsTo(move: GuestMove, step: GuestMove): boolean {
   return move.vmid === step.vmid && move.target === step.source;
 }
 
-function makesWayFor(move: GuestMove, step: GuestMove, bonds: RuleBonds): boolean {
-  return move.source === step.target || leadsTo(move, step) || bonds.shareRule(move.vmid, step.vmid);
+function mayUnblock(move: GuestMove, step: GuestMove, relations: GuestRelations): boolean {
+  return move.source === step.target || leadsTo(move, step) || relations.shareRule(move.vmid, step.vmid);
 }
 
-function waits(why: string): Readiness {
-  return { kind: 'Waits', why };
+function waits(reason: string): Readiness {
+  return { kind: 'Waits', reason };
 }
 
 /** Returns the most restrictive readiness among the guests of a step. */
@@ -87,18 +87,18 @@ export function stepReadiness(step: PlannedMigration, state: RunState): Readines
 }
 
 /** The relations between guests that affect the migration order. */
-export interface RuleBonds {
+export interface GuestRelations {
   /** Whether both guests are in the same placement rule or HA rule. */
   shareRule(left: number, right: number): boolean;
   /**
    * Returns why two guests may not migrate concurrently, as a message fragment that follows the VMID of
    * `left`. Undefined if they may.
    */
-  whyNotAtOnce(left: number, right: number): string | undefined;
+  concurrencyConflict(left: number, right: number): string | undefined;
 }
 
 /** A placeholder for use before the cluster has been read. */
-export const NO_BONDS: RuleBonds = { shareRule: () => false, whyNotAtOnce: () => undefined };
+export const NO_RELATIONS: GuestRelations = { shareRule: () => false, concurrencyConflict: () => undefined };
 
 // A migrating guest counts on both its source and its target.
 const KEPT_APART = ' of the same AntiAffinity or Spread rule';
@@ -106,19 +106,19 @@ const KEPT_APART = ' of the same AntiAffinity or Spread rule';
 const BROUGHT_TOGETHER = ' of the same Affinity rule';
 const CONTROL_PLANE = ', another control-plane node of its Kubernetes cluster,';
 
-export function ruleBonds({ placementRules, ha, guest }: ClusterIndex): RuleBonds {
-  const ofPolicy = placementRules.filter(dependsOnOtherGuests).map((rule) => {
+export function guestRelations({ placementRules, ha, guest }: ClusterIndex): GuestRelations {
+  const policyRules = placementRules.filter(dependsOnOtherGuests).map((rule) => {
     const relation = keepsTogether(rule) ? BROUGHT_TOGETHER : KEPT_APART;
     const isStrict = isExclusive(rule) || rule.enforcement === 'Required';
     return { vmids: new Set(rule.vmids), relation: isStrict ? relation : undefined };
   });
-  const ofHa = ha.rules
+  const haRules = ha.rules
     .filter((rule) => rule.kind === 'ResourceAffinity')
     .map(({ vmids, affinity }) => ({
       vmids: new Set(vmids),
       relation: affinity === 'Negative' ? KEPT_APART : undefined,
     }));
-  const rules = [...ofPolicy, ...ofHa];
+  const rules = [...policyRules, ...haRules];
   const strict = rules.filter(({ relation }) => relation !== undefined);
   const shared = (among: typeof rules, left: number, right: number) =>
     left === right ? undefined : among.find(({ vmids }) => vmids.has(left) && vmids.has(right));
@@ -128,10 +128,10 @@ export function ruleBonds({ placementRules, ha, guest }: ClusterIndex): RuleBond
   };
   return {
     shareRule: (left, right) => shared(rules, left, right) !== undefined,
-    whyNotAtOnce(left, right) {
+    concurrencyConflict(left, right) {
       const cluster = left === right ? undefined : controlPlaneOf(left);
-      const takeTurns = cluster !== undefined && cluster === controlPlaneOf(right);
-      return shared(strict, left, right)?.relation ?? (takeTurns ? CONTROL_PLANE : undefined);
+      const shareControlPlane = cluster !== undefined && cluster === controlPlaneOf(right);
+      return shared(strict, left, right)?.relation ?? (shareControlPlane ? CONTROL_PLANE : undefined);
     },
   };
 }

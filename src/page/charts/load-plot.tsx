@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { countOf, someOf } from '../../lib/listing.ts';
+import { abbreviateList, countOf } from '../../lib/listing.ts';
 import { type LoadSample, type Period, samplesToCompare, timeTicks } from '../../presentation/load-chart.ts';
 import { shortTime } from '../times.tsx';
 import { percent, ValueAxis } from './axis.tsx';
@@ -116,7 +116,7 @@ function Migrations({ marks, x }: Pick<LoadPlotProps, 'marks'> & { readonly x: (
           y="100%"
         >
           <title>
-            {someOf(
+            {abbreviateList(
               members.map(({ label }) => label),
               10,
               '\n',

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { countOf, present } from '../../lib/listing.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
-import { answerFor, type ExplainedGuests } from '../../presentation/guest-reasons.ts';
+import { type ExplainedGuests, explainGuest } from '../../presentation/guest-reasons.ts';
 import { guestsOfNode, type Mobility, type NodeGuest } from '../../presentation/node-guests.ts';
 import type { NodeView } from '../../presentation/node-view.ts';
 import { layOutTreemap } from '../../presentation/treemap.ts';
@@ -112,7 +112,7 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Ex
           );
         })}
       </ul>
-      {guest && <Answer {...answerFor(guest, reports.nodes)} />}
+      {guest && <Answer {...explainGuest(guest, reports.nodes)} />}
     </>
   );
 }

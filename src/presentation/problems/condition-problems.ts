@@ -3,7 +3,7 @@ import type { Reason } from '../../api/reasons.ts';
 import { findCondition } from '../../controllers/conditions.ts';
 import type { StoredMaintenance } from '../../controllers/resources.ts';
 import { matchesAnyGlob } from '../../lib/glob.ts';
-import { countOf, someOf } from '../../lib/listing.ts';
+import { abbreviateList, countOf } from '../../lib/listing.ts';
 import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
 import { severityOf } from './severity.ts';
@@ -83,7 +83,7 @@ function policyProblems(policy: PolicyFacts): readonly Problem[] {
 function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFacts): readonly Problem[] {
   const { drainNodes } = spec.placement;
   const isPlanned = status?.plan?.migrations.some(({ source }) => matchesAnyGlob(drainNodes, source));
-  const title = (state: string) => `The drain of ${someOf(drainNodes, 3)} is ${state}`;
+  const title = (state: string) => `The drain of ${abbreviateList(drainNodes, 3)} is ${state}`;
   if (drained?.status !== 'False') return fromCondition(drained, 'DrainStuck', title('unconfirmed'));
   if (isPlanned && isRunning(status)) return [];
   // During a run the condition has the run's reason, even if the run moves no guest off these nodes.

@@ -1,9 +1,9 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-import { countOf, someOf } from '../../lib/listing.ts';
-import { isOfPlan } from '../../migrations/record/migration-record.ts';
+import { abbreviateList, countOf } from '../../lib/listing.ts';
+import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
-import { concerns, guestLabel } from '../guest-in-policy.ts';
+import { guestLabel, movesGuest } from '../guest-in-policy.ts';
 import { clusterHistory, statusesOf } from '../view-migrations.ts';
 
 /** The minimum time for which a failed migration is reported, unless a retry succeeds. */
@@ -35,18 +35,20 @@ function recentFailures(facts: ClusterFacts, now: number): readonly Problem[] {
     .filter(({ failures, until }) => failures > 0 && Date.parse(until) > now);
   const isCurrent = (entry: HistoryEntry) =>
     now - Date.parse(entry.endTime) < RECENT_FAILURE_MS ||
-    (plan !== undefined && isOfPlan(entry, plan.id)) ||
+    (plan !== undefined && belongsToPlan(entry, plan.id)) ||
     cooldowns.some(({ vmid }) => vmid === entry.vmid);
   const failed = history
     .filter((entry) => entry.outcome !== 'Succeeded' && entry.outcome !== 'Superseded' && isCurrent(entry))
-    .filter((entry) => history.find((other) => concerns(entry.vmid, other)) === entry);
+    .filter((entry) => history.find((other) => movesGuest(entry.vmid, other)) === entry);
   if (failed.length === 0) return [];
   const errors = [...Map.groupBy(failed, ({ message, outcome }) => message ?? outcome)].map(
-    ([error, entries]) => `${someOf(entries.map(describeMove), 3)}: ${error.replace(/\.$/, '')}`,
+    ([error, entries]) => `${abbreviateList(entries.map(describeMove), 3)}: ${error.replace(/\.$/, '')}`,
   );
   const verb = failed.some(({ outcome }) => outcome === 'Unknown') ? 'may have failed' : 'failed';
   const title = `${countOf(failed.length, 'migration')} ${verb}`;
-  return [{ kind: 'MigrationFailed', severity: 'Warning', title, message: `${someOf(errors, 2, '; ')}.` }];
+  return [
+    { kind: 'MigrationFailed', severity: 'Warning', title, message: `${abbreviateList(errors, 2, '; ')}.` },
+  ];
 }
 
 function slowMigrations(facts: ClusterFacts): readonly Problem[] {

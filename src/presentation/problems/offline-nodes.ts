@@ -2,7 +2,7 @@ import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { findCondition } from '../../controllers/conditions.ts';
 import { matchesAnyGlob } from '../../lib/glob.ts';
-import { countOf, someOf } from '../../lib/listing.ts';
+import { abbreviateList, countOf } from '../../lib/listing.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
 import { guestLabel } from '../guest-in-policy.ts';
@@ -70,7 +70,9 @@ function isDrained(node: string, { policy }: ClusterFacts): boolean {
 
 function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts): Problem {
   const title =
-    names.length === 1 ? `${names[0]} is offline` : `${names.length} nodes are offline (${someOf(names, 2)})`;
+    names.length === 1
+      ? `${names[0]} is offline`
+      : `${names.length} nodes are offline (${abbreviateList(names, 2)})`;
   const problem = { kind: 'NodeDown', severity: 'Critical', title } as const;
   if (reports.length === 0)
     return { ...problem, message: `It is unknown which guests are affected. ${ADVICE}` };
@@ -79,6 +81,6 @@ function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts)
   );
   if (guests.length === 0)
     return { ...problem, severity: 'Warning', message: `No guests are left there. ${ADVICE}` };
-  const message = `This affects ${countOf(guests.length, 'guest')}: ${someOf(guests.map(guestLabel))}. ${ADVICE}`;
+  const message = `This affects ${countOf(guests.length, 'guest')}: ${abbreviateList(guests.map(guestLabel))}. ${ADVICE}`;
   return { ...problem, message };
 }

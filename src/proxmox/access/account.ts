@@ -175,7 +175,7 @@ export async function applyChange(client: ProxmoxClient, change: AccountChange):
   const outcome = await client[method](path, { ...operands, ...options });
   if (outcome.kind !== 'Done') throw failure(messageOf(outcome.error));
   if (change.kind !== 'CreateToken') return undefined;
-  const data = envelopeOf(outcome.answer)?.data;
+  const data = envelopeOf(outcome.response)?.data;
   if (matches(newToken, data)) return data.value;
   throw failure('the response has no secret.');
 }

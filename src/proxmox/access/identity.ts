@@ -1,5 +1,5 @@
 import { createHash, X509Certificate } from 'node:crypto';
-import { type BoundReader, type ProxmoxAnswer, unlessError } from '../answers/reader.ts';
+import { type BoundReader, type ProxmoxResponse, unlessError } from '../answers/reader.ts';
 import { list, object, partial, text } from '../answers/schema.ts';
 
 const FINGERPRINT = text({ pattern: '^([A-Fa-f0-9]{2}:){31}[A-Fa-f0-9]{2}$' });
@@ -8,7 +8,7 @@ export const certificates = list(partial({ filename: text(), fingerprint: FINGER
 /** GET /nodes (docs/development/proxmox-api.md §4.4). */
 const nodeList = list(object({ node: text() }, { ssl_fingerprint: FINGERPRINT }), { minItems: 1 });
 
-const LONGEST_PEM = 16 * 1024;
+const MAX_PEM_LENGTH = 16 * 1024;
 
 export interface ClusterIdentity {
   /**
@@ -34,21 +34,21 @@ export interface ClusterIdentity {
 export async function readIdentity(
   reader: BoundReader,
   name: string,
-  answers: readonly ProxmoxAnswer[],
+  responses: readonly ProxmoxResponse[],
 ): Promise<ClusterIdentity> {
-  const answer = await unlessError(
+  const response = await unlessError(
     reader.read(certificates, '/nodes/localhost/certificates/info'),
     'NotImplemented',
     'Forbidden',
   );
-  const root = answer?.data.find(({ filename }) => filename === 'pve-root-ca.pem');
-  if (answer === undefined || root?.fingerprint === undefined) {
+  const root = response?.data.find(({ filename }) => filename === 'pve-root-ca.pem');
+  if (response === undefined || root?.fingerprint === undefined) {
     return { identity: `${name}/${await nodesDigest(reader)}`, identityProven: false };
   }
   const fingerprint = root.fingerprint.toUpperCase();
   return {
     identity: `${name}/${fingerprint}`,
-    identityProven: [...answers, answer].every((each) => isSignedBy(root.pem, fingerprint, each)),
+    identityProven: [...responses, response].every((each) => isSignedBy(root.pem, fingerprint, each)),
   };
 }
 
@@ -57,8 +57,8 @@ export async function readIdentity(
  * node certificates directly. Expiry is ignored: a pinned certificate still works after it expires, and the
  * cluster is still the same.
  */
-function isSignedBy(pem: string | undefined, fingerprint: string, { certificate }: ProxmoxAnswer): boolean {
-  if (!certificate || pem === undefined || pem.length > LONGEST_PEM) return false;
+function isSignedBy(pem: string | undefined, fingerprint: string, { certificate }: ProxmoxResponse): boolean {
+  if (!certificate || pem === undefined || pem.length > MAX_PEM_LENGTH) return false;
   try {
     const authority = parsePem(pem);
     return (
@@ -79,6 +79,6 @@ export function parsePem(pem: string): X509Certificate {
 
 async function nodesDigest(reader: BoundReader): Promise<string> {
   const { data } = await reader.read(nodeList, '/nodes');
-  const marks = data.map(({ node, ssl_fingerprint }) => ssl_fingerprint?.toUpperCase() ?? node).sort();
-  return `sha256:${createHash('sha256').update(marks.join('\n')).digest('hex')}`;
+  const fingerprints = data.map(({ node, ssl_fingerprint }) => ssl_fingerprint?.toUpperCase() ?? node).sort();
+  return `sha256:${createHash('sha256').update(fingerprints.join('\n')).digest('hex')}`;
 }

@@ -1,7 +1,7 @@
 import { OperatorError } from '../../lib/errors.ts';
-import { type AnswerOf, oneOf, record } from '../answers/schema.ts';
+import { type Infer, oneOf, record } from '../answers/schema.ts';
 
-export type Permissions = AnswerOf<typeof permissions>;
+export type Permissions = Infer<typeof permissions>;
 
 /**
  * GET /access/permissions (docs/development/proxmox-api.md §4.13): privileges by path. 1 means that the
@@ -79,7 +79,7 @@ export function missingPrivileges(
 export function missingPowerPrivileges(permissions: Permissions, startsGuests = false): readonly string[] {
   const missing = missingPrivileges(permissions, POWER_PRIVILEGES);
   // Without VM.PowerMgmt, a guest that the reboot shuts down would stay down.
-  return startsGuests && !holdsForAllGuests(permissions, 'VM.PowerMgmt')
+  return startsGuests && !isGrantedForAllGuests(permissions, 'VM.PowerMgmt')
     ? [...missing, 'VM.PowerMgmt on /vms']
     : missing;
 }
@@ -89,10 +89,10 @@ export function missingPowerPrivileges(permissions: Permissions, startsGuests = 
  * omits paths with the NoAccess role, so this check cannot detect guests hidden by that role.
  */
 export function seesAllGuests(permissions: Permissions): boolean {
-  return holdsForAllGuests(permissions, 'VM.Audit');
+  return isGrantedForAllGuests(permissions, 'VM.Audit');
 }
 
-function holdsForAllGuests(permissions: Permissions, privilege: string): boolean {
+function isGrantedForAllGuests(permissions: Permissions, privilege: string): boolean {
   const held = (path: string) => permissions[path]?.[privilege];
   return (
     held('/vms') === 1 &&

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { ClusterStatusEntry } from '../answers/cluster.ts';
 import { apiPath, type BoundReader, unlessError } from '../answers/reader.ts';
-import { unexpected } from '../answers/schema.ts';
+import { unexpectedResponse } from '../answers/schema.ts';
 import { certificates, parsePem } from './identity.ts';
 
 export interface NodeCertificate {
@@ -25,7 +25,7 @@ export async function readClusterCertificates(
 ): Promise<ClusterCertificates> {
   // The node must be named, because Proxmox returns only the CA for `localhost`.
   const connected = status.find((entry) => entry.type === 'node' && entry.local);
-  if (!connected) throw unexpected('/cluster/status', 'it marks no node as local');
+  if (!connected) throw unexpectedResponse('/cluster/status', 'it marks no node as local');
   const { rootCa, served, presented } = await readNode(reader, connected.name);
   const nodes = status
     .filter((entry) => entry.type === 'node')
@@ -52,6 +52,6 @@ async function readNode(reader: BoundReader, node: string) {
       presented,
     };
   } catch {
-    throw unexpected(path, "it lacks the cluster's CA or the node's certificate");
+    throw unexpectedResponse(path, "it lacks the cluster's CA or the node's certificate");
   }
 }

@@ -29,35 +29,35 @@ export type ClusterProbe = Omit<Awaited<ReturnType<typeof probe>>, 'loads'>;
  */
 export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemory?: HostMemory) {
   const bound = bind(reader, signal);
-  const [versionAnswer, permissionsAnswer] = await Promise.all([
+  const [versionResponse, permissionsResponse] = await Promise.all([
     bound.read(version, '/version'),
     bound.read(permissions, '/access/permissions'),
   ]);
-  const missing = missingPrivileges(permissionsAnswer.data);
+  const missing = missingPrivileges(permissionsResponse.data);
   const rebootsWithoutLock =
-    missingPowerPrivileges(permissionsAnswer.data).length === 0 &&
-    missingPrivileges(permissionsAnswer.data, LOCK_PRIVILEGES).length > 0;
-  const [statusAnswer, resourcesAnswer] = await Promise.all([
-    namingAll(missing, readClusterStatus(bound)),
+    missingPowerPrivileges(permissionsResponse.data).length === 0 &&
+    missingPrivileges(permissionsResponse.data, LOCK_PRIVILEGES).length > 0;
+  const [statusResponse, resourcesResponse] = await Promise.all([
+    withAllMissingPrivileges(missing, readClusterStatus(bound)),
     bound.read(clusterResources, '/cluster/resources'),
   ]);
-  const { data: status } = statusAnswer;
-  const { data: resources } = resourcesAnswer;
+  const { data: status } = statusResponse;
+  const { data: resources } = resourcesResponse;
   const nodes = status.filter((entry) => entry.type === 'node');
   const guests = resources.filter((entry) => isGuest(entry) && !entry.template);
   const name = status.find((entry) => entry.type === 'cluster')?.name ?? nodes[0]?.name ?? '';
-  const answers = [versionAnswer, permissionsAnswer, statusAnswer, resourcesAnswer];
-  const identity = await readIdentity(bound, name, answers);
+  const responses = [versionResponse, permissionsResponse, statusResponse, resourcesResponse];
+  const identity = await readIdentity(bound, name, responses);
   if (hostMemory?.isNew()) {
     // The load history starts with this probe. Later inventories keep the statistics up to date.
     const online = nodes.filter((node) => node.online).map((node) => node.name);
     const limited = bind(reader, AbortSignal.any([signal, AbortSignal.timeout(HOST_MEMORY_TIMEOUT_MS)]));
     await hostMemory
-      .refresh(limited, resources, online, resourcesAnswer.proxmoxTime)
+      .refresh(limited, resources, online, resourcesResponse.proxmoxTime)
       .catch(() => signal.throwIfAborted());
   }
   return {
-    version: versionAnswer.data.version,
+    version: versionResponse.data.version,
     ...identity,
     quorate: isQuorate(status),
     nodes: { total: nodes.length, online: nodes.filter((node) => Boolean(node.online)).length },
@@ -66,14 +66,18 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },
     missingPrivileges: missing,
     ...(rebootsWithoutLock && { rebootsWithoutLock }),
-    proxmoxTime: Math.min(versionAnswer.proxmoxTime, statusAnswer.proxmoxTime, resourcesAnswer.proxmoxTime),
+    proxmoxTime: Math.min(
+      versionResponse.proxmoxTime,
+      statusResponse.proxmoxTime,
+      resourcesResponse.proxmoxTime,
+    ),
   };
 }
 
 /**
  * Replaces a `Forbidden` error, which names one privilege, with an error that lists all missing privileges.
  */
-async function namingAll<T>(missing: readonly string[], call: Promise<T>): Promise<T> {
+async function withAllMissingPrivileges<T>(missing: readonly string[], call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {

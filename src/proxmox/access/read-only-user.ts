@@ -1,8 +1,8 @@
 import { isOperatorError } from '../../lib/errors.ts';
 import { clusterResources } from '../answers/cluster-resources.ts';
 import { type GuestConfig, type VmPrecondition, vmConfig } from '../answers/guest-answers.ts';
-import type { ProxmoxAnswer, ProxmoxReader } from '../answers/reader.ts';
-import { expected } from '../answers/schema.ts';
+import type { ProxmoxReader, ProxmoxResponse } from '../answers/reader.ts';
+import { validateResponse } from '../answers/schema.ts';
 import { keysOf } from '../guests/ties/guest-options.ts';
 import { DRIVES, volumesIn } from '../guests/volume-value.ts';
 import { storagesOf } from '../inventory/cluster-reads.ts';
@@ -24,22 +24,25 @@ export function createReadOnlyUser<R extends ProxmoxReader>(reader: R) {
 
   async function localStorages(signal: AbortSignal | undefined): Promise<ReadonlySet<string>> {
     const { data } = await reader.get('/cluster/resources', {}, signal);
-    const storages = storagesOf(expected(clusterResources, data, '/cluster/resources'));
+    const storages = storagesOf(validateResponse(clusterResources, data, '/cluster/resources'));
     return new Set(storages.filter(({ shared }) => !shared).map(({ name }) => name));
   }
 
   /** Derives the response to a precondition request from the guest's configuration. */
-  async function getFromConfig(...call: Parameters<ProxmoxReader['get']>): Promise<ProxmoxAnswer> {
+  async function getFromConfig(...call: Parameters<ProxmoxReader['get']>): Promise<ProxmoxResponse> {
     const [path, , signal] = call;
     const [, guest = '', type] = PRECONDITION.exec(path) ?? [];
     if (type === undefined) return reader.get(...call);
-    const answer = await reader.get(`${guest}config`, { current: 1 }, signal);
-    if (type === 'lxc') return { ...answer, data: {} };
+    const response = await reader.get(`${guest}config`, { current: 1 }, signal);
+    if (type === 'lxc') return { ...response, data: {} };
     local ??= localStorages(signal);
-    return { ...answer, data: boundBy(expected(vmConfig, answer.data, `${guest}config`), await local) };
+    return {
+      ...response,
+      data: preconditionFromConfig(validateResponse(vmConfig, response.data, `${guest}config`), await local),
+    };
   }
 
-  async function get(...call: Parameters<ProxmoxReader['get']>): Promise<ProxmoxAnswer> {
+  async function get(...call: Parameters<ProxmoxReader['get']>): Promise<ProxmoxResponse> {
     try {
       return await reader.get(...call);
     } catch (error) {
@@ -59,7 +62,7 @@ export function createReadOnlyUser<R extends ProxmoxReader>(reader: R) {
 }
 
 /** Builds a VM's precondition response from its configuration (docs/development/proxmox-api.md §6.1). */
-function boundBy(config: GuestConfig, localStorages: ReadonlySet<string>): VmPrecondition {
+function preconditionFromConfig(config: GuestConfig, localStorages: ReadonlySet<string>): VmPrecondition {
   return {
     local_disks: volumesIn(config, DRIVES)
       .filter(([, { storage }]) => storage !== undefined && localStorages.has(storage))

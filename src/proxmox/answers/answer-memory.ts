@@ -3,62 +3,64 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 
 /** Opens an account in the memory budget for one tenant. */
-export type OpenAccount = (maxBytes: number) => AnswerAccount;
+export type OpenAccount = (maxBytes: number) => MemoryAccount;
 
 /** Tracks the memory of responses that are needed together, such as those of one inventory. */
-export interface AnswerAccount {
+export interface MemoryAccount {
   /**
    * Charges bytes before they are used. Throws `UnexpectedAnswer` if no real Proxmox host would send so much,
    * and `MemoryShort` if the shared budget is exhausted for now.
    */
-  take(bytes: number): void;
+  charge(bytes: number): void;
   /** Releases all of the account's bytes. */
   close(): void;
 }
 
 /** The limit for one read of a whole cluster. 10,000 guests on 100 nodes are metered at about 30 MiB. */
-export const WHOLE_CLUSTER_BYTES = 64 * 1024 ** 2;
+export const MAX_CLUSTER_BYTES = 64 * 1024 ** 2;
 /** The limit for a response about one node or guest. */
-export const ONE_ANSWER_BYTES = 8 * 1024 ** 2;
+export const MAX_RESPONSE_BYTES = 8 * 1024 ** 2;
 /** The limit for the response to a write, which is normally one line. */
-const RECEIPT_BYTES = 256 * 1024;
+const MAX_WRITE_RESPONSE_BYTES = 256 * 1024;
 
 /** The fraction of the heap for responses. The remainder is for other data and uncollected garbage. */
-const SHARE_OF_HEAP = 0.4;
+const RESPONSE_FRACTION_OF_HEAP = 0.4;
 
 /**
  * Limits the memory used by the responses of all clusters. Any user who may create a PveCluster chooses the
  * server, and a few kilobytes from it can decompress to more than the whole heap.
  */
-export function createAnswerMemory(totalBytes = SHARE_OF_HEAP * getHeapStatistics().heap_size_limit) {
-  const ofTenants = new Map<string, number>();
+export function createMemoryBudget(
+  totalBytes = RESPONSE_FRACTION_OF_HEAP * getHeapStatistics().heap_size_limit,
+) {
+  const bytesByTenant = new Map<string, number>();
   let used = 0;
 
   function change(tenant: string, bytes: number): void {
     used += bytes;
-    const now = (ofTenants.get(tenant) ?? 0) + bytes;
-    if (now === 0) ofTenants.delete(tenant);
-    else ofTenants.set(tenant, now);
+    const now = (bytesByTenant.get(tenant) ?? 0) + bytes;
+    if (now === 0) bytesByTenant.delete(tenant);
+    else bytesByTenant.set(tenant, now);
   }
 
   return {
     /**
      * Opens an account for a tenant, which is a PveCluster. No tenant may hold more memory than remains free.
      */
-    open(tenant: string, maxBytes: number): AnswerAccount {
+    open(tenant: string, maxBytes: number): MemoryAccount {
       let own = 0;
       let isOpen = true;
       return {
-        take(bytes) {
+        charge(bytes) {
           // Reject reads that outlive their account, because their memory would go untracked.
-          if (!isOpen) throw short();
-          const most = Math.min(maxBytes, totalBytes / 2);
-          if (own + bytes > most) {
-            const message = `It would take more than ${formatBytes(most)} of memory, which no Proxmox VE host needs.`;
+          if (!isOpen) throw budgetExhausted();
+          const limitBytes = Math.min(maxBytes, totalBytes / 2);
+          if (own + bytes > limitBytes) {
+            const message = `It would take more than ${formatBytes(limitBytes)} of memory, which no Proxmox VE host needs.`;
             throw new OperatorError('UnexpectedAnswer', message);
           }
           const left = totalBytes - used - bytes;
-          if ((ofTenants.get(tenant) ?? 0) + bytes > left) throw short();
+          if ((bytesByTenant.get(tenant) ?? 0) + bytes > left) throw budgetExhausted();
           own += bytes;
           change(tenant, bytes);
         },
@@ -74,19 +76,19 @@ export function createAnswerMemory(totalBytes = SHARE_OF_HEAP * getHeapStatistic
 const CACHE_FRACTION_OF_HEAP = 0.25;
 
 /** Creates a separate budget for caches and load histories, so that they never crowd out an inventory. */
-export function createCacheMemory() {
-  return createAnswerMemory(CACHE_FRACTION_OF_HEAP * getHeapStatistics().heap_size_limit);
+export function createCacheBudget() {
+  return createMemoryBudget(CACHE_FRACTION_OF_HEAP * getHeapStatistics().heap_size_limit);
 }
 
 /** Groups accounts so that they can be closed together. An account opened after `close` is already closed. */
 export function groupAccounts(openAccount: OpenAccount): { readonly open: OpenAccount; close(): void } {
-  const accounts = new Set<AnswerAccount>();
+  const accounts = new Set<MemoryAccount>();
   let isClosed = false;
   return {
     open(maxBytes) {
       const account = openAccount(maxBytes);
-      const member: AnswerAccount = {
-        take: account.take,
+      const member: MemoryAccount = {
+        charge: account.charge,
         close() {
           accounts.delete(member);
           account.close();
@@ -104,7 +106,7 @@ export function groupAccounts(openAccount: OpenAccount): { readonly open: OpenAc
 }
 
 /** Memory that stays charged to a budget until `close` is called. */
-export type Reservation = Pick<AnswerAccount, 'close'>;
+export type Reservation = Pick<MemoryAccount, 'close'>;
 
 /**
  * Reserves memory for a cache entry. Returns undefined if it does not fit. Without a budget, it always fits.
@@ -112,12 +114,12 @@ export type Reservation = Pick<AnswerAccount, 'close'>;
 export function reserveMemory(
   openAccount: OpenAccount | undefined,
   bytes: number,
-  maxBytes = WHOLE_CLUSTER_BYTES,
+  maxBytes = MAX_CLUSTER_BYTES,
 ): Reservation | undefined {
   if (!openAccount) return { close: () => undefined };
   const account = openAccount(maxBytes);
   try {
-    account.take(bytes);
+    account.charge(bytes);
     return account;
   } catch (error) {
     account.close();
@@ -129,11 +131,11 @@ export function reserveMemory(
 /**
  * Opens an account outside the shared budget, so that a write's response is never lost for lack of memory.
  */
-export function openReceipt(): AnswerAccount {
-  return createAnswerMemory(2 * RECEIPT_BYTES).open('', RECEIPT_BYTES);
+export function openWriteAccount(): MemoryAccount {
+  return createMemoryBudget(2 * MAX_WRITE_RESPONSE_BYTES).open('', MAX_WRITE_RESPONSE_BYTES);
 }
 
-function short(): OperatorError {
+function budgetExhausted(): OperatorError {
   const message =
     'There is no memory left for the responses of this cluster while those of others are read; it is tried again soon.';
   return new OperatorError('MemoryShort', message);

@@ -1,11 +1,11 @@
 import {
-  type AnswerOf,
   anyOf,
   BYTES,
   CPU_COUNT,
-  CPU_SHARE,
+  CPU_FRACTION,
   DIGITS,
   FLAG,
+  type Infer,
   list,
   NODE_NAME,
   object,
@@ -37,9 +37,13 @@ const NODE_IDENTITY = { node: NODE_NAME, status: text() };
 /** A node whose name cannot be read makes the whole response unusable. */
 export const nodeIdentity = object(NODE_IDENTITY);
 
-export type NodeResource = AnswerOf<typeof nodeResource>;
+export type NodeResource = Infer<typeof nodeResource>;
 
-export const nodeResource = object(NODE_IDENTITY, { uptime: SECONDS, cpu: CPU_SHARE, hastate: textOrNull() });
+export const nodeResource = object(NODE_IDENTITY, {
+  uptime: SECONDS,
+  cpu: CPU_FRACTION,
+  hastate: textOrNull(),
+});
 
 /** An online node with its load. */
 export const loadedNodeResource = object({
@@ -47,7 +51,7 @@ export const loadedNodeResource = object({
   node: NODE_NAME,
   status: oneOf('online'),
   uptime: SECONDS,
-  cpu: CPU_SHARE,
+  cpu: CPU_FRACTION,
   maxcpu: CPU_COUNT,
   mem: BYTES,
 });
@@ -65,7 +69,7 @@ export const guestIdentity = object(GUEST_IDENTITY);
 /** A bounded string. Proxmox VE sends no longer values, and some of them are cached for a long time. */
 const SHORT_TEXT = textOrNull({ maxLength: 1_000 });
 
-export type GuestResource = AnswerOf<typeof guestResource>;
+export type GuestResource = Infer<typeof guestResource>;
 
 export const guestResource = object(GUEST_IDENTITY, {
   name: text({ maxLength: 1_000 }),
@@ -75,7 +79,7 @@ export const guestResource = object(GUEST_IDENTITY, {
   pool: SHORT_TEXT,
   hastate: SHORT_TEXT,
   uptime: SECONDS,
-  cpu: CPU_SHARE,
+  cpu: CPU_FRACTION,
   maxcpu: anyOf(CPU_COUNT, DIGITS),
   mem: BYTES,
   memhost: BYTES,

@@ -2,10 +2,9 @@ import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { type BoundReader, ifReadable } from './reader.ts';
 import {
   ANYTHING,
-  type AnswerOf,
   byType,
-  expected,
   FLAG,
+  type Infer,
   list,
   NODE_NAME,
   object,
@@ -13,14 +12,15 @@ import {
   schema,
   TIME,
   text,
-  unexpected,
+  unexpectedResponse,
   VMID,
+  validateResponse,
 } from './schema.ts';
 
 /** The largest supported cluster. Proxmox VE is designed for dozens of nodes, and each adds planning time. */
 export const MAX_NODES = 250;
 
-export type ClusterStatusEntry = AnswerOf<typeof clusterStatus>[number];
+export type ClusterStatusEntry = Infer<typeof clusterStatus>[number];
 
 /** GET /cluster/status (docs/development/proxmox-api.md §4.2). A standalone host has no `cluster` entry. */
 export const clusterStatus = list(
@@ -40,7 +40,7 @@ export async function readClusterStatus(reader: BoundReader) {
     const message = `The cluster has ${nodes} nodes, which is too large to be balanced: cslb supports at most ${MAX_NODES}.`;
     throw new OperatorError('UnexpectedAnswer', message);
   }
-  return { ...response, data: expected(clusterStatus, response.data, '/cluster/status') };
+  return { ...response, data: validateResponse(clusterStatus, response.data, '/cluster/status') };
 }
 
 /** Whether the cluster has a quorum. A standalone host has no `cluster` entry and needs none. */
@@ -48,10 +48,10 @@ export function isQuorate(status: readonly ClusterStatusEntry[]): boolean {
   const cluster = status.find((entry) => entry.type === 'cluster');
   if (cluster) return Boolean(cluster.quorate);
   if (status.length === 1) return true;
-  throw unexpected('/cluster/status', 'it has several nodes and no entry of type `cluster`');
+  throw unexpectedResponse('/cluster/status', 'it has several nodes and no entry of type `cluster`');
 }
 
-export type DatacenterOptions = AnswerOf<typeof datacenterOptions>;
+export type DatacenterOptions = Infer<typeof datacenterOptions>;
 
 /**
  * GET /cluster/options (docs/development/proxmox-api.md §4.13): the cluster resource scheduler, how tags are
@@ -84,7 +84,7 @@ export async function removedSince(
   return await ifReadable(read(), reader.signal);
 }
 
-export type TaskEntry = AnswerOf<typeof taskList>[number];
+export type TaskEntry = Infer<typeof taskList>[number];
 
 /** GET /cluster/tasks and GET /nodes/{node}/tasks (docs/development/proxmox-api.md §4.13, §7.4). */
 export const taskList = list(

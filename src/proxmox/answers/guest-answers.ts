@@ -2,11 +2,11 @@ import type { GuestType } from '../../balancing/cluster.ts';
 import { apiPath } from './reader.ts';
 import {
   ANYTHING,
-  type AnswerOf,
   anyOf,
   BYTES,
   CPU_COUNT,
   FLAG,
+  type Infer,
   list,
   NULL,
   object,
@@ -65,7 +65,7 @@ const REFUSALS = record(record(ANYTHING));
 const DEPENDENTS = anyOf(list(text()), NULL);
 
 export type LocalDisk = VmPrecondition['local_disks'][number];
-export type VmPrecondition = AnswerOf<typeof vmPrecondition>;
+export type VmPrecondition = Infer<typeof vmPrecondition>;
 
 /**
  * GET /nodes/{node}/qemu/{vmid}/migrate (docs/development/proxmox-api.md §6.1). Most keys have underscores.

@@ -1,9 +1,9 @@
 import {
   ANYTHING,
-  type AnswerOf,
   byType,
   DECIMAL,
   FLAG,
+  type Infer,
   list,
   object,
   oneOf,
@@ -12,7 +12,7 @@ import {
   text,
 } from './schema.ts';
 
-export type HaManagerStatus = AnswerOf<typeof haManagerStatus>;
+export type HaManagerStatus = Infer<typeof haManagerStatus>;
 
 /**
  * GET /cluster/ha/status/manager_status (docs/development/proxmox-api.md §4.11); nearly empty while HA was

@@ -1,7 +1,7 @@
 /** Reads parts of a response that no schema checks. */
 
 /** Returns an own property. Inherited ones are ignored, because a node may be called `constructor`. */
-export function own<T>(record: Readonly<Record<string, T>> | undefined, key: string): T | undefined {
+export function ownValue<T>(record: Readonly<Record<string, T>> | undefined, key: string): T | undefined {
   return record && Object.hasOwn(record, key) ? record[key] : undefined;
 }
 

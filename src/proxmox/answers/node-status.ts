@@ -1,8 +1,8 @@
 import {
-  type AnswerOf,
   anyOf,
   BYTES,
   DECIMAL,
+  type Infer,
   integer,
   list,
   NULL,
@@ -15,7 +15,7 @@ import {
 
 const COUNT = integer(0, 8192);
 
-export type NodeStatus = AnswerOf<typeof nodeStatus>;
+export type NodeStatus = Infer<typeof nodeStatus>;
 
 /** GET /nodes/{node}/status (docs/development/proxmox-api.md §4.5). */
 export const nodeStatus = object(

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { type ErrorCode, isOperatorError } from '../../lib/errors.ts';
-import type { AnswerAccount } from './answer-memory.ts';
-import { expected, type Schema } from './schema.ts';
+import type { MemoryAccount } from './answer-memory.ts';
+import { type Schema, validateResponse } from './schema.ts';
 
 /**
  * Reads from the Proxmox API. Both the HTTP client and a recorded snapshot implement it, so code that only
@@ -15,12 +15,12 @@ export interface ProxmoxReader {
    * @param account Is charged for the response until the caller closes it. By default, the response counts
    *   against the memory budget only while it is being read.
    */
-  get(path: string, query?: Query, signal?: AbortSignal, account?: AnswerAccount): Promise<ProxmoxAnswer>;
+  get(path: string, query?: Query, signal?: AbortSignal, account?: MemoryAccount): Promise<ProxmoxResponse>;
 }
 
 export type Query = Readonly<Record<string, string | number>>;
 
-export interface ProxmoxAnswer<T = unknown> {
+export interface ProxmoxResponse<T = unknown> {
   /** The `data` part of the response. Unchecked unless its type is known. */
   readonly data: T;
   /** The length of the whole list when the response is one page of it. */
@@ -34,9 +34,9 @@ export interface ProxmoxAnswer<T = unknown> {
 /** A reader that is bound to one caller's abort signal. */
 export interface BoundReader {
   readonly signal: AbortSignal;
-  get(path: string, query?: Query): Promise<ProxmoxAnswer>;
+  get(path: string, query?: Query): Promise<ProxmoxResponse>;
   /** Like `get`, but throws `UnexpectedAnswer` if the response does not match the schema. */
-  read<T>(schema: Schema<T>, path: string, query?: Query): Promise<ProxmoxAnswer<T>>;
+  read<T>(schema: Schema<T>, path: string, query?: Query): Promise<ProxmoxResponse<T>>;
 }
 
 export function bind(reader: ProxmoxReader, signal: AbortSignal): BoundReader {
@@ -45,8 +45,8 @@ export function bind(reader: ProxmoxReader, signal: AbortSignal): BoundReader {
     signal,
     get,
     async read(schema, path, query) {
-      const answer = await get(path, query);
-      return { ...answer, data: expected(schema, answer.data, path) };
+      const response = await get(path, query);
+      return { ...response, data: validateResponse(schema, response.data, path) };
     },
   };
 }

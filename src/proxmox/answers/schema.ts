@@ -14,11 +14,11 @@ export interface Schema<T> {
 }
 
 /** The type of the values that a schema allows. */
-export type AnswerOf<S> = S extends Schema<infer T> ? T : never;
+export type Infer<S> = S extends Schema<infer T> ? T : never;
 type Fields = Readonly<Record<string, Schema<unknown>>>;
 type ObjectOf<Required extends Fields, Optional extends Fields> = {
-  readonly [Name in keyof Required]: AnswerOf<Required[Name]>;
-} & { readonly [Name in keyof Optional]?: AnswerOf<Optional[Name]> };
+  readonly [Name in keyof Required]: Infer<Required[Name]>;
+} & { readonly [Name in keyof Optional]?: Infer<Optional[Name]> };
 
 // Ajv rejects Infinity, which `1e999` parses to, so a validated number is finite. The schemas come from typed
 // builders, so the meta-schema is disabled to save memory.
@@ -36,18 +36,18 @@ export function matches<T>(schema: Schema<T>, value: unknown): value is T {
 }
 
 /** What is wrong with a value that does not match, such as `` `cpu` must be >= 0 ``. */
-export function faultOf(schema: Schema<unknown>, value: unknown): string {
+export function describeMismatch(schema: Schema<unknown>, value: unknown): string {
   ajv.validate(schema, value);
   return describe(ajv.errors?.[0]);
 }
 
 /** Returns the checked value. Throws `UnexpectedAnswer`, which names the path and the field. */
-export function expected<T>(schema: Schema<T>, value: unknown, path: string): T {
+export function validateResponse<T>(schema: Schema<T>, value: unknown, path: string): T {
   if (matches(schema, value)) return value;
-  throw unexpected(path, faultOf(schema, value));
+  throw unexpectedResponse(path, describeMismatch(schema, value));
 }
 
-export function unexpected(path: string, what: string): OperatorError {
+export function unexpectedResponse(path: string, what: string): OperatorError {
   return new OperatorError(
     'UnexpectedAnswer',
     `The response to GET ${path} is not what Proxmox VE sends: ${what}. ` +
@@ -106,7 +106,7 @@ export function oneOf<const Values extends readonly (string | number | boolean)[
 /** A union of objects, discriminated by their `type` field. */
 export function byType<Kinds extends Fields>(
   kinds: Kinds,
-): Schema<{ [Type in keyof Kinds]: { readonly type: Type } & AnswerOf<Kinds[Type]> }[keyof Kinds]> {
+): Schema<{ [Type in keyof Kinds]: { readonly type: Type } & Infer<Kinds[Type]> }[keyof Kinds]> {
   const conditions = Object.entries(kinds).map(([type, kind]) => ({
     if: { properties: { type: { const: type } } },
     // biome-ignore lint/suspicious/noThenProperty: a JSON Schema keyword
@@ -151,7 +151,7 @@ export const SECONDS = number(0, 1e10);
 export const TIME = number(0, 1e11);
 export const CPU_COUNT = number(0, 8192);
 /** CPU use as a fraction. A guest's value may slightly exceed 1. */
-export const CPU_SHARE = number(0, 1000);
+export const CPU_FRACTION = number(0, 1000);
 export const FLAG = oneOf(0, 1, true, false);
 export const NULL = schema<null>({ type: 'null' });
 export const DIGITS = text({ pattern: '^\\d+(\\.\\d+)?$', maxLength: 12 });

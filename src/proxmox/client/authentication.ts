@@ -3,7 +3,7 @@ import { exponentialBackoff, withJitter } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { type AnswerOf, object, schema, text } from '../answers/schema.ts';
+import { type Infer, object, schema, text } from '../answers/schema.ts';
 import type { Redaction } from './redaction.ts';
 
 /** Authenticates each request (docs/development/proxmox-api.md §2). */
@@ -27,70 +27,70 @@ export interface LoginHeaders {
 /** Authenticates with an API token, which needs neither a login nor renewal. */
 export function createTokenAuthentication(
   token: { readonly id: string; readonly secret: string },
-  refusedLogin: RefusedLogin,
+  loginBackoff: LoginBackoff,
 ): Authentication {
   const authorized = { authorization: `PVEAPIToken=${token.id}=${token.secret}` };
   return {
     async headers() {
-      refusedLogin.check();
+      loginBackoff.check();
       return { read: authorized, write: authorized };
     },
     refused(_, error) {
-      refusedLogin.refused(error);
+      loginBackoff.refused(error);
       return false;
     },
-    accepted: refusedLogin.accepted,
+    accepted: loginBackoff.accepted,
     user: token.id,
   };
 }
 
 /** The first delay is short, because the rejection may come from a node that is remounting `/etc/pve`. */
-const FIRST_PAUSE_MS = 5_000;
-const LONGEST_PAUSE_MS = 300_000;
+const BACKOFF_BASE_MS = 5_000;
+const MAX_BACKOFF_MS = 300_000;
 const JITTER = 0.1;
 
-type RefusedLogin = ReturnType<typeof createRefusedLogin>;
+type LoginBackoff = ReturnType<typeof createLoginBackoff>;
 
 /**
  * Backs off exponentially after PVE rejects our credentials, because directory services lock an account after
  * a few wrong passwords and firewalls ban the address. The state is per client, so new credentials are tried
  * immediately.
  */
-export function createRefusedLogin(clock: Pick<Clock, 'monotonic'>, random: () => number) {
+export function createLoginBackoff(clock: Pick<Clock, 'monotonic'>, random: () => number) {
   let refusal: { readonly error: OperatorError; readonly until: number } | undefined;
-  let times = 0;
+  let rejections = 0;
 
-  function isPausing(): boolean {
+  function isBackingOff(): boolean {
     return refusal !== undefined && clock.monotonic() < refusal.until;
   }
 
   return {
     /** Throws the last rejection until the backoff has expired. */
     check(): void {
-      if (refusal && isPausing()) throw refusal.error;
+      if (refusal && isBackingOff()) throw refusal.error;
     },
     refused(error: OperatorError): void {
       // Concurrent requests are all rejected, but count as one failure.
-      if (isPausing()) return;
+      if (isBackingOff()) return;
       // 5 s, 20 s, 80 s, 5 minutes.
-      const pause = exponentialBackoff(2 * times, FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
-      refusal = { error, until: clock.monotonic() + withJitter(pause, JITTER, random) };
-      times += 1;
+      const delayMs = exponentialBackoff(2 * rejections, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
+      refusal = { error, until: clock.monotonic() + withJitter(delayMs, JITTER, random) };
+      rejections += 1;
     },
     accepted(): void {
       refusal = undefined;
-      times = 0;
+      rejections = 0;
     },
   };
 }
 
-export type TicketAnswer = AnswerOf<typeof ticketAnswer>;
+export type TicketResponse = Infer<typeof ticketResponse>;
 
 /**
  * The response to POST /access/ticket (docs/development/proxmox-api.md §2.3, §2.6). The ticket and the CSRF
  * token are sent back in headers, so they must not contain line breaks.
  */
-export const ticketAnswer = object(
+export const ticketResponse = object(
   // The name is spelled as in the realm.
   { username: text(), ticket: text({ pattern: '^PVE:[\\x21-\\x7e]+$', maxLength: 8192 }) },
   {
@@ -101,14 +101,14 @@ export const ticketAnswer = object(
 );
 
 /** Sends POST /access/ticket. Throws `Unauthorized` if PVE rejects the credentials. */
-export type Login = (username: string, password: string) => Promise<TicketAnswer>;
+export type Login = (username: string, password: string) => Promise<TicketResponse>;
 
 interface TicketAuthenticationOptions {
   readonly username: string;
   readonly password: string;
   readonly login: Login;
   readonly redaction: Redaction;
-  readonly refusedLogin: RefusedLogin;
+  readonly loginBackoff: LoginBackoff;
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly logger: Logger;
   /** The name of the API token setting, for error messages. */
@@ -119,7 +119,7 @@ interface TicketAuthenticationOptions {
 const LIFETIME_MS = 7_200_000;
 const RENEWAL_MS = LIFETIME_MS / 2;
 /** The delay before a failed renewal is retried. */
-const RENEWAL_PAUSE_MS = 60_000;
+const RENEWAL_RETRY_MS = 60_000;
 
 interface Ticket extends LoginHeaders {
   readonly value: string;
@@ -133,33 +133,33 @@ interface Ticket extends LoginHeaders {
  * cluster.
  */
 export function createTicketAuthentication(options: TicketAuthenticationOptions): Authentication {
-  const { username, password, clock, logger, redaction, refusedLogin } = options;
+  const { username, password, clock, logger, redaction, loginBackoff } = options;
   let user = username;
   let ticket: Ticket | undefined;
   let obtaining: Promise<Ticket> | undefined;
 
   async function obtain(): Promise<Ticket> {
-    const held = ticket;
-    if (held && clock.monotonic() < held.expiresAt) {
-      const renewed = await renew(held);
+    const current = ticket;
+    if (current && clock.monotonic() < current.expiresAt) {
+      const renewed = await renew(current);
       if (renewed) return renewed;
     }
-    refusedLogin.check();
+    loginBackoff.check();
     try {
       ticket = await request(password);
-      refusedLogin.accepted();
+      loginBackoff.accepted();
       logger.debug({ user }, 'Logged in to Proxmox VE');
       return ticket;
     } catch (error) {
-      if (isOperatorError(error, 'Unauthorized')) refusedLogin.refused(error);
+      if (isOperatorError(error, 'Unauthorized')) loginBackoff.refused(error);
       throw error;
     }
   }
 
   /** Renews the ticket. Returns undefined if PVE no longer accepts it. */
-  async function renew(held: Ticket): Promise<Ticket | undefined> {
+  async function renew(current: Ticket): Promise<Ticket | undefined> {
     try {
-      ticket = await request(held.value);
+      ticket = await request(current.value);
     } catch (error) {
       if (isOperatorError(error, 'Unauthorized')) {
         ticket = undefined;
@@ -168,21 +168,21 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
       if (!isOperatorError(error)) throw error;
       // Keep the old ticket unless PVE has rejected it meanwhile. If PVE is down, the callers' own requests
       // will report that.
-      const renewAt = Math.min(held.expiresAt, clock.monotonic() + RENEWAL_PAUSE_MS);
-      if (ticket === held) ticket = { ...held, renewAt };
+      const renewAt = Math.min(current.expiresAt, clock.monotonic() + RENEWAL_RETRY_MS);
+      if (ticket === current) ticket = { ...current, renewAt };
       logger.debug({ user, code: error.code }, 'Could not renew the Proxmox VE ticket');
     }
     return ticket;
   }
 
   /** Requests a ticket. `credential` is the password, or a ticket that is still valid. */
-  async function request(proof: string): Promise<Ticket> {
+  async function request(credential: string): Promise<Ticket> {
     const start = clock.monotonic();
-    const answer = await options.login(username, proof);
-    const { ticket: value, CSRFPreventionToken: token } = answer;
-    redaction.hideForNow(value);
-    if (token !== undefined) redaction.hideForNow(token);
-    if (answer.NeedTFA || value.includes(':!tfa!')) {
+    const response = await options.login(username, credential);
+    const { ticket: value, CSRFPreventionToken: token } = response;
+    redaction.hideTemporarily(value);
+    if (token !== undefined) redaction.hideTemporarily(token);
+    if (response.NeedTFA || value.includes(':!tfa!')) {
       const message = `${username} has a second factor, which cannot be given here. Use an API token instead (${options.tokenSetting}): tokens need none.`;
       throw new OperatorError('Unauthorized', message);
     }
@@ -190,7 +190,7 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
       throw new OperatorError('UnexpectedAnswer', `The login of ${user} returned no CSRF token.`);
     }
     // Some realms ignore case in names. Tasks carry the name as the realm spells it.
-    if (answer.username.toLowerCase() === username.toLowerCase()) user = answer.username;
+    if (response.username.toLowerCase() === username.toLowerCase()) user = response.username;
     const cookie = `PVEAuthCookie=${encodeURIComponent(value)}`;
     return {
       value,

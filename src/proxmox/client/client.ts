@@ -1,41 +1,41 @@
 import { exponentialBackoff, withJitter } from '../../lib/backoff.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
 import {
-  type AnswerAccount,
-  createAnswerMemory,
-  ONE_ANSWER_BYTES,
+  createMemoryBudget,
+  MAX_CLUSTER_BYTES,
+  MAX_RESPONSE_BYTES,
+  type MemoryAccount,
   type OpenAccount,
-  openReceipt,
-  WHOLE_CLUSTER_BYTES,
+  openWriteAccount,
 } from '../answers/answer-memory.ts';
-import { nodeOfPath, type ProxmoxAnswer, type ProxmoxReader, type Query } from '../answers/reader.ts';
-import { faultOf, matches } from '../answers/schema.ts';
+import { nodeOfPath, type ProxmoxReader, type ProxmoxResponse, type Query } from '../answers/reader.ts';
+import { describeMismatch, matches } from '../answers/schema.ts';
 import {
   type Authentication,
-  createRefusedLogin,
+  createLoginBackoff,
   createTicketAuthentication,
   createTokenAuthentication,
   type Login,
   type LoginHeaders,
-  type TicketAnswer,
-  ticketAnswer,
+  type TicketResponse,
+  ticketResponse,
 } from './authentication.ts';
-import { type ConnectionOptions, createExchanger, type Exchanger } from './exchange.ts';
+import { type ConnectionOptions, createHttpsTransport, type Transport } from './exchange.ts';
 import { type Call, createFailover, type FailoverOptions, NotSentError } from './failover.ts';
 import {
   contentOf,
   envelopeOf,
-  type HttpAnswer,
+  type HttpResponse,
   isFromProxmox,
   isSuccess,
-  notProxmox,
+  notProxmoxError,
 } from './http-answer.ts';
 import { errorOf } from './proxmox-error.ts';
 import { createRedaction, type Redaction } from './redaction.ts';
 import {
   type Credentials,
   checkCaCertificates,
-  complaintAboutLogin,
+  credentialsProblem,
   PVE_CLUSTER_SETTINGS,
   parseEndpoint,
   type SettingNames,
@@ -64,7 +64,7 @@ export interface ProxmoxClient extends ProxmoxReader {
 export type Post = (path: string, form: Query) => Promise<PostOutcome>;
 
 export type PostOutcome =
-  | { readonly kind: 'Done'; readonly answer: HttpAnswer }
+  | { readonly kind: 'Done'; readonly response: HttpResponse }
   /** These kinds mean the same as in `WriteResult`. */
   | { readonly kind: 'Refused' | 'NotSent' | 'Unknown'; readonly error: Error };
 
@@ -89,7 +89,7 @@ const GET_RETRIES = 2;
 const RETRY_BASE_MS = 500;
 const RETRY_CAP_MS = 5_000;
 /** A request that took this long to fail, such as one that timed out, is not repeated. */
-const SLOW_FAULT_MS = 10_000;
+const SLOW_FAILURE_MS = 10_000;
 const REFUSALS = ['InvalidRequest', 'Unauthorized', 'Forbidden', 'ServerError', 'NotImplemented'] as const;
 
 /**
@@ -101,20 +101,20 @@ export function createProxmoxClient(options: ProxmoxClientOptions): ProxmoxClien
   const endpoints = checkOptions(options, settingNames);
   const redaction = createRedaction();
   redaction.hide(credentials.kind === 'Token' ? credentials.secret : credentials.password);
-  const refusedLogin = createRefusedLogin(clock, options.random ?? Math.random);
+  const loginBackoff = createLoginBackoff(clock, options.random ?? Math.random);
   return createClient({
     ...options,
     endpoints,
     redaction,
-    exchanger: createExchanger(options, redaction.clean),
+    transport: createHttpsTransport(options, redaction.clean),
     authenticate: (login) =>
       credentials.kind === 'Token'
-        ? createTokenAuthentication(credentials, refusedLogin)
+        ? createTokenAuthentication(credentials, loginBackoff)
         : createTicketAuthentication({
             ...credentials,
             login,
             redaction,
-            refusedLogin,
+            loginBackoff,
             clock,
             logger,
             tokenSetting: settingNames.token,
@@ -123,44 +123,45 @@ export function createProxmoxClient(options: ProxmoxClientOptions): ProxmoxClien
 }
 
 interface ClientParts extends ClientOptions, Pick<ProxmoxClientOptions, 'secondFactor'> {
-  readonly exchanger: Exchanger;
+  readonly transport: Transport;
   readonly redaction: Redaction;
   readonly authenticate: (login: Login) => Authentication;
 }
 
 /** Creates a client on top of any transport. It adds failover, retries, errors and at-most-once writes. */
 export function createClient(parts: ClientParts): ProxmoxClient {
-  const { endpoints, exchanger, redaction, observer } = parts;
-  const { openAccount = (maxBytes) => createAnswerMemory().open('', maxBytes) } = parts;
+  const { endpoints, transport, redaction, observer } = parts;
+  const { openAccount = (maxBytes) => createMemoryBudget().open('', maxBytes) } = parts;
   const closed = new AbortController();
-  const failover = createFailover(parts, exchanger, toError);
+  const failover = createFailover(parts, transport, toError);
   const authentication = parts.authenticate(login);
 
-  function toError(answer: HttpAnswer): OperatorError {
-    return errorOf(answer, authentication.user, redaction.clean);
+  function toError(response: HttpResponse): OperatorError {
+    return errorOf(response, authentication.user, redaction.clean);
   }
 
   /** Rejects a response that echoes a secret, because parts of responses end up in messages. */
-  function refuseEcho(answer: HttpAnswer): void {
-    if (redaction.isIn(answer.body)) throw notProxmox(answer, 'it repeats the credentials it was sent');
+  function rejectEchoedSecret(response: HttpResponse): void {
+    if (redaction.containsSecret(response.body))
+      throw notProxmoxError(response, 'it repeats the credentials it was sent');
   }
 
   /** Sends a GET. If PVE no longer accepts the ticket, logs in again and retries once. */
   async function getOnce(
-    call: { readonly path: string; readonly query: Query; readonly account: AnswerAccount },
+    call: { readonly path: string; readonly query: Query; readonly account: MemoryAccount },
     signal: AbortSignal,
-  ): Promise<ProxmoxAnswer> {
-    const askWith = ({ read }: LoginHeaders) =>
+  ): Promise<ProxmoxResponse> {
+    const sendWith = ({ read }: LoginHeaders) =>
       failover.read({ method: 'GET', ...call, headers: read }, signal);
     const headers = await authentication.headers(signal);
-    let answer = await askWith(headers);
-    if (isRefusedLogin(answer) && authentication.refused(headers, toError(answer))) {
-      answer = await askWith(await authentication.headers(signal));
+    let response = await sendWith(headers);
+    if (isRefusedLogin(response) && authentication.refused(headers, toError(response))) {
+      response = await sendWith(await authentication.headers(signal));
     }
-    if (!isSuccess(answer)) throw toError(answer);
+    if (!isSuccess(response)) throw toError(response);
     authentication.accepted();
-    refuseEcho(answer);
-    return contentOf(answer);
+    rejectEchoedSecret(response);
+    return contentOf(response);
   }
 
   /** Logs in. A login changes nothing, so unlike other POSTs it may be sent to several endpoints. */
@@ -168,49 +169,49 @@ export function createClient(parts: ClientParts): ProxmoxClient {
     username: string,
     password: string,
     challenge?: string,
-  ): Promise<TicketAnswer> {
+  ): Promise<TicketResponse> {
     const form = { username, password, ...(challenge !== undefined && { 'tfa-challenge': challenge }) };
     const call = {
       method: 'POST',
       path: '/access/ticket',
       form,
       headers: {},
-      account: openReceipt(),
+      account: openWriteAccount(),
     } as const;
     // A second factor never fails over, because Proxmox locks a user's TOTP after eight rejected codes.
-    const answer = await (challenge === undefined ? failover.read : failover.write)(call, closed.signal);
-    if (!isSuccess(answer)) throw errorOf(answer, username, redaction.clean);
-    const { data } = contentOf(answer);
-    if (matches(ticketAnswer, data)) return data;
-    throw notProxmox(answer, faultOf(ticketAnswer, data));
+    const response = await (challenge === undefined ? failover.read : failover.write)(call, closed.signal);
+    if (!isSuccess(response)) throw errorOf(response, username, redaction.clean);
+    const { data } = contentOf(response);
+    if (matches(ticketResponse, data)) return data;
+    throw notProxmoxError(response, describeMismatch(ticketResponse, data));
   }
 
-  async function login(username: string, password: string): Promise<TicketAnswer> {
+  async function login(username: string, password: string): Promise<TicketResponse> {
     const first = await requestTicket(username, password);
     if (!first.NeedTFA || !parts.secondFactor) return first;
-    redaction.hideForNow(first.ticket);
+    redaction.hideTemporarily(first.ticket);
     return await requestTicket(username, await parts.secondFactor(first.ticket), first.ticket);
   }
 
-  function outcomeOf(answer: HttpAnswer): PostOutcome {
-    if (isSuccess(answer)) {
-      refuseEcho(answer);
-      return { kind: 'Done', answer };
+  function outcomeOf(response: HttpResponse): PostOutcome {
+    if (isSuccess(response)) {
+      rejectEchoedSecret(response);
+      return { kind: 'Done', response };
     }
-    const error = toError(answer);
-    const refused = isFromProxmox(answer) && isOperatorError(error, ...REFUSALS);
+    const error = toError(response);
+    const refused = isFromProxmox(response) && isOperatorError(error, ...REFUSALS);
     return { kind: refused ? 'Refused' : 'Unknown', error };
   }
 
   async function write(request: Omit<Call, 'headers' | 'account'>, signal: AbortSignal | undefined) {
-    const either = anySignal(signal, closed.signal);
+    const combinedSignal = anySignal(signal, closed.signal);
     try {
-      const headers = await authentication.headers(either);
-      const call = { ...request, headers: headers.write, account: openReceipt() };
-      const answer = await failover.write(call, either);
+      const headers = await authentication.headers(combinedSignal);
+      const call = { ...request, headers: headers.write, account: openWriteAccount() };
+      const response = await failover.write(call, combinedSignal);
       // The request is not repeated, but the next one needs a new ticket.
-      if (isRefusedLogin(answer)) authentication.refused(headers, toError(answer));
-      return outcomeOf(answer);
+      if (isRefusedLogin(response)) authentication.refused(headers, toError(response));
+      return outcomeOf(response);
     } catch (error) {
       return outcomeOfError(error);
     }
@@ -219,11 +220,15 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   observer?.opened(endpoints);
   return {
     async get(path, query = {}, signal, account) {
-      const either = anySignal(signal, closed.signal);
-      const isOfNode = nodeOfPath(path) !== undefined;
-      const own = account ?? openAccount(isOfNode ? ONE_ANSWER_BYTES : WHOLE_CLUSTER_BYTES);
+      const combinedSignal = anySignal(signal, closed.signal);
+      const isNodePath = nodeOfPath(path) !== undefined;
+      const own = account ?? openAccount(isNodePath ? MAX_RESPONSE_BYTES : MAX_CLUSTER_BYTES);
       try {
-        return await withRetries(() => getOnce({ path, query, account: own }, either), parts, either);
+        return await withRetries(
+          () => getOnce({ path, query, account: own }, combinedSignal),
+          parts,
+          combinedSignal,
+        );
       } finally {
         if (own !== account) own.close();
       }
@@ -240,7 +245,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
     async close() {
       if (!closed.signal.aborted) observer?.closed(endpoints);
       closed.abort(new OperatorError('Unreachable', 'The connection to the cluster was closed.'));
-      await exchanger.close();
+      await transport.close();
     },
   };
 }
@@ -249,8 +254,8 @@ export function createClient(parts: ClientParts): ProxmoxClient {
 function checkOptions(options: ProxmoxClientOptions, names: SettingNames): readonly string[] {
   const endpoints = [...new Set(options.endpoints.map(parseEndpoint))];
   if (endpoints.length === 0) throw new OperatorError('InvalidSpec', 'No endpoint is given.');
-  const complaint = complaintAboutLogin(options.credentials);
-  if (complaint !== undefined) throw new OperatorError('CredentialsInvalid', complaint);
+  const problem = credentialsProblem(options.credentials);
+  if (problem !== undefined) throw new OperatorError('CredentialsInvalid', problem);
   const { caCertificates } = options;
   if (caCertificates !== undefined) checkCaCertificates(caCertificates, names.caCertificates);
   if (isUnverified(options)) {
@@ -270,12 +275,12 @@ async function withRetries<T>(
     try {
       return await read();
     } catch (error) {
-      const quick = clock.monotonic() - start < SLOW_FAULT_MS;
+      const quick = clock.monotonic() - start < SLOW_FAILURE_MS;
       const transient = isOperatorError(error, 'Unreachable', 'NodeUnreachable', 'UnexpectedAnswer');
       if (!transient || !quick || attempt >= GET_RETRIES) throw error;
     }
-    const pause = exponentialBackoff(attempt, RETRY_BASE_MS, RETRY_CAP_MS);
-    await clock.sleep(withJitter(pause, 0.2, random), signal);
+    const delayMs = exponentialBackoff(attempt, RETRY_BASE_MS, RETRY_CAP_MS);
+    await clock.sleep(withJitter(delayMs, 0.2, random), signal);
   }
 }
 
@@ -286,8 +291,8 @@ function outcomeOfError(error: unknown): PostOutcome {
   return { kind: 'Unknown', error: error instanceof Error ? error : new Error('The request was aborted.') };
 }
 
-function isRefusedLogin(answer: HttpAnswer): boolean {
-  return answer.status === 401 && isFromProxmox(answer);
+function isRefusedLogin(response: HttpResponse): boolean {
+  return response.status === 401 && isFromProxmox(response);
 }
 
 function anySignal(one: AbortSignal | undefined, other: AbortSignal): AbortSignal {
@@ -295,19 +300,19 @@ function anySignal(one: AbortSignal | undefined, other: AbortSignal): AbortSigna
 }
 
 /** The result of a request that is sent at most once. `T` is the data of an accepted request. */
-export type RequestAnswer<T extends object = object> =
-  | SentAnswer<T>
+export type WriteResult<T extends object = object> =
+  | SentWriteResult<T>
   /** `maySend` returned false, so the request was not sent. */
   | { readonly kind: 'NotSent'; readonly message: string };
 
-export type SentAnswer<T extends object = object> =
+export type SentWriteResult<T extends object = object> =
   | ({ readonly kind: 'Accepted' } & T)
   /** Proxmox itself rejected the request (400, 401, 403, 500, 501), so it has no effect. */
   | { readonly kind: 'Refused'; readonly message: string }
   /** No response came from Proxmox, so the request may or may not take effect. */
   | { readonly kind: 'Unknown'; readonly message: string };
 
-export const NOT_AS_PROXMOX = 'not as Proxmox VE does';
+export const UNEXPECTED_RESPONSE_TEXT = 'not as Proxmox VE does';
 
 /**
  * Converts the outcome of a write to its result.
@@ -315,15 +320,15 @@ export const NOT_AS_PROXMOX = 'not as Proxmox VE does';
  * @param what Names the request: `the reboot of pve1`.
  * @param accept Parses the response data. For unexpected data, returns a phrase such as `without a task`.
  */
-export function answerTo<T extends object>(
+export function toWriteResult<T extends object>(
   outcome: PostOutcome,
   what: string,
-  accept: (data: unknown, answer: HttpAnswer) => T | string,
-): RequestAnswer<T> {
+  accept: (data: unknown, response: HttpResponse) => T | string,
+): WriteResult<T> {
   if (outcome.kind !== 'Done') return { kind: outcome.kind, message: messageOf(outcome.error) };
-  const { answer } = outcome;
-  const accepted = accept(envelopeOf(answer)?.data, answer);
+  const { response } = outcome;
+  const accepted = accept(envelopeOf(response)?.data, response);
   if (typeof accepted !== 'string') return { kind: 'Accepted', ...accepted };
-  const message = `${answer.endpoint} answered ${what} with status ${answer.status}, but ${accepted}.`;
+  const message = `${response.endpoint} answered ${what} with status ${response.status}, but ${accepted}.`;
   return { kind: 'Unknown', message };
 }

@@ -8,35 +8,35 @@ export function createConcurrencyLimit(
 ): <T>(task: () => Promise<T>) => Promise<T> {
   const waiting: (() => void)[] = [];
   let running = 0;
-  let isHeld = false;
+  let isBlocked = false;
 
-  function beginNext(): void {
-    if (!isHeld && running < limit) waiting.shift()?.();
+  function startNext(): void {
+    if (!isBlocked && running < limit) waiting.shift()?.();
   }
 
   return async (task) => {
     const turn = Promise.withResolvers<void>();
     let timer: NodeJS.Timeout | undefined;
-    let holds = true;
-    const letNextBegin = () => {
-      if (holds) isHeld = false;
-      holds = false;
-      beginNext();
+    let isBlocking = true;
+    const unblockNext = () => {
+      if (isBlocking) isBlocked = false;
+      isBlocking = false;
+      startNext();
     };
     waiting.push(() => {
       running += 1;
-      isHeld = true;
-      timer = setTimeout(letNextBegin, nextAfterMs);
+      isBlocked = true;
+      timer = setTimeout(unblockNext, nextAfterMs);
       turn.resolve();
     });
-    beginNext();
+    startNext();
     await turn.promise;
     try {
       return await task();
     } finally {
       clearTimeout(timer);
       running -= 1;
-      letNextBegin();
+      unblockNext();
     }
   };
 }

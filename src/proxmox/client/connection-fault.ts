@@ -6,7 +6,7 @@ import type { SettingNames } from './settings.ts';
 import { FingerprintError } from './tls-agent.ts';
 
 /** Why a request got no usable response. */
-export interface ConnectionFault {
+export interface ConnectionFailure {
   readonly kind: 'Failed';
   /** Whether it is certain that no part of the request reached the server. */
   readonly neverConnected: boolean;
@@ -18,7 +18,7 @@ export interface ConnectionFault {
    * Whether the request used a keep-alive connection. The server may just have closed that connection, so the
    * endpoint may still work.
    */
-  readonly connectionWasKept?: boolean;
+  readonly connectionWasReused?: boolean;
   readonly error: OperatorError;
 }
 
@@ -63,7 +63,7 @@ const UNREACHABLE: Readonly<Record<string, string>> = {
 };
 
 /** Error codes of Node's HTTP parser, and of its gzip, Brotli and Zstandard decompression. */
-const BROKEN_ANSWER = /^(HPE_|Z_(?!BUF_ERROR)|ERR__ERROR_|ZSTD_)/;
+const BROKEN_RESPONSE = /^(HPE_|Z_(?!BUF_ERROR)|ERR__ERROR_|ZSTD_)/;
 
 /** Error codes that occur only while a name is resolved or a connection is opened. */
 const BEFORE_CONNECTION = ['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN'];
@@ -78,22 +78,22 @@ const TIMEOUTS: Readonly<Record<string, string>> = {
  * Classifies an error of the HTTP library. The library's error is never kept as a cause, because it contains
  * the request's headers with the credentials.
  */
-export function connectionFaultOf(
+export function classifyConnectionError(
   error: unknown,
   request: RequestLine,
   settingNames: SettingNames,
-): ConnectionFault {
+): ConnectionFailure {
   const { endpoint, method, path } = request;
   const code = codeOf(error);
   const untrusted = untrustedMessage(error, endpoint, settingNames);
   if (untrusted !== undefined) {
     // The TLS handshake failed before the request was sent.
-    return endpointFault(new OperatorError('CertificateUntrusted', untrusted), true);
+    return endpointFailure(new OperatorError('CertificateUntrusted', untrusted), true);
   }
-  if (BROKEN_ANSWER.test(code)) {
+  if (BROKEN_RESPONSE.test(code)) {
     const what = code.startsWith('HPE_') ? 'is not HTTP as Proxmox VE speaks it' : 'cannot be decompressed';
     const message = `The response of ${endpoint} to ${method} ${path} ${what} (${code}).`;
-    return answerFault(new OperatorError('UnexpectedAnswer', message));
+    return responseFailure(new OperatorError('UnexpectedAnswer', message));
   }
   const node = nodeOfPath(path);
   if (node !== undefined && error instanceof TimeoutError && error.event === 'request') {
@@ -101,7 +101,7 @@ export function connectionFaultOf(
     // fine.
     const advice = `Check whether node ${node} hangs; a response may take 30 seconds.`;
     const message = `${endpoint} did not respond to ${method} ${path} in time. ${advice}`;
-    return answerFault(new OperatorError('NodeUnreachable', message));
+    return responseFailure(new OperatorError('NodeUnreachable', message));
   }
   const what =
     (error instanceof TimeoutError ? TIMEOUTS[error.event] : undefined) ??
@@ -110,21 +110,21 @@ export function connectionFaultOf(
   const port = URL.parse(endpoint)?.port === '' ? ' (Proxmox VE listens on port 8006, not 443)' : '';
   const advice = `Check the endpoint${port}, the network and that pveproxy runs.`;
   const message = `${endpoint} cannot be reached: ${what} (${code}). ${advice}`;
-  return endpointFault(new OperatorError('Unreachable', message), isBeforeConnection(error, code));
+  return endpointFailure(new OperatorError('Unreachable', message), isBeforeConnection(error, code));
 }
 
 /** Returns a failure of the endpoint itself. Another endpoint may work. */
-export function endpointFault(error: OperatorError, neverConnected: boolean): ConnectionFault {
+export function endpointFailure(error: OperatorError, neverConnected: boolean): ConnectionFailure {
   return { kind: 'Failed', neverConnected, endpointFails: true, error };
 }
 
 /** Returns a failure in which the endpoint works, but the response is missing or unusable. */
-export function answerFault(error: OperatorError): ConnectionFault {
+export function responseFailure(error: OperatorError): ConnectionFailure {
   return { kind: 'Failed', neverConnected: false, endpointFails: false, error };
 }
 
 function untrustedMessage(error: unknown, endpoint: string, names: SettingNames): string | undefined {
-  const pinned = rootsOf(error).find((root) => root instanceof FingerprintError);
+  const pinned = rootCauses(error).find((root) => root instanceof FingerprintError);
   if (pinned instanceof FingerprintError) {
     return (
       `The certificate of ${endpoint} has the SHA-256 fingerprint ${pinned.fingerprint}, which ${names.fingerprints} does not list. ` +
@@ -149,15 +149,15 @@ function isBeforeConnection(error: unknown, code: string): boolean {
   if (error instanceof TimeoutError) return error.event === 'lookup' || error.event === 'connect';
   if (BEFORE_CONNECTION.includes(code)) return true;
   // An established connection can fail with EHOSTUNREACH too, so look at the system call that failed.
-  const roots = rootsOf(error);
+  const roots = rootCauses(error);
   return roots.length > 0 && roots.every((root) => Object(root).syscall === 'connect');
 }
 
 /** Returns the root causes. A host name with several addresses has several, because Node tries each. */
-function rootsOf(error: unknown): readonly unknown[] {
+function rootCauses(error: unknown): readonly unknown[] {
   const { cause, errors } = Object(error);
-  if (Array.isArray(errors)) return errors.flatMap(rootsOf);
-  return cause === undefined ? [error] : rootsOf(cause);
+  if (Array.isArray(errors)) return errors.flatMap(rootCauses);
+  return cause === undefined ? [error] : rootCauses(cause);
 }
 
 /**
@@ -167,7 +167,7 @@ function rootsOf(error: unknown): readonly unknown[] {
 function codeOf(error: unknown): string {
   const { code, cause } = Object(error);
   const known = typeof code === 'string' && /^[A-Za-z0-9_]{1,60}$/.test(code) ? code : undefined;
-  const tells = known !== undefined && !/^ERR_(GOT|READING_RESPONSE_STREAM)/.test(known);
-  if (tells || cause === undefined) return known ?? 'unknown';
+  const isSpecific = known !== undefined && !/^ERR_(GOT|READING_RESPONSE_STREAM)/.test(known);
+  if (isSpecific || cause === undefined) return known ?? 'unknown';
   return codeOf(cause);
 }

@@ -2,50 +2,51 @@ import { exponentialBackoff } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { OperatorError } from '../../lib/errors.ts';
 
-interface Fault {
+interface EndpointFailure {
   readonly error: OperatorError;
-  readonly mark: number;
+  readonly sequence: number;
   attempts: number;
   /** When to try the endpoint again, on the monotonic clock. */
   retryAt: number;
 }
 
-const FIRST_PAUSE_MS = 30_000;
-const LONGEST_PAUSE_MS = 300_000;
+const BACKOFF_BASE_MS = 30_000;
+const MAX_BACKOFF_MS = 300_000;
 
 /** Remembers which endpoints work, and prefers the first of them in the list. */
-export function createEndpointChoice(endpoints: readonly string[], clock: Pick<Clock, 'monotonic'>) {
-  const faults = new Map<string, Fault>();
-  const heard = new Set<string>();
-  let lastHeard: string | undefined;
-  let mark = 0;
+export function createEndpointSelector(endpoints: readonly string[], clock: Pick<Clock, 'monotonic'>) {
+  const failures = new Map<string, EndpointFailure>();
+  const responsive = new Set<string>();
+  let lastResponsive: string | undefined;
+  let sequence = 0;
 
   function working(): readonly string[] {
-    return endpoints.filter((endpoint) => !faults.has(endpoint));
+    return endpoints.filter((endpoint) => !failures.has(endpoint));
   }
 
   function known(): string | undefined {
-    return working().find((endpoint) => heard.has(endpoint));
+    return working().find((endpoint) => responsive.has(endpoint));
   }
 
-  function postpone(fault: Fault): void {
-    fault.retryAt = clock.monotonic() + exponentialBackoff(fault.attempts, FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
-    fault.attempts += 1;
+  function postpone(failure: EndpointFailure): void {
+    failure.retryAt =
+      clock.monotonic() + exponentialBackoff(failure.attempts, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
+    failure.attempts += 1;
   }
 
   /**
    * Whether to try an endpoint. A failed endpoint gets one call when its backoff expires, and the next
    * backoff starts immediately.
    */
-  function isWorthAsking(endpoint: string): boolean {
-    const fault = faults.get(endpoint);
-    if (!fault) return true;
-    if (fault.retryAt > clock.monotonic()) return false;
-    postpone(fault);
+  function shouldTry(endpoint: string): boolean {
+    const failure = failures.get(endpoint);
+    if (!failure) return true;
+    if (failure.retryAt > clock.monotonic()) return false;
+    postpone(failure);
     return true;
   }
 
-  function beginningWith(first: string | undefined): readonly string[] {
+  function startingWith(first: string | undefined): readonly string[] {
     return [...new Set([...(first === undefined ? [] : [first]), ...working(), ...endpoints])];
   }
 
@@ -58,36 +59,36 @@ export function createEndpointChoice(endpoints: readonly string[], clock: Pick<C
       const [best] = working();
       // None works, so try them all.
       if (best === undefined) return endpoints;
-      return beginningWith(endpoints.slice(0, endpoints.indexOf(best)).find(isWorthAsking));
+      return startingWith(endpoints.slice(0, endpoints.indexOf(best)).find(shouldTry));
     },
-    isWorthAsking,
+    shouldTry,
     /** The order for a call that must be sent only once. It starts with an endpoint that is known to work. */
-    forWrite: () => beginningWith(known()),
+    forWrite: () => startingWith(known()),
     /** Records a response. Returns whether the endpoint has recovered from a failure. */
-    answered(endpoint: string): boolean {
-      heard.add(endpoint);
-      lastHeard = endpoint;
-      return faults.delete(endpoint);
+    responded(endpoint: string): boolean {
+      responsive.add(endpoint);
+      lastResponsive = endpoint;
+      return failures.delete(endpoint);
     },
     /** Records a failure. Returns whether it is the first since the endpoint last worked. */
     failed(endpoint: string, error: OperatorError): boolean {
-      mark += 1;
-      const before = faults.get(endpoint);
-      const fault: Fault = { attempts: 0, retryAt: 0, ...before, error, mark };
-      if (!before) postpone(fault);
-      faults.set(endpoint, fault);
+      sequence += 1;
+      const before = failures.get(endpoint);
+      const failure: EndpointFailure = { attempts: 0, retryAt: 0, ...before, error, sequence };
+      if (!before) postpone(failure);
+      failures.set(endpoint, failure);
       return before === undefined;
     },
     /** Returns the sequence number of the latest failure, for `failedSince`. */
-    mark: () => mark,
+    mark: () => sequence,
     /** Returns the endpoint's error if it failed after sequence number `since` and has not recovered. */
     failedSince(endpoint: string, since: number): OperatorError | undefined {
-      const fault = faults.get(endpoint);
-      return fault && fault.mark > since ? fault.error : undefined;
+      const failure = failures.get(endpoint);
+      return failure && failure.sequence > since ? failure.error : undefined;
     },
     /** The endpoint in use. Undefined until one has responded. */
     get active(): string | undefined {
-      return known() ?? lastHeard;
+      return known() ?? lastResponsive;
     },
   };
 }

@@ -1,16 +1,16 @@
 import type { X509Certificate } from 'node:crypto';
 import got, { type Request } from 'got';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
-import type { AnswerAccount } from '../answers/answer-memory.ts';
+import type { MemoryAccount } from '../answers/answer-memory.ts';
 import type { Query } from '../answers/reader.ts';
-import { answerFault, type ConnectionFault, connectionFaultOf } from './connection-fault.ts';
-import type { HttpAnswer, RequestLine } from './http-answer.ts';
+import { type ConnectionFailure, classifyConnectionError, responseFailure } from './connection-fault.ts';
+import type { HttpResponse, RequestLine } from './http-answer.ts';
 import { createJsonMeter } from './json-meter.ts';
 import { PVE_CLUSTER_SETTINGS, type SettingNames } from './settings.ts';
-import { createTlsAgents, shownCertificate, type TlsTrust, verifiesChain } from './tls-agent.ts';
+import { createTlsAgents, peerCertificate, type TlsTrust, verifiesChain } from './tls-agent.ts';
 
 /** The result of one request to one endpoint: a response with any status, or a connection failure. */
-export type Exchange = { readonly kind: 'Answered'; readonly answer: HttpAnswer } | ConnectionFault;
+export type Exchange = { readonly kind: 'Answered'; readonly response: HttpResponse } | ConnectionFailure;
 
 export interface ExchangeRequest extends RequestLine {
   readonly query?: Query;
@@ -18,10 +18,10 @@ export interface ExchangeRequest extends RequestLine {
   /** The headers that authenticate us. */
   readonly headers: Readonly<Record<string, string>>;
   /** The account that is charged for the response's memory. */
-  readonly account: AnswerAccount;
+  readonly account: MemoryAccount;
 }
 
-export interface Exchanger {
+export interface Transport {
   /**
    * Sends a request without retries. Throws only the signal's reason. A GET reuses a keep-alive connection
    * unless `fresh` is true.
@@ -29,7 +29,7 @@ export interface Exchanger {
   send(request: ExchangeRequest, signal: AbortSignal, fresh?: boolean): Promise<Exchange>;
   close(): Promise<void>;
   /** Whether the transport batches concurrent GETs, which then bypass the concurrency limit. */
-  readonly joinsReads?: boolean;
+  readonly batchesReads?: boolean;
 }
 
 export interface ConnectionOptions extends TlsTrust {
@@ -46,15 +46,15 @@ export interface ConnectionOptions extends TlsTrust {
   readonly settingNames?: SettingNames;
 }
 
-const LONGEST_CONNECT_TIMEOUT_MS = 10_000;
+const MAX_CONNECT_TIMEOUT_MS = 10_000;
 
 /** Creates a transport that uses HTTP/1.1 over TLS, without retries or redirects. */
-export function createExchanger(options: ConnectionOptions, clean: (text: string) => string): Exchanger {
+export function createHttpsTransport(options: ConnectionOptions, clean: (text: string) => string): Transport {
   const { requestTimeoutMs, idleSocketMs = 4_000, settingNames = PVE_CLUSTER_SETTINGS } = options;
   // Each write gets a new connection. If PVE closed a reused one just then, the outcome would be unknown.
   const { kept, single } = createTlsAgents(options, idleSocketMs, options.proxy);
   // A much shorter connect timeout distinguishes an unreachable host from a slow one.
-  const connectTimeoutMs = Math.min(LONGEST_CONNECT_TIMEOUT_MS, requestTimeoutMs / 3);
+  const connectTimeoutMs = Math.min(MAX_CONNECT_TIMEOUT_MS, requestTimeoutMs / 3);
   const http = got.extend({
     headers: {
       accept: 'application/json',
@@ -92,13 +92,13 @@ export function createExchanger(options: ConnectionOptions, clean: (text: string
       if (method === 'DELETE') stream.end();
       // Read the certificate now, because Node detaches the socket when the response ends.
       stream.once('response', ({ socket }) => {
-        certificate = shownCertificate(socket);
+        certificate = peerCertificate(socket);
       });
       const body = await readBody(stream, request.account);
       const { response } = stream;
       if (!response) throw new Error('the stream ended without a response');
       const date = Date.parse(response.headers.date ?? '');
-      const answer = {
+      const httpResponse = {
         endpoint,
         method,
         path,
@@ -110,15 +110,15 @@ export function createExchanger(options: ConnectionOptions, clean: (text: string
         certificate,
         body,
       };
-      return { kind: 'Answered', answer };
+      return { kind: 'Answered', response: httpResponse };
     } catch (error) {
       signal.throwIfAborted();
       if (isOperatorError(error)) {
         const what = `The response of ${endpoint} to ${method} ${path} was not read to its end. ${error.message}`;
-        return answerFault(new OperatorError(error.code, what));
+        return responseFailure(new OperatorError(error.code, what));
       }
-      const connectionWasKept = stream?.reusedSocket === true && stream.response === undefined;
-      return { ...connectionFaultOf(error, request, settingNames), connectionWasKept };
+      const connectionWasReused = stream?.reusedSocket === true && stream.response === undefined;
+      return { ...classifyConnectionError(error, request, settingNames), connectionWasReused };
     } finally {
       // The stream listens to the signal until it is destroyed, so a later abort would cause an uncaught
       // error.
@@ -136,20 +136,20 @@ export function createExchanger(options: ConnectionOptions, clean: (text: string
 }
 
 /** How much of an error response is read. This is enough for any error message. */
-const LONGEST_ERROR = 64 * 1024;
+const MAX_ERROR_BODY_BYTES = 64 * 1024;
 
 /** Reads the body and charges `account` for it, so an oversized response throws before it is parsed. */
-async function readBody(stream: Request, account: AnswerAccount): Promise<string> {
+async function readBody(stream: Request, account: MemoryAccount): Promise<string> {
   const chunks: Uint8Array[] = [];
   const meter = createJsonMeter();
   let size = 0;
   for await (const chunk of stream) {
     chunks.push(chunk);
     size += chunk.length;
-    account.take(meter.read(chunk));
+    account.charge(meter.read(chunk));
     const isError = (stream.response?.statusCode ?? 0) >= 300;
     // Leaving the loop closes the connection.
-    if (isError && size > LONGEST_ERROR) break;
+    if (isError && size > MAX_ERROR_BODY_BYTES) break;
   }
   return Buffer.concat(chunks).toString('utf8');
 }

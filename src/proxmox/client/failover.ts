@@ -4,10 +4,10 @@ import type { Logger } from '../../lib/logger.ts';
 import { nodeOfPath } from '../answers/reader.ts';
 import type { ProxmoxClientObserver } from './client-observer.ts';
 import { createConcurrencyLimit } from './concurrency-limit.ts';
-import { endpointFault } from './connection-fault.ts';
-import { createEndpointChoice } from './endpoint-choice.ts';
-import type { Exchange, ExchangeRequest, Exchanger } from './exchange.ts';
-import { type HttpAnswer, isSuccess } from './http-answer.ts';
+import { endpointFailure } from './connection-fault.ts';
+import { createEndpointSelector } from './endpoint-choice.ts';
+import type { Exchange, ExchangeRequest, Transport } from './exchange.ts';
+import { type HttpResponse, isSuccess } from './http-answer.ts';
 
 /** A request to whichever endpoint works. */
 export interface Call extends Omit<ExchangeRequest, 'endpoint'> {
@@ -27,7 +27,7 @@ export interface FailoverOptions {
 }
 
 /** A pveproxy has three workers (docs/development/proxmox-api.md §1.10). */
-const IN_FLIGHT = 3;
+const MAX_IN_FLIGHT = 3;
 /**
  * How long a call waits to reuse the previous call's connection. Opening another connection takes as much CPU
  * time as ten requests.
@@ -37,16 +37,16 @@ const NEXT_AFTER_MS = 500;
 /** Sends calls to the endpoints of one cluster, and to the next endpoint when one does not work. */
 export function createFailover(
   options: FailoverOptions,
-  exchanger: Exchanger,
-  toError: (answer: HttpAnswer) => OperatorError,
+  transport: Transport,
+  toError: (response: HttpResponse) => OperatorError,
 ) {
   const { clock, logger, observer } = options;
-  const endpoints = createEndpointChoice(options.endpoints, clock);
+  const endpoints = createEndpointSelector(options.endpoints, clock);
   const limits = new Map(
-    options.endpoints.map((endpoint) => [endpoint, createConcurrencyLimit(IN_FLIGHT, NEXT_AFTER_MS)]),
+    options.endpoints.map((endpoint) => [endpoint, createConcurrencyLimit(MAX_IN_FLIGHT, NEXT_AFTER_MS)]),
   );
 
-  function lose(endpoint: string, error: OperatorError): void {
+  function markFailed(endpoint: string, error: OperatorError): void {
     const { code, message } = error;
     if (endpoints.failed(endpoint, error)) logger.warn({ endpoint, code, detail: message }, 'Lost endpoint');
   }
@@ -55,11 +55,11 @@ export function createFailover(
   async function exchangeObserved(request: ExchangeRequest, signal: AbortSignal): Promise<Exchange> {
     const { endpoint, method, path } = request;
     const start = clock.monotonic();
-    let exchange = await exchanger.send(request, signal);
+    let exchange = await transport.send(request, signal);
     // PVE closes idle connections and restarts workers, so a reused connection may be dead. A GET is safe to
     // retry.
-    if (exchange.kind === 'Failed' && exchange.connectionWasKept && method === 'GET') {
-      exchange = await exchanger.send(request, signal, true);
+    if (exchange.kind === 'Failed' && exchange.connectionWasReused && method === 'GET') {
+      exchange = await transport.send(request, signal, true);
     }
     const milliseconds = clock.monotonic() - start;
     // The metrics distinguish only reads and writes.
@@ -67,7 +67,7 @@ export function createFailover(
     observer?.requestEnded({ endpoint, method: kind, failure: failureOf(exchange), milliseconds });
     const [end, message] =
       exchange.kind === 'Answered'
-        ? [{ status: exchange.answer.status }, 'Called the Proxmox API']
+        ? [{ status: exchange.response.status }, 'Called the Proxmox API']
         : [{ code: exchange.error.code }, 'Got no response from the Proxmox API'];
     logger.debug({ endpoint, method, path, ...end, milliseconds: Math.round(milliseconds) }, message);
     return exchange;
@@ -75,24 +75,29 @@ export function createFailover(
 
   function failureOf(exchange: Exchange): ErrorCode | undefined {
     if (exchange.kind === 'Failed') return exchange.error.code;
-    return isSuccess(exchange.answer) ? undefined : toError(exchange.answer).code;
+    return isSuccess(exchange.response) ? undefined : toError(exchange.response).code;
   }
 
   /** Queues a call for one endpoint. Sends nothing if the endpoint has failed since `sequence`. */
-  async function send(endpoint: string, call: Call, mark: number, signal: AbortSignal): Promise<Exchange> {
-    const limit = limits.get(endpoint) ?? createConcurrencyLimit(IN_FLIGHT, NEXT_AFTER_MS);
-    const inTurn: typeof limit = exchanger.joinsReads && call.method === 'GET' ? (task) => task() : limit;
-    return inTurn(async () => {
-      const known = endpoints.failedSince(endpoint, mark);
-      if (known) return endpointFault(known, true);
+  async function send(
+    endpoint: string,
+    call: Call,
+    sequence: number,
+    signal: AbortSignal,
+  ): Promise<Exchange> {
+    const limit = limits.get(endpoint) ?? createConcurrencyLimit(MAX_IN_FLIGHT, NEXT_AFTER_MS);
+    const limited: typeof limit = transport.batchesReads && call.method === 'GET' ? (task) => task() : limit;
+    return limited(async () => {
+      const known = endpoints.failedSince(endpoint, sequence);
+      if (known) return endpointFailure(known, true);
       const { maySend, ...request } = call;
       if (maySend?.() === false)
         throw new NotSentError(`${call.method} ${call.path} may not be sent any more.`);
       const exchange = await exchangeObserved({ ...request, endpoint }, signal);
       if (exchange.kind === 'Answered') {
-        const isHeard = !isFromFailedEndpoint(exchange.answer);
-        if (isHeard && endpoints.answered(endpoint)) logger.info({ endpoint }, 'Regained endpoint');
-      } else if (exchange.endpointFails) lose(endpoint, exchange.error);
+        const isHealthy = !isFromFailedEndpoint(exchange.response);
+        if (isHealthy && endpoints.responded(endpoint)) logger.info({ endpoint }, 'Regained endpoint');
+      } else if (exchange.endpointFails) markFailed(endpoint, exchange.error);
       return exchange;
     });
   }
@@ -100,40 +105,40 @@ export function createFailover(
   return {
     endpoints,
     /** Tries the endpoints in order until one serves the path. Throws an `OperatorError` if none responds. */
-    async read(call: Call, signal: AbortSignal): Promise<HttpAnswer> {
+    async read(call: Call, signal: AbortSignal): Promise<HttpResponse> {
       const failures: OperatorError[] = [];
-      const mark = endpoints.mark();
-      let unknown: HttpAnswer | undefined;
+      const sequence = endpoints.mark();
+      let notImplemented: HttpResponse | undefined;
       for (const endpoint of endpoints.forRead()) {
-        if (unknown && !endpoints.isWorthAsking(endpoint)) continue;
-        const exchange = await send(endpoint, call, mark, signal);
+        if (notImplemented && !endpoints.shouldTry(endpoint)) continue;
+        const exchange = await send(endpoint, call, sequence, signal);
         if (exchange.kind === 'Failed') {
           if (!exchange.endpointFails) throw exchange.error;
           failures.push(exchange.error);
-        } else if (isFromFailedEndpoint(exchange.answer)) {
-          const error = toError(exchange.answer);
-          lose(endpoint, error);
+        } else if (isFromFailedEndpoint(exchange.response)) {
+          const error = toError(exchange.response);
+          markFailed(endpoint, error);
           failures.push(error);
-        } else if (isUnknownPath(exchange.answer)) unknown ??= exchange.answer;
-        else return exchange.answer;
+        } else if (isUnknownPath(exchange.response)) notImplemented ??= exchange.response;
+        else return exchange.response;
       }
-      if (unknown) return unknown;
-      throw failureOfAll(failures);
+      if (notImplemented) return notImplemented;
+      throw combineFailures(failures);
     },
     /**
      * Sends a call at most once, and tries another endpoint only if no connection was made. Throws
      * `NotSentError` if `maySend` returns false, and an `OperatorError` if there is no response.
      */
-    async write(call: Call, signal: AbortSignal): Promise<HttpAnswer> {
+    async write(call: Call, signal: AbortSignal): Promise<HttpResponse> {
       const failures: OperatorError[] = [];
-      const mark = endpoints.mark();
+      const sequence = endpoints.mark();
       for (const endpoint of endpoints.forWrite()) {
-        const exchange = await send(endpoint, call, mark, signal);
-        if (exchange.kind === 'Answered') return exchange.answer;
+        const exchange = await send(endpoint, call, sequence, signal);
+        if (exchange.kind === 'Answered') return exchange.response;
         failures.push(exchange.error);
         if (!exchange.neverConnected) break;
       }
-      throw failureOfAll(failures);
+      throw combineFailures(failures);
     },
   };
 }
@@ -142,7 +147,7 @@ export function createFailover(
  * Whether the endpoint itself failed. A status of 595 to 599 normally means that the node in the path did not
  * respond, so it counts against the endpoint only if the path names no node.
  */
-function isFromFailedEndpoint({ status, path }: HttpAnswer): boolean {
+function isFromFailedEndpoint({ status, path }: HttpResponse): boolean {
   return status >= 595 && status <= 599 && nodeOfPath(path) === undefined;
 }
 
@@ -150,7 +155,7 @@ function isFromFailedEndpoint({ status, path }: HttpAnswer): boolean {
  * Whether another endpoint may know the path, because it runs a newer release during an upgrade. This does
  * not apply to node paths, which every endpoint forwards to the same node.
  */
-function isUnknownPath({ status, path }: HttpAnswer): boolean {
+function isUnknownPath({ status, path }: HttpResponse): boolean {
   return status === 501 && nodeOfPath(path) === undefined;
 }
 
@@ -158,7 +163,7 @@ function isUnknownPath({ status, path }: HttpAnswer): boolean {
  * Combines the errors of all endpoints under the most useful code. An untrusted certificate ranks first,
  * because a user must fix it, and `Unreachable` ranks last.
  */
-function failureOfAll(failures: readonly OperatorError[]): OperatorError {
+function combineFailures(failures: readonly OperatorError[]): OperatorError {
   const worst =
     failures.find((error) => error.code === 'CertificateUntrusted') ??
     failures.find((error) => error.code !== 'Unreachable') ??

@@ -1,8 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../lib/errors.ts';
 import { printableJson } from '../../lib/foreign-text.ts';
-import type { ProxmoxAnswer } from '../answers/reader.ts';
-import { ANYTHING, type AnswerOf, integer, matches, object, record, text } from '../answers/schema.ts';
+import type { ProxmoxResponse } from '../answers/reader.ts';
+import { ANYTHING, type Infer, integer, matches, object, record, text } from '../answers/schema.ts';
 
 /** The endpoint, method and path of a request. */
 export interface RequestLine {
@@ -12,7 +12,7 @@ export interface RequestLine {
 }
 
 /** An HTTP response. It need not come from Proxmox VE. */
-export interface HttpAnswer extends RequestLine {
+export interface HttpResponse extends RequestLine {
   readonly status: number;
   readonly reason: string;
   readonly server: string | undefined;
@@ -29,14 +29,14 @@ const envelopeSchema = object(
   { total: integer(0), message: text(), errors: record(text()) },
 );
 
-export function isSuccess({ status }: HttpAnswer): boolean {
+export function isSuccess({ status }: HttpResponse): boolean {
   return status >= 200 && status < 300;
 }
 
 /** Parses the JSON envelope that wraps every PVE response. Returns undefined for any other body. */
-export function envelopeOf(answer: HttpAnswer): AnswerOf<typeof envelopeSchema> | undefined {
+export function envelopeOf(response: HttpResponse): Infer<typeof envelopeSchema> | undefined {
   try {
-    const json: unknown = JSON.parse(printableJson(answer.body));
+    const json: unknown = JSON.parse(printableJson(response.body));
     return matches(envelopeSchema, json) ? json : undefined;
   } catch {
     return undefined;
@@ -48,35 +48,35 @@ export function envelopeOf(answer: HttpAnswer): AnswerOf<typeof envelopeSchema> 
  * Its body is the JSON envelope, empty, or plain text without a content type for errors below the API layer
  * (docs/development/proxmox-api.md §1.6, §2.7, §3.5). A proxy puts its own name into `Server` or sends HTML.
  */
-export function isFromProxmox(answer: HttpAnswer): boolean {
-  if (answer.server !== undefined && !namesProxmox(answer)) return false;
-  if (envelopeOf(answer)) return true;
-  return answer.server !== undefined && (answer.body === '' || answer.contentType === undefined);
+export function isFromProxmox(response: HttpResponse): boolean {
+  if (response.server !== undefined && !hasProxmoxServerHeader(response)) return false;
+  if (envelopeOf(response)) return true;
+  return response.server !== undefined && (response.body === '' || response.contentType === undefined);
 }
 
-export function namesProxmox({ server }: HttpAnswer): boolean {
+export function hasProxmoxServerHeader({ server }: HttpResponse): boolean {
   return server?.startsWith('pve-api-daemon') ?? false;
 }
 
 /** The content of a 2xx response. Throws `UnexpectedAnswer` when it is not from PVE. */
-export function contentOf(answer: HttpAnswer): ProxmoxAnswer {
-  const envelope = envelopeOf(answer);
-  if (!envelope) throw notProxmox(answer, bodyKind(answer));
-  if (answer.date === undefined) {
+export function contentOf(response: HttpResponse): ProxmoxResponse {
+  const envelope = envelopeOf(response);
+  if (!envelope) throw notProxmoxError(response, describeBody(response));
+  if (response.date === undefined) {
     // Tasks and statistics must be compared with Proxmox's clock, and ours may differ.
-    throw notProxmox(answer, 'it has no valid `Date` header');
+    throw notProxmoxError(response, 'it has no valid `Date` header');
   }
   const { data, total } = envelope;
   return {
     data,
-    proxmoxTime: answer.date,
+    proxmoxTime: response.date,
     ...(total === undefined ? {} : { total }),
-    ...(answer.certificate && { certificate: answer.certificate }),
+    ...(response.certificate && { certificate: response.certificate }),
   };
 }
 
-export function notProxmox(answer: HttpAnswer, what: string): OperatorError {
-  const { method, path, endpoint, status } = answer;
+export function notProxmoxError(response: HttpResponse, what: string): OperatorError {
+  const { method, path, endpoint, status } = response;
   return new OperatorError(
     'UnexpectedAnswer',
     `The response of ${endpoint} to ${method} ${path} (status ${status}) is not from Proxmox VE: ${what}. ` +
@@ -84,8 +84,8 @@ export function notProxmox(answer: HttpAnswer, what: string): OperatorError {
   );
 }
 
-export function bodyKind(answer: HttpAnswer): string {
-  if (answer.body === '') return 'it is empty';
-  if (/^\s*</.test(answer.body)) return 'it is HTML';
-  return /^\s*[{[]/.test(answer.body) ? 'its JSON is broken or has no `data`' : 'it is not JSON';
+export function describeBody(response: HttpResponse): string {
+  if (response.body === '') return 'it is empty';
+  if (/^\s*</.test(response.body)) return 'it is HTML';
+  return /^\s*[{[]/.test(response.body) ? 'its JSON is broken or has no `data`' : 'it is not JSON';
 }

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { OperatorError } from '../../lib/errors.ts';
 
 /** The maximum nesting depth. Responses of Proxmox VE have at most five levels. */
-const DEEPEST = 50;
+const MAX_DEPTH = 50;
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
@@ -21,7 +21,7 @@ for (const separator of ',; ') SEPARATOR_COSTS[separator.charCodeAt(0)] = 40;
  * Up to this many keys, V8 shares the key names among objects of the same shape. A larger object becomes a
  * hash table, so each further key costs `KEY_COST` bytes.
  */
-const FEW_KEYS = 64;
+const MAX_SHAPE_KEYS = 64;
 const KEY_COST = 48;
 /**
  * The cost of a key order not seen before, for which V8 builds a new shape in up to 10 µs. Perl orders each
@@ -37,11 +37,11 @@ const OPENING_BRACE = 0x7b;
  * The lowest UTF-8 lead byte of a character outside Latin-1. One such character makes V8 store the whole text
  * with two bytes per character.
  */
-const WIDE = 0xc4;
+const MIN_WIDE_LEAD_BYTE = 0xc4;
 /** The change in nesting depth that a character causes, indexed by character code. */
-const STEPS = new Int8Array(256);
+const DEPTH_CHANGES = new Int8Array(256);
 for (const [character, step] of Object.entries({ '[': 1, '{': 1, ']': -1, '}': -1 })) {
-  STEPS[character.charCodeAt(0)] = step;
+  DEPTH_CHANGES[character.charCodeAt(0)] = step;
 }
 
 /** Mixes a value into a hash. Without the shift, Thue–Morse strings collide for every multiplier. */
@@ -54,15 +54,15 @@ function mix(hash: number, next: number): number {
 export function createJsonMeter() {
   let depth = 0;
   /** The number of keys in the open object at each depth. */
-  const keys = new Uint32Array(DEEPEST + 1);
+  const keys = new Uint32Array(MAX_DEPTH + 1);
   /** The hash of the open object's key sequence at each depth. */
-  const sequences = new Int32Array(DEEPEST + 1);
+  const sequences = new Int32Array(MAX_DEPTH + 1);
   const knownSequences = new Set<number>();
   /** The hash of the last string. */
   let hash = 0;
   let isWide = false;
   /** The length of the text charged at one byte per character. It is charged again if the text is wide. */
-  let countedOnce = 0;
+  let narrowBytes = 0;
   /** Whether the scanner is inside a string, and whether the next character is escaped. */
   let state: 'Outside' | 'String' | 'Escaped' = 'Outside';
 
@@ -71,8 +71,8 @@ export function createJsonMeter() {
       state = 'String';
       hash = 0;
     }
-    depth += STEPS[byte] ?? 0;
-    if (depth > DEEPEST) throw new OperatorError('UnexpectedAnswer', 'It is nested too deeply.');
+    depth += DEPTH_CHANGES[byte] ?? 0;
+    if (depth > MAX_DEPTH) throw new OperatorError('UnexpectedAnswer', 'It is nested too deeply.');
     if (byte === OPENING_BRACE) {
       keys[depth] = 0;
       sequences[depth] = 0;
@@ -84,7 +84,7 @@ export function createJsonMeter() {
   function countKey(): number {
     const count = (keys[depth] ?? 0) + 1;
     keys[depth] = count;
-    if (count > FEW_KEYS) return KEY_COST;
+    if (count > MAX_SHAPE_KEYS) return KEY_COST;
     const sequence = mix(sequences[depth] ?? 0, hash);
     sequences[depth] = sequence;
     if (knownSequences.has(sequence)) return 0;
@@ -93,7 +93,7 @@ export function createJsonMeter() {
   }
 
   function readText(byte: number): number {
-    if (byte >= WIDE) isWide = true;
+    if (byte >= MIN_WIDE_LEAD_BYTE) isWide = true;
     hash = mix(hash, byte);
     if (state === 'Escaped') state = 'String';
     else if (byte === BACKSLASH) state = 'Escaped';
@@ -106,13 +106,13 @@ export function createJsonMeter() {
      * Returns the estimated bytes for a chunk: its own length plus the values parsed from it. Throws
      * `UnexpectedAnswer` if the JSON is nested too deeply.
      */
-    read(part: Uint8Array): number {
-      let bytes = part.length;
-      for (const byte of part) bytes += state === 'Outside' ? readStructure(byte) : readText(byte);
-      countedOnce += part.length;
+    read(chunk: Uint8Array): number {
+      let bytes = chunk.length;
+      for (const byte of chunk) bytes += state === 'Outside' ? readStructure(byte) : readText(byte);
+      narrowBytes += chunk.length;
       if (isWide) {
-        bytes += countedOnce;
-        countedOnce = 0;
+        bytes += narrowBytes;
+        narrowBytes = 0;
       }
       return bytes;
     },

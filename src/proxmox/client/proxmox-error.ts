@@ -1,5 +1,11 @@
 import { type ErrorCode, OperatorError } from '../../lib/errors.ts';
-import { bodyKind, envelopeOf, type HttpAnswer, namesProxmox, notProxmox } from './http-answer.ts';
+import {
+  describeBody,
+  envelopeOf,
+  type HttpResponse,
+  hasProxmoxServerHeader,
+  notProxmoxError,
+} from './http-answer.ts';
 
 /** An error response of Proxmox VE itself, with the details by which callers distinguish errors. */
 export class ProxmoxError extends OperatorError {
@@ -37,37 +43,49 @@ const PERMISSION = /\((\/[^,()]*), ([^()]+)\)/;
  * @param user The authenticated user: `user@realm` or `user@realm!token`.
  * @param clean Removes secrets from untrusted text.
  */
-export function errorOf(answer: HttpAnswer, user: string, clean: (text: string) => string): OperatorError {
-  const { status, endpoint, method, path } = answer;
-  const envelope = envelopeOf(answer);
+export function errorOf(
+  response: HttpResponse,
+  user: string,
+  clean: (text: string) => string,
+): OperatorError {
+  const { status, endpoint, method, path } = response;
+  const envelope = envelopeOf(response);
   // Before http-server 5.2.0, only the status line has the text.
-  const text = short(envelope?.message ?? (plainText(answer) || answer.reason)) || `status ${status}`;
+  const text = sanitize(envelope?.message ?? (plainText(response) || response.reason)) || `status ${status}`;
   const fields = Object.fromEntries(
-    Object.entries(envelope?.errors ?? {}).map(([field, complaint]) => [short(field), short(complaint)]),
+    Object.entries(envelope?.errors ?? {}).map(([field, problem]) => [sanitize(field), sanitize(problem)]),
   );
-  function short(foreign: string): string {
-    return clean(foreign).slice(0, 500);
+  function sanitize(untrusted: string): string {
+    return clean(untrusted).slice(0, 500);
   }
   const failed = (code: ErrorCode, message: string) =>
-    new ProxmoxError(code, message, { status, text, fields, proxmoxTime: answer.date });
+    new ProxmoxError(code, message, { status, text, fields, proxmoxTime: response.date });
   const request = `${method} ${path}`;
   const quote = (words: string) =>
-    namesProxmox(answer) ? words : `status ${status} of a server that does not call itself Proxmox VE`;
+    hasProxmoxServerHeader(response)
+      ? words
+      : `status ${status} of a server that does not call itself Proxmox VE`;
 
   if (status >= 595 && status <= 599) {
     const why = quote(`${status} ${text}`);
     return failed('NodeUnreachable', `${endpoint} could not pass on ${request}: ${why}.`);
   }
   // PVE itself sends an empty body for some errors. Any other body without the envelope comes from a proxy.
-  if (!envelope && answer.body !== '' && plainText(answer) === '')
-    return notProxmox(answer, bodyKind(answer));
+  if (!envelope && response.body !== '' && plainText(response) === '')
+    return notProxmoxError(response, describeBody(response));
   switch (status) {
     case 400:
-      return failed('InvalidRequest', `${endpoint} refused ${request}: ${quote(complaints(text, fields))}`);
+      return failed(
+        'InvalidRequest',
+        `${endpoint} refused ${request}: ${quote(describeParameterErrors(text, fields))}`,
+      );
     case 401:
-      return failed('Unauthorized', `${endpoint} does not accept ${unaccepted(user, quote(text))}`);
+      return failed(
+        'Unauthorized',
+        `${endpoint} does not accept ${describeRejectedLogin(user, quote(text))}`,
+      );
     case 403:
-      return failed('Forbidden', forbidden(user, quote(text)));
+      return failed('Forbidden', describeForbidden(user, quote(text)));
     case 500:
       return failed('ServerError', `${endpoint} failed at ${request}: ${quote(text)}`);
     case 501: {
@@ -75,7 +93,7 @@ export function errorOf(answer: HttpAnswer, user: string, clean: (text: string) 
       return failed('NotImplemented', message);
     }
     default:
-      return notProxmox(answer, `Proxmox VE does not respond with ${status}`);
+      return notProxmoxError(response, `Proxmox VE does not respond with ${status}`);
   }
 }
 
@@ -83,11 +101,11 @@ export function errorOf(answer: HttpAnswer, user: string, clean: (text: string) 
  * Errors from below PVE's API layer are plain text without a content type (docs/development/proxmox-api.md
  * §3.5).
  */
-function plainText(answer: HttpAnswer): string {
-  return answer.contentType === undefined && !/^\s*[<{[]/.test(answer.body) ? answer.body : '';
+function plainText(response: HttpResponse): string {
+  return response.contentType === undefined && !/^\s*[<{[]/.test(response.body) ? response.body : '';
 }
 
-function unaccepted(user: string, text: string): string {
+function describeRejectedLogin(user: string, text: string): string {
   return isToken(user)
     ? `the API token ${user}: ${text}. Check that token and user exist, are enabled and have not expired, and that the secret is right.`
     : `the login of ${user}: ${text}. Check that the user exists, is enabled and has not expired, and that the password is right.`;
@@ -97,12 +115,12 @@ function isToken(user: string): boolean {
   return user.includes('!');
 }
 
-function complaints(text: string, fields: Readonly<Record<string, string>>): string {
-  const each = Object.entries(fields).map(([field, complaint]) => `${field}: ${complaint}`);
+function describeParameterErrors(text: string, fields: Readonly<Record<string, string>>): string {
+  const each = Object.entries(fields).map(([field, problem]) => `${field}: ${problem}`);
   return each.length === 0 ? text : each.sort().join('; ');
 }
 
-function forbidden(user: string, text: string): string {
+function describeForbidden(user: string, text: string): string {
   const match = PERMISSION.exec(text);
   if (!match) return `${user} may not do this: ${text}.`;
   const [, path, privileges = ''] = match;

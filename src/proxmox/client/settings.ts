@@ -8,16 +8,16 @@ import { trimEndOf } from '../../lib/trim-end.ts';
  */
 export function parseEndpoint(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  const complaint = complaintAboutUrl(url);
-  if (!url || complaint) {
+  const problem = urlProblem(url);
+  if (!url || problem) {
     const shown = url ? `${url.protocol}//${url.host}` : 'The endpoint';
-    const message = `${shown} cannot be used: ${complaint}. Write it like https://pve1.example:8006.`;
+    const message = `${shown} cannot be used: ${problem}. Write it like https://pve1.example:8006.`;
     throw new OperatorError('InvalidSpec', message);
   }
   return trimEndOf(url.origin + trimEndOf(url.pathname, '/').replace(/\/api2(\/json)?$/, ''), '/');
 }
 
-function complaintAboutUrl(url: URL | undefined): string | undefined {
+function urlProblem(url: URL | undefined): string | undefined {
   if (!url) return 'it is not a URL';
   if (url.protocol !== 'https:') return 'only https is supported';
   const hasMore = url.username || url.password || url.search || url.hash;
@@ -77,7 +77,7 @@ export function isTokenId(text: string): boolean {
 }
 
 /** Returns why the credentials are invalid, if they are. The message never contains a secret. */
-export function complaintAboutLogin(login: Credentials): string | undefined {
+export function credentialsProblem(login: Credentials): string | undefined {
   if (login.kind === 'Password') {
     if (!USERNAME.test(login.username))
       return 'The user name is malformed: it must be like balancer@pve (user and realm).';

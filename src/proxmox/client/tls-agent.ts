@@ -69,11 +69,11 @@ export class FingerprintError extends Error {
 }
 
 /** The peer certificate of each socket. A closed socket no longer exposes its certificate. */
-const shownCertificates = new WeakMap<object, X509Certificate>();
+const peerCertificates = new WeakMap<object, X509Certificate>();
 
 /** Returns the certificate that the peer presented. TLS proves that it holds the key, even if untrusted. */
-export function shownCertificate(socket: object): X509Certificate | undefined {
-  return shownCertificates.get(socket);
+export function peerCertificate(socket: object): X509Certificate | undefined {
+  return peerCertificates.get(socket);
 }
 
 // Requests are written only after `secureConnect`. Destroying the socket in that event keeps the credentials
@@ -83,14 +83,14 @@ function pinned(agent: Agent, pins: ReadonlySet<string>): Agent {
   agent.createConnection = (options, callback) => {
     const socket = createConnection(options, (error, tunneled) => {
       // Through a proxy, TLS starts later, on another socket.
-      const fault = error ?? (tunneled instanceof TLSSocket ? verify(tunneled) : undefined);
-      if (fault) tunneled?.destroy();
-      callback?.(fault ?? null, tunneled);
+      const failure = error ?? (tunneled instanceof TLSSocket ? verify(tunneled) : undefined);
+      if (failure) tunneled?.destroy();
+      callback?.(failure ?? null, tunneled);
     });
     if (socket instanceof TLSSocket) {
       socket.once('secureConnect', () => {
-        const fault = verify(socket);
-        if (fault) socket.destroy(fault);
+        const failure = verify(socket);
+        if (failure) socket.destroy(failure);
       });
     }
     return socket;
@@ -98,10 +98,10 @@ function pinned(agent: Agent, pins: ReadonlySet<string>): Agent {
   return agent;
 
   function verify(socket: TLSSocket): FingerprintError | undefined {
-    const shown = socket.getPeerX509Certificate();
-    if (shown) shownCertificates.set(socket, shown);
-    if (pins.size === 0 || (shown && pins.has(shown.fingerprint256))) return undefined;
-    return new FingerprintError(shown?.fingerprint256 ?? 'none');
+    const presented = socket.getPeerX509Certificate();
+    if (presented) peerCertificates.set(socket, presented);
+    if (pins.size === 0 || (presented && pins.has(presented.fingerprint256))) return undefined;
+    return new FingerprintError(presented?.fingerprint256 ?? 'none');
   }
 }
 
@@ -111,7 +111,7 @@ const TIMEOUT_MS = 10_000;
  * The SHA-256 fingerprint of the certificate that an endpoint shows, in upper-case hex with colons. Nothing
  * is verified and nothing is sent. Undefined if the endpoint cannot be reached.
  */
-export async function shownFingerprint(endpoint: string): Promise<string | undefined> {
+export async function fetchFingerprint(endpoint: string): Promise<string | undefined> {
   return (await inspectCertificate(endpoint))?.fingerprint;
 }
 

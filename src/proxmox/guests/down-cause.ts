@@ -17,8 +17,17 @@ export type DownCause =
   /** There is no matching task: the guest crashed, was never resumed, or shut itself down. */
   | { readonly kind: 'Unexplained' };
 
-const STARTS = ['qmstart', 'vzstart', 'qmresume', 'vzresume', 'qmreboot', 'vzreboot'];
-const STOPS = ['qmstop', 'qmshutdown', 'qmpause', 'qmsuspend', 'vzstop', 'vzshutdown', 'vzsuspend', 'hastop'];
+const START_TASK_TYPES = ['qmstart', 'vzstart', 'qmresume', 'vzresume', 'qmreboot', 'vzreboot'];
+const STOP_TASK_TYPES = [
+  'qmstop',
+  'qmshutdown',
+  'qmpause',
+  'qmsuspend',
+  'vzstop',
+  'vzshutdown',
+  'vzsuspend',
+  'hastop',
+];
 
 /**
  * Determines why a guest is down from its most recent start or stop task on its node.
@@ -35,11 +44,15 @@ export async function readDownCause(
   const [newest] = entries
     .filter((entry) => entry.id === String(guest.vmid) && entry.starttime * 1_000 >= since)
     // A stop that failed is not why the guest is down.
-    .filter(({ type, status }) => STARTS.includes(type) || (STOPS.includes(type) && !hasFailed(status)))
+    .filter(
+      ({ type, status }) =>
+        START_TASK_TYPES.includes(type) || (STOP_TASK_TYPES.includes(type) && !hasFailed(status)),
+    )
     .sort((left, right) => right.starttime - left.starttime);
   if (!newest) return { kind: 'Unexplained' };
   if (isRunning(newest)) return { kind: 'Pending' };
-  if (STOPS.includes(newest.type)) return { kind: 'Intended', user: parseUpid(newest.upid)?.user ?? '' };
+  if (STOP_TASK_TYPES.includes(newest.type))
+    return { kind: 'Intended', user: parseUpid(newest.upid)?.user ?? '' };
   if (!hasFailed(newest.status)) return { kind: 'Unexplained' };
   const log = await readLogTail(reader, newest.upid);
   return { kind: 'StartFailed', errorText: failureCause(log) ?? newest.status };

@@ -3,13 +3,13 @@ import { type Cluster, type Guest, onlineNodes } from '../../balancing/cluster.t
 import type { ExaminedGuest, GuestExamination } from '../../balancing/guest-examination.ts';
 import { groupPairs } from '../../balancing/order.ts';
 import {
-  ONE_ANSWER_BYTES,
+  MAX_RESPONSE_BYTES,
   type OpenAccount,
   type Reservation,
   reserveMemory,
 } from '../answers/answer-memory.ts';
 import type { GuestOnNode } from '../answers/guest-answers.ts';
-import { RECENT_MS } from './remembered-answers.ts';
+import { SHORT_TTL_MS } from './remembered-answers.ts';
 
 /** The latest successful examination of a guest. */
 export interface CachedExamination {
@@ -79,7 +79,7 @@ export function createExaminationCache(
       entry.cached = { examination: share(examination), time };
       entry.nodes = askedNodes;
       const isComplete = !examination.ties?.some(({ harm }) => harm === 'Unread');
-      entry.dueTime = time + (isComplete ? REFRESH_INTERVAL_MS : RECENT_MS);
+      entry.dueTime = time + (isComplete ? REFRESH_INTERVAL_MS : SHORT_TTL_MS);
       entry.failures = 0;
     } else {
       entry.dueTime = time + Math.min(REFRESH_INTERVAL_MS, RETRY_DELAY_MS * 2 ** entry.failures);
@@ -163,8 +163,8 @@ export function createExaminationCache(
 
 function newEntry(guest: Guest, fingerprint: string, nodes: ReadonlySet<string>): Entry {
   const { vmid, type, node, uptimeSeconds } = guest;
-  const unread = { cached: undefined, reservation: undefined, dueTime: 0, failures: 0 };
-  return { guest: { vmid, type, node }, fingerprint, uptimeSeconds, nodes, ...unread };
+  const initial = { cached: undefined, reservation: undefined, dueTime: 0, failures: 0 };
+  return { guest: { vmid, type, node }, fingerprint, uptimeSeconds, nodes, ...initial };
 }
 
 function clear(entry: Entry): void {
@@ -175,7 +175,7 @@ function clear(entry: Entry): void {
 
 /** Charges an examination to the tenant's memory. Returns false if none is left. */
 function reserve(entry: Entry, examination: ExaminedGuest, openAccount: OpenAccount | undefined): boolean {
-  entry.reservation = reserveMemory(openAccount, JSON.stringify(examination).length, ONE_ANSWER_BYTES);
+  entry.reservation = reserveMemory(openAccount, JSON.stringify(examination).length, MAX_RESPONSE_BYTES);
   return entry.reservation !== undefined;
 }
 
@@ -184,13 +184,13 @@ function reserve(entry: Entry, examination: ExaminedGuest, openAccount: OpenAcco
  * includes where the other guests in its HA rules run, because that affects which targets Proxmox allows.
  */
 function fingerprints({ ha }: Cluster): (guest: Guest) => string {
-  const places = new Map(ha.services.map(({ vmid, node }) => [vmid, node]));
+  const nodeByVmid = new Map(ha.services.map(({ vmid, node }) => [vmid, node]));
   const rules = groupPairs(
     ha.rules.flatMap((rule) => {
       const parts =
         rule.kind === 'NodeAffinity'
           ? rule.nodes.map(({ name, priority }) => `${name}:${priority}:${rule.strict}`)
-          : rule.vmids.map((vmid) => `${vmid}:${places.get(vmid)}`);
+          : rule.vmids.map((vmid) => `${vmid}:${nodeByVmid.get(vmid)}`);
       const digest = hash('sha256', `${rule.affinity} ${parts.sort().join()}`, 'base64');
       return rule.vmids.map((vmid) => [vmid, digest] as const);
     }),

@@ -1,6 +1,6 @@
 import type { GuestExamination, GuestVolume } from '../../balancing/guest-examination.ts';
 import { compareNames } from '../../balancing/order.ts';
-import { makesNoCandidate } from '../../lib/local-fault.ts';
+import { isLocalOrForbidden } from '../../lib/local-fault.ts';
 import {
   containerConfig,
   containerPrecondition,
@@ -46,7 +46,7 @@ export async function examineGuest(
     if (error instanceof ProxmoxError && error.code === 'ServerError' && /is locked \(/.test(error.text)) {
       return { kind: 'Refused', detail: error.text };
     }
-    if (!makesNoCandidate(error)) throw error;
+    if (!isLocalOrForbidden(error)) throw error;
     return { kind: 'Unread', detail: error.message.replace(/\.$/, '') };
   }
 }

@@ -1,5 +1,5 @@
-import type { GuestCpu, HardwareNeeds } from '../../balancing/guest-examination.ts';
-import { ifNodeAnswers } from '../../lib/local-fault.ts';
+import type { GuestCpu, HardwareRequirements } from '../../balancing/guest-examination.ts';
+import { ifNodeResponds } from '../../lib/local-fault.ts';
 import {
   type GuestConfig,
   guestPath,
@@ -84,7 +84,7 @@ async function cpuOf(reader: BoundReader, config: GuestConfig): Promise<GuestCpu
   }
   // The custom model is unreadable before PVE 9.2, or if the user lacks Mapping.Audit on it.
   const path = apiPath('cluster', 'qemu', 'custom-cpu-models', type);
-  const custom = await ifNodeAnswers(unlessError(reader.read(cpuModel, path), 'Forbidden'));
+  const custom = await ifNodeResponds(unlessError(reader.read(cpuModel, path), 'Forbidden'));
   const model = custom?.data['reported-model'];
   // An unreadable model may be based on the host CPU too.
   if (custom === undefined || model === 'host' || model === 'max') return { kind: 'Unknown', type };
@@ -118,7 +118,7 @@ function volumesOf(vmid: number, config: GuestConfig, localDisks: readonly Local
 }
 
 /** Returns the hardware that a node must have to start the VM (docs/development/proxmox-api.md §6.6). */
-function hardwareNeeds(config: GuestConfig): HardwareNeeds {
+function hardwareNeeds(config: GuestConfig): HardwareRequirements {
   const sockets = countOf(config.sockets ?? config.smp);
   const { hugepages } = config;
   return {

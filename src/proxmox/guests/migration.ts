@@ -2,7 +2,7 @@ import { type GuestOnNode, guestPath } from '../answers/guest-answers.ts';
 import { apiPath, type BoundReader, bind } from '../answers/reader.ts';
 import { FLAG, partial } from '../answers/schema.ts';
 import { guestTypeOfTask, isMigrateTask, parseUpid, type Upid } from '../answers/upid.ts';
-import { answerTo, type ProxmoxClient, type RequestAnswer } from '../client/client.ts';
+import { type ProxmoxClient, toWriteResult, type WriteResult } from '../client/client.ts';
 
 export interface MigrationRequest extends GuestOnNode {
   readonly target: string;
@@ -14,7 +14,7 @@ export interface MigrationRequest extends GuestOnNode {
   readonly withLocalDisks?: boolean;
 }
 
-export type StartAnswer = RequestAnswer<{ readonly upid: string; readonly proxmoxTime: number }>;
+export type StartResult = WriteResult<{ readonly upid: string; readonly proxmoxTime: number }>;
 
 /**
  * Sends the migrate POST at most once (docs/development/proxmox-api.md §6.2, §6.3), and only if `maySend`
@@ -25,7 +25,7 @@ export async function startMigration(
   migration: MigrationRequest,
   signal: AbortSignal,
   maySend: () => boolean,
-): Promise<StartAnswer> {
+): Promise<StartResult> {
   const { type, vmid, stopped, node, target, bandwidthLimitBytes } = migration;
   const isLive = type === 'qemu' && !stopped;
   const form: Record<string, string | number> = { target };
@@ -36,10 +36,10 @@ export async function startMigration(
   // `bwlimit` is in KiB per second. It must not round to 0, which means unlimited.
   if (bandwidthLimitBytes !== undefined) form.bwlimit = Math.max(1, Math.floor(bandwidthLimitBytes / 1024));
   // PVE 8 rejects a request with an unknown parameter, so check for support first.
-  if (isLive && (await canMoveConnections(bind(client, signal), [node, target])))
+  if (isLive && (await canMigrateConntrack(bind(client, signal), [node, target])))
     form['with-conntrack-state'] = 1;
   const outcome = await client.post(guestPath(migration, 'migrate'), form, signal, maySend);
-  return answerTo(outcome, `the migration of ${vmid}`, (data, { date }) => {
+  return toWriteResult(outcome, `the migration of ${vmid}`, (data, { date }) => {
     const upid = typeof data === 'string' ? parseUpid(data) : undefined;
     if (typeof data !== 'string' || !upid) return 'without a task';
     if (!isTaskOf(migration, upid)) return `with another task: ${data}`;
@@ -63,8 +63,10 @@ const migrationCapabilities = partial({ 'has-dbus-vmstate': FLAG });
  * PVE's web UI, both source and target must support it. Never throws: an unreadable node counts as
  * unsupported.
  */
-async function canMoveConnections(reader: BoundReader, nodes: readonly string[]): Promise<boolean> {
+async function canMigrateConntrack(reader: BoundReader, nodes: readonly string[]): Promise<boolean> {
   const paths = nodes.map((node) => apiPath('nodes', node, 'capabilities', 'qemu', 'migration'));
-  const answers = await Promise.allSettled(paths.map((path) => reader.read(migrationCapabilities, path)));
-  return answers.every((answer) => answer.status === 'fulfilled' && answer.value.data['has-dbus-vmstate']);
+  const responses = await Promise.allSettled(paths.map((path) => reader.read(migrationCapabilities, path)));
+  return responses.every(
+    (response) => response.status === 'fulfilled' && response.value.data['has-dbus-vmstate'],
+  );
 }

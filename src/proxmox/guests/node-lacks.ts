@@ -1,8 +1,8 @@
-import type { NodeLack } from '../../balancing/guest-examination.ts';
+import type { UnmetRequirement } from '../../balancing/guest-examination.ts';
 import { compareVersions } from '../answers/lenient.ts';
 import { apiPath, type Query } from '../answers/reader.ts';
 import { list, matches, object, text } from '../answers/schema.ts';
-import { OLD_MS, RECENT_MS, type RememberedAnswer, type RememberedAnswers } from './remembered-answers.ts';
+import { type CachedResponse, LONG_TTL_MS, type ResponseCache, SHORT_TTL_MS } from './remembered-answers.ts';
 
 /**
  * GET /nodes/{node}/capabilities/qemu/machines (docs/development/proxmox-api.md §4.15): `10.1`, `9.2+pve1`.
@@ -12,7 +12,7 @@ const machineTypes = list(object({ version: text({ pattern: '^\\d+\\.\\d+' }) })
 const networkInterfaces = list(object({ iface: text() }));
 
 /** What a guest needs on a node to start, besides hardware and storages. */
-export interface StartNeeds {
+export interface StartRequirements {
   readonly node: string;
   /**
    * The machine version, such as `10.1` or `9.2+pve1`. Undefined for a container, and for a stopped VM
@@ -25,10 +25,10 @@ export interface StartNeeds {
   readonly target: string | undefined;
 }
 
-type Ask = (path: string, query?: Query) => Promise<RememberedAnswer>;
+type CachedGet = (path: string, query?: Query) => Promise<CachedResponse>;
 
 /** Asks other nodes whether they have what a guest needs. */
-export function createNodeLacks(answers: RememberedAnswers) {
+export function createRequirementChecks(responses: ResponseCache) {
   let nodes: readonly string[] = [];
   return {
     /** Sets the nodes to check. */
@@ -42,27 +42,31 @@ export function createNodeLacks(answers: RememberedAnswers) {
      *
      * @param now Proxmox time, in milliseconds since the epoch.
      */
-    async find(needs: StartNeeds, now: number, signal: AbortSignal): Promise<readonly NodeLack[]> {
-      const lacksOf = (node: string, maxAgeMs: number) =>
-        lacksOfNode((path, query = {}) => answers.get(path, query, now, maxAgeMs, signal), node, needs);
+    async find(
+      needs: StartRequirements,
+      now: number,
+      signal: AbortSignal,
+    ): Promise<readonly UnmetRequirement[]> {
+      const missingOn = (node: string, maxAgeMs: number) =>
+        findMissing((path, query = {}) => responses.get(path, query, now, maxAgeMs, signal), node, needs);
       const found = await Promise.all(
         nodes
           .filter((name) => name !== needs.node)
           .map(async (node) => {
-            const hadAll = node !== needs.target && (await lacksOf(node, OLD_MS)).length === 0;
-            return hadAll ? [] : await lacksOf(node, RECENT_MS);
+            const hadAll = node !== needs.target && (await missingOn(node, LONG_TTL_MS)).length === 0;
+            return hadAll ? [] : await missingOn(node, SHORT_TTL_MS);
           }),
       );
       return found.flat();
     },
     /** The nodes that may lack one of the guest's networks: they did not respond, or the VNet is hidden. */
-    async findUnverified({ node: source, networks }: StartNeeds, now: number, signal: AbortSignal) {
-      const ask: Ask = (path, query = {}) => answers.get(path, query, now, OLD_MS, signal);
+    async findUnverified({ node: source, networks }: StartRequirements, now: number, signal: AbortSignal) {
+      const get: CachedGet = (path, query = {}) => responses.get(path, query, now, LONG_TTL_MS, signal);
       async function isVerified(node: string, network: string): Promise<boolean> {
-        const { kind } = await ask(apiPath('nodes', node, 'network', network));
+        const { kind } = await get(apiPath('nodes', node, 'network', network));
         if (kind !== 'Missing') return kind !== 'Failed';
-        const hasVnet = await hasNetwork(ask, node, network);
-        return hasVnet === true || (hasVnet === false && (await hasNetwork(ask, source, network)) === true);
+        const hasVnet = await hasNetwork(get, node, network);
+        return hasVnet === true || (hasVnet === false && (await hasNetwork(get, source, network)) === true);
       }
       const others = nodes.filter((name) => name !== source);
       const results = await Promise.all(
@@ -73,24 +77,32 @@ export function createNodeLacks(answers: RememberedAnswers) {
   };
 }
 
-async function lacksOfNode(ask: Ask, node: string, { node: source, machine, networks }: StartNeeds) {
-  const lacks = await Promise.all([
-    ...(machine === undefined ? [] : [machineLack(ask, node, machine)]),
-    ...networks.map(async (network): Promise<readonly NodeLack[]> => {
-      if ((await hasNetwork(ask, node, network)) !== false) return [];
+async function findMissing(
+  get: CachedGet,
+  node: string,
+  { node: source, machine, networks }: StartRequirements,
+) {
+  const missing = await Promise.all([
+    ...(machine === undefined ? [] : [checkMachineVersion(get, node, machine)]),
+    ...networks.map(async (network): Promise<readonly UnmetRequirement[]> => {
+      if ((await hasNetwork(get, node, network)) !== false) return [];
       // If even the guest's own node does not list the network, it is merely hidden from this user.
-      return (await hasNetwork(ask, source, network)) ? [{ node, kind: 'Network', network }] : [];
+      return (await hasNetwork(get, source, network)) ? [{ node, kind: 'Network', network }] : [];
     }),
   ]);
-  return lacks.flat();
+  return missing.flat();
 }
 
-async function machineLack(ask: Ask, node: string, machine: string): Promise<readonly NodeLack[]> {
-  const answer = await ask(apiPath('nodes', node, 'capabilities', 'qemu', 'machines'));
-  if (answer.kind !== 'Data' || !matches(machineTypes, answer.data)) return [];
-  const newest = newestWhereTooOld(
+async function checkMachineVersion(
+  get: CachedGet,
+  node: string,
+  machine: string,
+): Promise<readonly UnmetRequirement[]> {
+  const response = await get(apiPath('nodes', node, 'capabilities', 'qemu', 'machines'));
+  if (response.kind !== 'Data' || !matches(machineTypes, response.data)) return [];
+  const newest = newestIfTooOld(
     machine,
-    answer.data.map(({ version }) => version),
+    response.data.map(({ version }) => version),
   );
   return newest === undefined ? [] : [{ node, kind: 'Machine', machine, newest }];
 }
@@ -99,10 +111,10 @@ async function machineLack(ask: Ask, node: string, machine: string): Promise<rea
  * Whether a node has a bridge or VNet, or undefined if the node does not respond. A bridge can be read by
  * name with Sys.Audit. VNets appear only in the list, and only with SDN privileges.
  */
-async function hasNetwork(ask: Ask, node: string, network: string): Promise<boolean | undefined> {
-  const bridge = await ask(apiPath('nodes', node, 'network', network));
+async function hasNetwork(get: CachedGet, node: string, network: string): Promise<boolean | undefined> {
+  const bridge = await get(apiPath('nodes', node, 'network', network));
   if (bridge.kind !== 'Missing') return bridge.kind === 'Data' || undefined;
-  const all = await ask(apiPath('nodes', node, 'network'), { type: 'any_bridge' });
+  const all = await get(apiPath('nodes', node, 'network'), { type: 'any_bridge' });
   if (all.kind !== 'Data' || !matches(networkInterfaces, all.data)) return undefined;
   return all.data.some(({ iface }) => iface === network);
 }
@@ -122,7 +134,7 @@ export function machineVersion(machine: string): string | undefined {
  *
  * @param known The versions that the node's QEMU and qemu-server support, in any order.
  */
-function newestWhereTooOld(machine: string, known: readonly string[]): string | undefined {
+function newestIfTooOld(machine: string, known: readonly string[]): string | undefined {
   const newest = known.reduce((found, each) => (compareVersions(each, found) > 0 ? each : found), '0.0');
   const [version = machine] = machine.split('+');
   // Nodes list `+pve` revisions since qemu-server 8.3.9. Before that, only version 4.1 had revisions.

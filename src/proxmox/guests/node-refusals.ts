@@ -1,17 +1,17 @@
-import type { NodeRefusal } from '../../balancing/guest-examination.ts';
+import type { NodeRejection } from '../../balancing/guest-examination.ts';
 import type { VmPrecondition } from '../answers/guest-answers.ts';
-import { own } from '../answers/lenient.ts';
+import { ownValue } from '../answers/lenient.ts';
 
 /** Converts PVE's reasons for rejecting nodes to messages. An empty object means that the node is allowed. */
-export function refusalsOf(refused: VmPrecondition['not_allowed_nodes'] = {}): readonly NodeRefusal[] {
+export function refusalsOf(refused: VmPrecondition['not_allowed_nodes'] = {}): readonly NodeRejection[] {
   return Object.entries(refused).flatMap(([node, details]) => {
-    const reasons = Object.entries(details).flatMap(([reason, items]) => inWords(reason, items));
+    const reasons = Object.entries(details).flatMap(([reason, items]) => describeReason(reason, items));
     return reasons.length === 0 ? [] : [{ node, reasons }];
   });
 }
 
-function inWords(reason: string, details: unknown): readonly string[] {
-  const describe = own(REASONS, reason);
+function describeReason(reason: string, details: unknown): readonly string[] {
+  const describe = ownValue(REASONS, reason);
   if (!describe) return [reason];
   if (details === null) return [];
   // A value that is not a list is unexpected, but still blocks the node.

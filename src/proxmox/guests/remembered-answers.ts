@@ -1,10 +1,10 @@
 import { orAborted } from '../../lib/abort.ts';
-import { makesNoCandidate } from '../../lib/local-fault.ts';
-import { type AnswerAccount, ONE_ANSWER_BYTES, type OpenAccount } from '../answers/answer-memory.ts';
+import { isLocalOrForbidden } from '../../lib/local-fault.ts';
+import { MAX_RESPONSE_BYTES, type MemoryAccount, type OpenAccount } from '../answers/answer-memory.ts';
 import type { ProxmoxReader, Query } from '../answers/reader.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 
-export type RememberedAnswer =
+export type CachedResponse =
   | { readonly kind: 'Data'; readonly data: unknown }
   /** The node reports that the resource does not exist. */
   | { readonly kind: 'Missing' }
@@ -13,66 +13,66 @@ export type RememberedAnswer =
   /** The request failed, and may succeed later. */
   | { readonly kind: 'Failed' };
 
-export type RememberedAnswers = ReturnType<typeof rememberAnswers>;
+export type ResponseCache = ReturnType<typeof createResponseCache>;
 
 /** The maximum age of an error, and of a response that must be current. */
-export const RECENT_MS = 300_000;
+export const SHORT_TTL_MS = 300_000;
 /** The maximum age of any cached response. */
-export const OLD_MS = 3_600_000;
+export const LONG_TTL_MS = 3_600_000;
 
-interface Remembered {
+interface CacheEntry {
   readonly time: number;
-  readonly account: AnswerAccount | undefined;
-  readonly answer: Promise<RememberedAnswer>;
-  lastsMs: number;
+  readonly account: MemoryAccount | undefined;
+  readonly response: Promise<CachedResponse>;
+  ttlMs: number;
   isPending: boolean;
 }
 
 /** Caches responses that rarely change. Entries count against the memory budget until they are evicted. */
-export function rememberAnswers(reader: ProxmoxReader, openAccount?: OpenAccount) {
-  const answers = new Map<string, Remembered>();
+export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAccount) {
+  const entries = new Map<string, CacheEntry>();
 
-  function forget(path: string, remembered: Remembered): void {
-    remembered.account?.close();
+  function evict(path: string, entry: CacheEntry): void {
+    entry.account?.close();
     // A newer entry may have replaced this one.
-    if (answers.get(path) === remembered) answers.delete(path);
+    if (entries.get(path) === entry) entries.delete(path);
   }
 
   // The clock of the cluster may be set back.
-  const isUsable = ({ time, lastsMs }: Remembered, now: number, maxAgeMs: number) =>
-    Math.abs(now - time) < Math.min(lastsMs, maxAgeMs);
+  const isUsable = ({ time, ttlMs }: CacheEntry, now: number, maxAgeMs: number) =>
+    Math.abs(now - time) < Math.min(ttlMs, maxAgeMs);
 
   /**
    * Sends the request, and throws only cluster-wide errors. It takes no signal, because several callers may
    * be waiting for the same response.
    */
-  async function read(path: string, query: Query, account?: AnswerAccount): Promise<RememberedAnswer> {
+  async function read(path: string, query: Query, account?: MemoryAccount): Promise<CachedResponse> {
     try {
       return { kind: 'Data', data: (await reader.get(path, query, undefined, account)).data };
     } catch (error) {
-      if (!makesNoCandidate(error)) throw error;
+      if (!isLocalOrForbidden(error)) throw error;
       if (error.code === 'Forbidden' || error.code === 'NotImplemented') return { kind: 'Unavailable' };
-      const complaints = error instanceof ProxmoxError ? Object.values(error.fields) : [];
-      return { kind: complaints.some((text) => text.includes('does not exist')) ? 'Missing' : 'Failed' };
+      const parameterErrors = error instanceof ProxmoxError ? Object.values(error.fields) : [];
+      return { kind: parameterErrors.some((text) => text.includes('does not exist')) ? 'Missing' : 'Failed' };
     }
   }
 
-  function ask(path: string, query: Query, now: number): Remembered {
-    for (const [old, remembered] of answers) {
-      if (!isUsable(remembered, now, OLD_MS)) forget(old, remembered);
+  function load(path: string, query: Query, now: number): CacheEntry {
+    for (const [old, entry] of entries) {
+      if (!isUsable(entry, now, LONG_TTL_MS)) evict(old, entry);
     }
-    const account = openAccount?.(ONE_ANSWER_BYTES);
-    const answer = read(path, query, account);
-    const remembered: Remembered = { time: now, account, answer, lastsMs: RECENT_MS, isPending: true };
-    answer.then(
+    const account = openAccount?.(MAX_RESPONSE_BYTES);
+    const response = read(path, query, account);
+    const entry: CacheEntry = { time: now, account, response, ttlMs: SHORT_TTL_MS, isPending: true };
+    response.then(
       ({ kind }) => {
-        remembered.isPending = false;
-        if (kind === 'Data') remembered.lastsMs = OLD_MS;
+        entry.isPending = false;
+        if (kind === 'Data') entry.ttlMs = LONG_TTL_MS;
       },
-      () => forget(path, remembered),
+      () => evict(path, entry),
     );
-    answers.set(path, remembered);
-    return remembered;
+    entries.set(path, entry);
+    return entry;
   }
 
   return {
@@ -81,11 +81,11 @@ export function rememberAnswers(reader: ProxmoxReader, openAccount?: OpenAccount
      */
     async get(path: string, query: Query, now: number, maxAgeMs: number, signal: AbortSignal) {
       signal.throwIfAborted();
-      const known = answers.get(path);
-      if (known && isUsable(known, now, known.isPending ? RECENT_MS : maxAgeMs))
-        return await orAborted(known.answer, signal);
-      if (known) forget(path, known);
-      return await orAborted(ask(path, query, now).answer, signal);
+      const known = entries.get(path);
+      if (known && isUsable(known, now, known.isPending ? SHORT_TTL_MS : maxAgeMs))
+        return await orAborted(known.response, signal);
+      if (known) evict(path, known);
+      return await orAborted(load(path, query, now).response, signal);
     },
   };
 }

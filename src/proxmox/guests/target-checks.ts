@@ -1,12 +1,12 @@
 import { type Cluster, type ClusterStorage, onlineNodes } from '../../balancing/cluster.ts';
 import type { ExaminedGuest, NodeTie } from '../../balancing/guest-examination.ts';
-import { someOf } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/listing.ts';
 import type { OpenAccount } from '../answers/answer-memory.ts';
 import { type GuestConfig, networksOf } from '../answers/guest-answers.ts';
 import { nodeOfPath, type ProxmoxReader } from '../answers/reader.ts';
 import type { GuestToExamine } from './guest.ts';
-import { createNodeLacks } from './node-lacks.ts';
-import { OLD_MS, RECENT_MS, rememberAnswers } from './remembered-answers.ts';
+import { createRequirementChecks } from './node-lacks.ts';
+import { createResponseCache, LONG_TTL_MS, SHORT_TTL_MS } from './remembered-answers.ts';
 import { backupTies } from './ties/backup-jobs.ts';
 import { keysOf } from './ties/guest-options.ts';
 import { createKnownOutages } from './ties/known-outages.ts';
@@ -23,8 +23,8 @@ export type TargetChecks = ReturnType<typeof createTargetChecks>;
 
 /** Compares what a guest needs with what the other nodes have. All guests share the nodes' responses. */
 export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAccount) {
-  const responses = rememberAnswers(reader, openAccount);
-  const nodeLacks = createNodeLacks(responses);
+  const responses = createResponseCache(reader, openAccount);
+  const requirementChecks = createRequirementChecks(responses);
   const knownOutages = createKnownOutages();
   let nodes: readonly string[] = [];
   let storages: readonly ClusterStorage[] = [];
@@ -47,7 +47,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     });
     // Confirm each tie with recent data, so that a user's fix does not take an hour to be noticed.
     const confirmed = async (find: typeof snippetTies) =>
-      (await find(context(OLD_MS))).length === 0 ? [] : await find(context(RECENT_MS));
+      (await find(context(LONG_TTL_MS))).length === 0 ? [] : await find(context(SHORT_TTL_MS));
     const ties = await Promise.all([
       confirmed(networkTies),
       confirmed(snippetTies),
@@ -66,7 +66,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
       nodes = onlineNodes(cluster).map(({ name }) => name);
       storages = cluster.storages;
       pools = new Map(cluster.guests.flatMap(({ vmid, pool }) => (pool === undefined ? [] : [[vmid, pool]])));
-      nodeLacks.setNodes(nodes);
+      requirementChecks.setNodes(nodes);
       knownOutages.retain(cluster.guests);
     },
     async check(
@@ -77,9 +77,9 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
       const needs = { node: guest.node, target: guest.target, machine, networks: networksOf(config) };
       const [ties, lacks] = await Promise.all([
         findTies(guest, config, proxmoxTime, signal),
-        nodeLacks.find(needs, proxmoxTime, signal),
+        requirementChecks.find(needs, proxmoxTime, signal),
       ]);
-      const unverifiedNodes = await nodeLacks.findUnverified(needs, proxmoxTime, signal);
+      const unverifiedNodes = await requirementChecks.findUnverified(needs, proxmoxTime, signal);
       return {
         lacks,
         ...(ties.length > 0 && { ties }),
@@ -101,6 +101,6 @@ interface GuestFacts {
  * them.
  */
 function hostResourceTies(keys: readonly string[], nodes: readonly string[]): readonly NodeTie[] {
-  const detail = `it relies on its node's setup (${someOf(keys)}), which the target may lack`;
+  const detail = `it relies on its node's setup (${abbreviateList(keys)}), which the target may lack`;
   return keys.length === 0 ? [] : [{ kind: 'HostResource', harm: 'Possible', detail, nodes }];
 }

@@ -35,7 +35,7 @@ export function volumeOf(vmid: number, key: string, value: VolumeValue, disk?: L
     kind: kindOf(value, disk),
     local: disk !== undefined || storage === undefined,
     inSnapshot: Boolean(disk?.is_vmstate) || Object.keys(disk?.referenced_in_snapshot ?? {}).length > 0,
-    fixed: fixedBy(volume, vmid),
+    fixed: whyNotCopyable(volume, vmid),
     replicated: disk?.replicate === undefined ? !options.includes('replicate=0') : Boolean(disk.replicate),
   };
 }
@@ -61,7 +61,7 @@ function configuredBytes({ options }: VolumeValue): number {
  * - It belongs to another VMID, like the Kubernetes volume `local-lvm:vm-9999-pvc-1`.
  * - It is a linked clone, like `zfs:base-900-disk-0/vm-100-disk-0`.
  */
-export function fixedBy(volume: string, vmid: number): GuestVolume['fixed'] {
+export function whyNotCopyable(volume: string, vmid: number): GuestVolume['fixed'] {
   const [, name = ''] = /^[^:]*:(.*)$/.exec(volume) ?? [];
   const owner =
     /(?:^|\/)(\d+)\/[^/]+$/.exec(name) ?? /(?:^|\/)(?:vm|base|subvol|basevol)-(\d+)-[^/]+$/.exec(name);

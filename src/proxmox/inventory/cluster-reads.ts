@@ -4,10 +4,10 @@ import { fieldsOf } from '../../lib/fields.ts';
 import { datacenterOptions, readClusterStatus, replicationJobs, taskList } from '../answers/cluster.ts';
 import { clusterResources, type ResourceEntry, storageResource } from '../answers/cluster-resources.ts';
 import { haEntries, haManagerStatus, haResource, haResources } from '../answers/ha.ts';
-import { type BoundReader, type ProxmoxAnswer, unlessError } from '../answers/reader.ts';
+import { type BoundReader, type ProxmoxResponse, unlessError } from '../answers/reader.ts';
 import { matches } from '../answers/schema.ts';
 import { type HaPlacement, placementOfGroups, placementOfRules, vmidOfSid } from './ha-rules.ts';
-import { readHa, withoutOldStates } from './ha-state.ts';
+import { readHa, withoutStaleStates } from './ha-state.ts';
 
 /** The cluster-wide responses, which any node can serve (docs/development/proxmox-api.md §1.14). */
 export type ClusterReads = Awaited<ReturnType<typeof readClusterWide>>;
@@ -27,7 +27,10 @@ export async function readClusterWide(reader: BoundReader) {
     reader.read(datacenterOptions, '/cluster/options'),
     reader.read(replicationJobs, '/cluster/replication'),
   ]);
-  const current = withoutOldStates({ status: haState.data, resources: resources.data }, haState.proxmoxTime);
+  const current = withoutStaleStates(
+    { status: haState.data, resources: resources.data },
+    haState.proxmoxTime,
+  );
   return {
     resources: current.resources,
     /** Proxmox time of `resources`. */
@@ -57,7 +60,7 @@ export function hasCaseSensitiveTags(options: unknown): boolean {
  */
 async function readPlacement(
   reader: BoundReader,
-  resources: Promise<ProxmoxAnswer<readonly { readonly sid: string }[]>>,
+  resources: Promise<ProxmoxResponse<readonly { readonly sid: string }[]>>,
 ): Promise<HaPlacement> {
   // `rules` is undefined if the endpoint does not support HA rules.
   const rules = await unlessError(reader.read(haEntries, '/cluster/ha/rules'), 'NotImplemented');

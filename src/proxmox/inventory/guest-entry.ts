@@ -7,7 +7,7 @@ import {
   isGuest,
   type ResourceEntry,
 } from '../answers/cluster-resources.ts';
-import { faultOf, matches } from '../answers/schema.ts';
+import { describeMismatch, matches } from '../answers/schema.ts';
 import { isMigrateTask, parseVmid } from '../answers/upid.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { activeTasks } from './running-migration.ts';
@@ -53,17 +53,17 @@ function contextOf(reads: ClusterReads, nodes: readonly ClusterNode[], running: 
 }
 
 function readGuestEntry(entry: ResourceEntry, context: GuestContext): Guest | UnreadableGuest {
-  if (!matches(guestIdentity, entry)) return unreadable(entry, faultOf(guestIdentity, entry));
+  if (!matches(guestIdentity, entry)) return unreadable(entry, describeMismatch(guestIdentity, entry));
   const node = context.nodes.get(entry.node);
   if (!node) return unreadable(entry, `its node ${entry.node} is not in the cluster`);
   if (!matches(guestResource, entry)) {
-    return unreadable(entry, `its entry is malformed: ${faultOf(guestResource, entry)}`);
+    return unreadable(entry, `its entry is malformed: ${describeMismatch(guestResource, entry)}`);
   }
   // PVE repeats the last entries of an offline node's guests for minutes, so their real state is unknown.
   if (node.availability === 'Offline') return guestOf({ ...entry, status: 'unknown' }, context);
   if (entry.status === 'unknown') return unreadable(entry, 'its node has no statistics of it');
   if (entry.status === 'running') {
-    const missing = missingFigure(entry);
+    const missing = missingStat(entry);
     if (missing) return unreadable(entry, `it is running, but its \`${missing}\` is missing or 0`);
   }
   return guestOf(entry, context);
@@ -73,7 +73,7 @@ function readGuestEntry(entry: ResourceEntry, context: GuestContext): Guest | Un
  * Returns the first required statistic that is missing. Without it, a running guest would seem to fit
  * everywhere. A `cpu` of 0 is valid and means idle.
  */
-function missingFigure(entry: GuestResource): string | undefined {
+function missingStat(entry: GuestResource): string | undefined {
   if (entry.cpu === undefined) return 'cpu';
   if (!Number(entry.maxcpu ?? 0)) return 'maxcpu';
   if (!entry.mem) return 'mem';

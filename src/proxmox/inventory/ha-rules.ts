@@ -1,19 +1,19 @@
 import type { HaRule, NodeAffinity } from '../../balancing/high-availability.ts';
 import { haGroup, haRule, haRuleResources } from '../answers/ha.ts';
-import { faultOf, matches } from '../answers/schema.ts';
+import { describeMismatch, matches } from '../answers/schema.ts';
 import { parseVmid } from '../answers/upid.ts';
 
 /** HA's placement rules, and the guests whose rules could not be read. */
 export interface HaPlacement {
   readonly rules: readonly HaRule[];
   /** Why a guest's rule could not be read, by VMID. Each value is a clause for use in a message. */
-  readonly faults: ReadonlyMap<number, string>;
+  readonly errorsByVmid: ReadonlyMap<number, string>;
   /** Set if not even the guests of a rule could be read, so the rule may affect any HA guest. */
-  readonly faultOfAll: string | undefined;
+  readonly globalError: string | undefined;
   /** Guests whose group has `nofailback`. Groups exist until the last node has PVE 9. */
   readonly withoutFailback: ReadonlySet<number>;
   /** Whether the endpoint supports HA rules. PVE 8 supports only groups. */
-  readonly knowsRules: boolean;
+  readonly supportsRules: boolean;
 }
 
 type Entry = Readonly<Record<string, unknown>>;
@@ -24,9 +24,9 @@ type Entry = Readonly<Record<string, unknown>>;
  */
 export function placementOfRules(entries: readonly Entry[]): HaPlacement {
   const rules: HaRule[] = [];
-  const faults = new Map<number, string>();
-  let faultOfAll: string | undefined;
-  for (const entry of entries.filter(isInForce)) {
+  const errorsByVmid = new Map<number, string>();
+  let globalError: string | undefined;
+  for (const entry of entries.filter(isActive)) {
     if (matches(haRule, entry)) {
       const affinity = entry.affinity === 'negative' ? 'Negative' : 'Positive';
       const rule = { name: entry.rule, vmids: vmidsOf(entry.resources), affinity } as const;
@@ -37,15 +37,16 @@ export function placementOfRules(entries: readonly Entry[]): HaPlacement {
       }
       continue;
     }
-    const fault = `its HA rule could not be read: ${faultOf(haRule, entry)}`;
-    if (matches(haRuleResources, entry)) for (const vmid of vmidsOf(entry.resources)) faults.set(vmid, fault);
-    else faultOfAll = `an HA rule could not be read: ${faultOf(haRuleResources, entry)}`;
+    const error = `its HA rule could not be read: ${describeMismatch(haRule, entry)}`;
+    if (matches(haRuleResources, entry))
+      for (const vmid of vmidsOf(entry.resources)) errorsByVmid.set(vmid, error);
+    else globalError = `an HA rule could not be read: ${describeMismatch(haRuleResources, entry)}`;
   }
-  return { rules, faults, faultOfAll, withoutFailback: new Set(), knowsRules: true };
+  return { rules, errorsByVmid, globalError, withoutFailback: new Set(), supportsRules: true };
 }
 
 /** Whether PVE applies the rule. To be safe, only a `disable` of exactly 1 or true counts as disabled. */
-function isInForce({ disable, errors }: Entry): boolean {
+function isActive({ disable, errors }: Entry): boolean {
   if (disable === 1 || disable === true) return false;
   return !(typeof errors === 'object' && errors !== null && Object.keys(errors).length > 0);
 }
@@ -59,14 +60,15 @@ export function placementOfGroups(
   groupByVmid: ReadonlyMap<number, string>,
 ): HaPlacement {
   const rules: NodeAffinity[] = [];
-  const faults = new Map<number, string>();
+  const errorsByVmid = new Map<number, string>();
   const withoutFailback = new Set<number>();
   const known = new Map(entries.flatMap((entry) => (matches(haGroup, entry) ? [[entry.group, entry]] : [])));
   for (const name of new Set(groupByVmid.values())) {
     const vmids = [...groupByVmid].flatMap(([vmid, group]) => (group === name ? [vmid] : []));
     const group = known.get(name);
     if (!group) {
-      for (const vmid of vmids) faults.set(vmid, `its HA group '${name.slice(0, 40)}' could not be read`);
+      for (const vmid of vmids)
+        errorsByVmid.set(vmid, `its HA group '${name.slice(0, 40)}' could not be read`);
       continue;
     }
     if (group.nofailback) for (const vmid of vmids) withoutFailback.add(vmid);
@@ -79,7 +81,7 @@ export function placementOfGroups(
       affinity: 'Positive',
     });
   }
-  return { rules, faults, faultOfAll: undefined, withoutFailback, knowsRules: false };
+  return { rules, errorsByVmid, globalError: undefined, withoutFailback, supportsRules: false };
 }
 
 /** Returns the VMID in an HA service ID such as `vm:100` or `ct:200`. */

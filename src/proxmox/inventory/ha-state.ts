@@ -5,7 +5,7 @@ import type { DatacenterOptions } from '../answers/cluster.ts';
 import type { ResourceEntry } from '../answers/cluster-resources.ts';
 import { type HaManagerStatus, haResource } from '../answers/ha.ts';
 import { isSet, textOf } from '../answers/lenient.ts';
-import { faultOf, matches } from '../answers/schema.ts';
+import { describeMismatch, matches } from '../answers/schema.ts';
 import { type HaPlacement, vmidOfSid } from './ha-rules.ts';
 
 /**
@@ -30,13 +30,13 @@ export function readHa(
   const reported = new Map(services.map(({ vmid, state }) => [vmid, state]));
   const disarming = disarmingOf(manager.disarm);
   // Find the nodes with guests that HA would recover. HA skips guests that are in error, frozen or disabled.
-  const guarded = services.flatMap(({ vmid, node, state }) => {
+  const nodesWithHaGuests = services.flatMap(({ vmid, node, state }) => {
     const entry = configured.get(vmid);
     const isDisabled = matches(haResource, entry) && entry.state === 'disabled';
-    const isLeft = state === 'error' || state === 'freeze' || (state === 'stopped' && isDisabled);
-    return node === undefined || isLeft ? [] : [node];
+    const isSkipped = state === 'error' || state === 'freeze' || (state === 'stopped' && isDisabled);
+    return node === undefined || isSkipped ? [] : [node];
   });
-  const hold = doubtfulNode(states, new Set(guarded)) ?? disarming.hold;
+  const hold = unsettledNodeReason(states, new Set(nodesWithHaGuests)) ?? disarming.hold;
 
   return {
     /**
@@ -47,7 +47,7 @@ export function readHa(
       const master = nodes.find(({ name }) => name === textOf(manager.master_node));
       const scheduler = schedulerOf(options, nodes);
       const hidden =
-        !placement.knowsRules && master !== undefined && majorOf(master) >= RULES_SINCE
+        !placement.supportsRules && master !== undefined && majorOf(master) >= MIN_MAJOR_WITH_RULES
           ? `the endpoints are too old to report the rules that ${master.name} applies for HA: add one with Proxmox VE 9`
           : undefined;
       return {
@@ -73,13 +73,13 @@ export function readHa(
       const entry = configured.get(vmid);
       if (!entry) return hastate && hastate !== 'ignored' ? notConfigured(hastate) : undefined;
       if (!matches(haResource, entry)) {
-        const fault = `its HA resource is malformed: ${faultOf(haResource, entry)}`;
+        const fault = `its HA resource is malformed: ${describeMismatch(haResource, entry)}`;
         return { ...notConfigured(undefined), fault };
       }
       if (entry.state === 'ignored') return undefined;
       const { state: requested = 'started' } = entry;
       const maxRelocate = Number(entry.max_relocate ?? 1);
-      const wanted = WANTED[requested] ?? requested;
+      const wanted = REPORTED_STATE_NAMES[requested] ?? requested;
       // If the manager reports no services at all, assume the requested state.
       const state = manager.service_status ? reported.get(vmid) : wanted;
       return {
@@ -87,7 +87,7 @@ export function readHa(
         failback: Boolean(entry.failback ?? 1) && !placement.withoutFailback.has(vmid),
         autoRebalance: Boolean(entry['auto-rebalance'] ?? 1),
         ...(maxRelocate !== 1 && { maxRelocate }),
-        fault: placement.faults.get(vmid) ?? placement.faultOfAll,
+        fault: placement.errorsByVmid.get(vmid) ?? placement.globalError,
       };
     },
   };
@@ -111,7 +111,7 @@ function stateOf(wanted: string, live: readonly (string | undefined)[]): string 
 }
 
 /** Requested states that HA reports under another name. */
-const WANTED: Readonly<Record<string, string>> = { enabled: 'started', disabled: 'stopped' };
+const REPORTED_STATE_NAMES: Readonly<Record<string, string>> = { enabled: 'started', disabled: 'stopped' };
 
 function servicesOf(status: Fields = {}) {
   return Object.entries(status).flatMap(([sid, service]) => {
@@ -136,11 +136,11 @@ function disarmingOf(disarm: unknown) {
   };
 }
 
-const RULES_SINCE = 9;
+const MIN_MAJOR_WITH_RULES = 9;
 
 /** Returns a node's major PVE version. An unknown version counts as the newest. */
 function majorOf(node: ClusterNode): number {
-  const version = node.availability === 'Online' ? node.figures.pveVersion : '';
+  const version = node.availability === 'Online' ? node.stats.pveVersion : '';
   return version === '' ? Number.POSITIVE_INFINITY : Number.parseInt(version, 10);
 }
 
@@ -153,7 +153,7 @@ function schedulerOf({ crs }: DatacenterOptions, nodes: readonly ClusterNode[]):
   if (name === undefined || name === 'basic') return 'basic';
   if (name !== 'dynamic') return 'static';
   const online = nodes.filter(({ availability }) => availability === 'Online' || availability === 'Unknown');
-  return online.every((node) => majorOf(node) >= RULES_SINCE) ? name : 'basic';
+  return online.every((node) => majorOf(node) >= MIN_MAJOR_WITH_RULES) ? name : 'basic';
 }
 
 /**
@@ -168,7 +168,7 @@ function schedulerOptions(crs: unknown): Fields {
 /**
  * A working HA manager writes its status every 10 s. After 120 s without a write, another node takes over.
  */
-const OLD_AFTER_SECONDS = 120;
+const STALE_AFTER_SECONDS = 120;
 
 interface HaNodeStates {
   readonly status: HaManagerStatus;
@@ -180,7 +180,7 @@ interface HaNodeStates {
  * Removes the stale node states of an idle HA manager. The manager goes idle when HA has no guests
  * (docs/development/proxmox-api.md §4.12). The `maintenance` state is kept, because it remains valid.
  */
-export function withoutOldStates({ status, resources }: HaNodeStates, proxmoxTime: number): HaNodeStates {
+export function withoutStaleStates({ status, resources }: HaNodeStates, proxmoxTime: number): HaNodeStates {
   if (!isIdle(status, proxmoxTime)) return { status, resources };
   const { manager_status: manager, ...rest } = status;
   const states = Object.entries(manager?.node_status ?? {}).filter(([, state]) => state === 'maintenance');
@@ -205,7 +205,7 @@ function isIdle({ manager_status: manager, lrm_status: agents }: HaManagerStatus
     proxmoxTime / 1_000,
     ...Object.values(agents ?? {}).map((agent) => timestampOf(agent) ?? 0),
   );
-  return written !== undefined && latest - written > OLD_AFTER_SECONDS;
+  return written !== undefined && latest - written > STALE_AFTER_SECONDS;
 }
 
 function timestampOf(status: unknown): number | undefined {
@@ -219,7 +219,10 @@ function timestampOf(status: unknown): number | undefined {
  *
  * @param nodesWithHaGuests The nodes that still have guests which HA would recover.
  */
-function doubtfulNode({ status, resources }: HaNodeStates, guarded: ReadonlySet<string>): string | undefined {
+function unsettledNodeReason(
+  { status, resources }: HaNodeStates,
+  nodesWithHaGuests: ReadonlySet<string>,
+): string | undefined {
   const states = [
     ...Object.entries(status.manager_status?.node_status ?? {}),
     ...resources.flatMap(({ type, node, hastate }) =>
@@ -228,7 +231,7 @@ function doubtfulNode({ status, resources }: HaNodeStates, guarded: ReadonlySet<
   ];
   // HA may list an entry with an empty name, which is not a real node.
   for (const [node, state] of states.filter(([name]) => name !== '')) {
-    if (isSettled(state) || (state === 'unknown' && !guarded.has(node))) continue;
+    if (isSettled(state) || (state === 'unknown' && !nodesWithHaGuests.has(node))) continue;
     const left = state === 'unknown' ? ', and still has HA guests' : '';
     return `its node ${node} is in HA state '${textOf(state) ?? 'unreadable'}'${left}`;
   }

@@ -2,9 +2,9 @@ import type { Cluster, ClusterNode } from '../../balancing/cluster.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { isQuorate, MAX_NODES, type TaskEntry } from '../answers/cluster.ts';
 import { isGuest } from '../answers/cluster-resources.ts';
-import { bind, ifReadable, type ProxmoxAnswer, type ProxmoxReader } from '../answers/reader.ts';
+import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../answers/reader.ts';
 import { parseUpid } from '../answers/upid.ts';
-import { createTargetMemory, type TargetMemory } from '../tasks/task-log.ts';
+import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf } from './cluster-reads.ts';
 import { readGuests } from './guest-entry.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
@@ -36,13 +36,13 @@ export interface Inventory {
  * The request budget, excluding the per-node calls. What the cluster-wide reads leave of it is spent on
  * migration logs.
  */
-const MOST_CALLS = 9;
+const MAX_CLUSTER_CALLS = 9;
 
 /**
  * The limit on nodes times guests. Planning checks every such pair, so an endpoint that reports a huge
  * cluster would block planning for all other clusters. 10,000 guests on 100 nodes are a quarter of the limit.
  */
-const MOST_PLACES = 4_000_000;
+const MAX_PLACEMENTS = 4_000_000;
 
 /**
  * Reads a cluster of N nodes in at most 9 + N calls, plus those of `hostMemory` before Proxmox VE 9. The
@@ -56,29 +56,31 @@ const MOST_PLACES = 4_000_000;
 export async function readInventory(
   reader: ProxmoxReader,
   signal: AbortSignal = new AbortController().signal,
-  targets: TargetMemory = createTargetMemory(),
+  targets: TargetCache = createTargetCache(),
   hostMemory: HostMemory = createHostMemory(),
 ): Promise<Inventory> {
   let apiCalls = 0;
   let proxmoxTime = Number.POSITIVE_INFINITY;
 
-  async function get(...call: Parameters<ProxmoxReader['get']>): Promise<ProxmoxAnswer> {
+  async function get(...call: Parameters<ProxmoxReader['get']>): Promise<ProxmoxResponse> {
     apiCalls += 1;
-    const answer = await reader.get(...call);
-    proxmoxTime = Math.min(proxmoxTime, answer.proxmoxTime);
-    return answer;
+    const response = await reader.get(...call);
+    proxmoxTime = Math.min(proxmoxTime, response.proxmoxTime);
+    return response;
   }
   const counted = bind({ get }, signal);
 
   async function withTargets(migrations: readonly RunningMigration[], logReads: number) {
-    const unread = migrations.filter(({ upid }) => targets.known(upid) === undefined).slice(0, logReads);
-    await Promise.all(unread.map(({ upid }) => ifReadable(targets.read(counted, upid), signal)));
+    const withoutTarget = migrations
+      .filter(({ upid }) => targets.known(upid) === undefined)
+      .slice(0, logReads);
+    await Promise.all(withoutTarget.map(({ upid }) => ifReadable(targets.read(counted, upid), signal)));
     return migrations.map((migration) => ({ ...migration, target: targets.known(migration.upid) }));
   }
 
   const reads = await readClusterWide(counted);
   checkSize(reads);
-  const logReads = Math.max(0, MOST_CALLS - apiCalls);
+  const logReads = Math.max(0, MAX_CLUSTER_CALLS - apiCalls);
   const quorate = isQuorate(reads.status);
   const running = runningTasks(reads.tasks, reads.status);
   const [present, migrations] = await Promise.all([
@@ -98,7 +100,7 @@ export async function readInventory(
     running,
   );
   const ha = reads.ha.clusterHa(nodes);
-  refuseEndlessRules({ nodes, ha });
+  rejectOversizedRules({ nodes, ha });
   return {
     cluster: {
       nodes,
@@ -127,7 +129,7 @@ function unlessFailed(node: ClusterNode, failure: string | undefined): ClusterNo
     name: node.name,
     uptimeSeconds: node.uptimeSeconds,
     availability: 'Unknown',
-    doubt: 'Unread',
+    statsProblem: 'Unread',
     detail,
   };
 }
@@ -148,20 +150,20 @@ function isShuttingDown(
   // root@pam, whereas a manual bulk stop usually has another user.
   return tasks.some(({ type, node, upid, endtime = 0 }) => {
     const endTime = endtime * 1_000;
-    const isRecent = endTime > bootTime && resourcesTime - endTime < UNTIL_OFF_MS;
+    const isRecent = endTime > bootTime && resourcesTime - endTime < MAX_SHUTDOWN_MS;
     return type === 'stopall' && node === name && isRecent && parseUpid(upid)?.user === 'root@pam';
   });
 }
 
 /** How long a node may take to power off after its guests have stopped. */
-const UNTIL_OFF_MS = 600_000;
+const MAX_SHUTDOWN_MS = 600_000;
 
 /** Throws `UnexpectedAnswer` if the cluster is too large to plan. */
 function checkSize({ resources }: ClusterReads): void {
   const nodes = resources.filter(({ type }) => type === 'node').length;
   const guests = resources.filter(isGuest).length;
-  if (nodes <= MAX_NODES && nodes * guests <= MOST_PLACES) return;
-  const message = `The cluster has ${nodes} nodes and ${guests} guests, which is too large to be balanced: there may be ${MAX_NODES} nodes, and nodes times guests may be ${MOST_PLACES}.`;
+  if (nodes <= MAX_NODES && nodes * guests <= MAX_PLACEMENTS) return;
+  const message = `The cluster has ${nodes} nodes and ${guests} guests, which is too large to be balanced: there may be ${MAX_NODES} nodes, and nodes times guests may be ${MAX_PLACEMENTS}.`;
   throw new OperatorError('UnexpectedAnswer', message);
 }
 
@@ -174,20 +176,20 @@ export function onlineNodes({ cluster }: Inventory): readonly string[] {
  * The limit on anti-affinity comparisons, which amounts to a few seconds. 100 nodes with 1,000 guests in
  * rules of ten need 1% of the limit.
  */
-const MOST_COMPARISONS = 100_000_000;
+const MAX_COMPARISONS = 100_000_000;
 
 /**
  * Throws `UnexpectedAnswer` when the HA rules keep so many guests apart that planning would stop everything
  * else for minutes. Proxmox itself ignores a rule that keeps more guests apart than there are nodes.
  */
-function refuseEndlessRules({ nodes, ha }: Pick<Cluster, 'nodes' | 'ha'>): void {
+function rejectOversizedRules({ nodes, ha }: Pick<Cluster, 'nodes' | 'ha'>): void {
   const partners = new Map<number, number>();
   for (const rule of ha.rules) {
     if (rule.kind !== 'ResourceAffinity' || rule.affinity !== 'Negative') continue;
     for (const vmid of rule.vmids) partners.set(vmid, (partners.get(vmid) ?? 0) + rule.vmids.length);
   }
   const comparisons = nodes.length * [...partners.values()].reduce((sum, count) => sum + count, 0);
-  if (comparisons <= MOST_COMPARISONS) return;
+  if (comparisons <= MAX_COMPARISONS) return;
   const message = `The HA rules keep ${partners.size} guests apart from so many others that no plan can be made in time: split them into smaller rules.`;
   throw new OperatorError('UnexpectedAnswer', message);
 }

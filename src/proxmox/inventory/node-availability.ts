@@ -1,12 +1,12 @@
-import type { AbsentNode, ClusterNode, NodeFigures } from '../../balancing/cluster.ts';
+import type { ClusterNode, NodeStats, UnavailableNode } from '../../balancing/cluster.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { isRecord } from '../../lib/is-record.ts';
 import { type NodeResource, nodeIdentity, nodeResource } from '../answers/cluster-resources.ts';
 import type { HaManagerStatus } from '../answers/ha.ts';
-import { isSet, own } from '../answers/lenient.ts';
+import { isSet, ownValue } from '../answers/lenient.ts';
 import { type NodeStatus, nodeStatus } from '../answers/node-status.ts';
 import { apiPath, type BoundReader } from '../answers/reader.ts';
-import { expected, faultOf, matches } from '../answers/schema.ts';
+import { describeMismatch, matches, validateResponse } from '../answers/schema.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 
 /**
@@ -30,38 +30,44 @@ export async function readNodes(reads: ClusterReads, reader: BoundReader): Promi
       'resource' in node ? { ...node, reading: await readStatus(node.name) } : node,
     ),
   );
-  const oldNodes = found.flatMap((each) =>
+  const version8Nodes = found.flatMap((each) =>
     'reading' in each && each.reading.kind === 'Read' && isVersion8(each.reading.status) ? [each.name] : [],
   );
   return found.map((each) =>
-    'reading' in each ? onlineNode(each.name, each.resource, each.reading, oldNodes) : each,
+    'reading' in each ? onlineNode(each.name, each.resource, each.reading, version8Nodes) : each,
   );
 }
 
 /** Lists all cluster members. An available node comes with its entry in /cluster/resources. */
 function listedNodes({ resources, status, haStatus }: ClusterReads) {
   const entries = resources.filter((entry) => entry.type === 'node');
-  const identities = entries.map((entry) => expected(nodeIdentity, entry, '/cluster/resources'));
+  const identities = entries.map((entry) => validateResponse(nodeIdentity, entry, '/cluster/resources'));
   const online = new Map(
     status.flatMap((entry) => (entry.type === 'node' ? [[entry.name, entry.online]] : [])),
   );
   const names = [...new Set([...online.keys(), ...identities.map((identity) => identity.node)])].sort();
-  return names.map((name): AbsentNode | { readonly name: string; readonly resource: NodeResource } => {
+  return names.map((name): UnavailableNode | { readonly name: string; readonly resource: NodeResource } => {
     const own = entries.filter((_, index) => identities[index]?.node === name);
     const [entry] = own;
     const resource = own.length === 1 && matches(nodeResource, entry) ? entry : undefined;
     // A node that only /cluster/resources lists is being removed from the cluster.
-    const absence = absenceOf(name, Boolean(online.get(name)), resource, haStatus);
-    if (absence) return { name, uptimeSeconds: resource?.uptime ?? 0, ...absence };
+    const unavailability = unavailabilityOf(name, Boolean(online.get(name)), resource, haStatus);
+    if (unavailability) return { name, uptimeSeconds: resource?.uptime ?? 0, ...unavailability };
     if (resource) return { name, resource };
-    return { name, uptimeSeconds: 0, availability: 'Unknown', doubt: 'Unread', detail: whyUnread(own) };
+    return {
+      name,
+      uptimeSeconds: 0,
+      availability: 'Unknown',
+      statsProblem: 'Unread',
+      detail: whyUnreadable(own),
+    };
   });
 }
 
-function whyUnread(entries: readonly unknown[]): string {
+function whyUnreadable(entries: readonly unknown[]): string {
   if (entries.length === 0) return '/cluster/resources does not list it';
   if (entries.length > 1) return '/cluster/resources lists it more than once';
-  return `its entry in /cluster/resources is malformed: ${faultOf(nodeResource, entries[0])}`;
+  return `its entry in /cluster/resources is malformed: ${describeMismatch(nodeResource, entries[0])}`;
 }
 
 /**
@@ -80,12 +86,12 @@ type NodeStatusReading =
  *
  * @param resource The node's entry in /cluster/resources. Undefined if it is missing or malformed.
  */
-function absenceOf(
+function unavailabilityOf(
   name: string,
   online: boolean,
   resource: NodeResource | undefined,
   ha: HaManagerStatus,
-): Omit<AbsentNode, 'name' | 'uptimeSeconds'> | undefined {
+): Omit<UnavailableNode, 'name' | 'uptimeSeconds'> | undefined {
   if (!online || resource?.status === 'offline') {
     return { availability: 'Offline', detail: 'the node is offline' };
   }
@@ -96,7 +102,7 @@ function absenceOf(
   }
   // HA may fence a node at any moment if it does not consider it online (docs/development/proxmox-api.md
   // §4.12).
-  for (const state of [resource?.hastate, own(ha.manager_status?.node_status, name)]) {
+  for (const state of [resource?.hastate, ownValue(ha.manager_status?.node_status, name)]) {
     if (state === undefined || state === null || state === '' || state === 'online') continue;
     const words = typeof state === 'string' ? `as '${state.slice(0, 40)}'` : 'in a way that cannot be read';
     return { availability: 'Unknown', detail: `HA reports the node ${words}` };
@@ -105,17 +111,17 @@ function absenceOf(
 }
 
 function isInMaintenance(name: string, resource: NodeResource | undefined, ha: HaManagerStatus): boolean {
-  const agent = own(ha.lrm_status, name);
+  const agent = ownValue(ha.lrm_status, name);
   return (
     resource?.hastate === 'maintenance' ||
-    own(ha.manager_status?.node_status, name) === 'maintenance' ||
+    ownValue(ha.manager_status?.node_status, name) === 'maintenance' ||
     isMaintenanceRequested(name, ha) ||
     (isRecord(agent) && agent.mode === 'maintenance')
   );
 }
 
 function isMaintenanceRequested(name: string, ha: HaManagerStatus): boolean {
-  const request = own(ha.manager_status?.node_request, name);
+  const request = ownValue(ha.manager_status?.node_request, name);
   return isSet(isRecord(request) ? request.maintenance : request);
 }
 
@@ -128,47 +134,47 @@ function onlineNode(
   name: string,
   resource: NodeResource,
   reading: NodeStatusReading,
-  oldNodes: readonly string[],
+  version8Nodes: readonly string[],
 ): ClusterNode {
   const uptimeSeconds = resource.uptime ?? 0;
   const unknown = { name, uptimeSeconds, availability: 'Unknown' } as const;
-  const unread = (detail: string): ClusterNode => ({ ...unknown, doubt: 'Unread', detail });
-  const stale = (detail: string): ClusterNode => ({ ...unknown, doubt: 'Stale', detail });
+  const unreadable = (detail: string): ClusterNode => ({ ...unknown, statsProblem: 'Unread', detail });
+  const stale = (detail: string): ClusterNode => ({ ...unknown, statsProblem: 'Stale', detail });
   if (resource.status !== 'online') {
     const isNewer = reading.kind === 'Read' && !isVersion8(reading.status);
     return stale(
-      oldNodes.length > 0 && isNewer
-        ? `/cluster/resources has no statistics of it: if ${oldNodes.join(' or ')} was asked, which has Proxmox VE 8, update pve-manager there or ask another node`
+      version8Nodes.length > 0 && isNewer
+        ? `/cluster/resources has no statistics of it: if ${version8Nodes.join(' or ')} was asked, which has Proxmox VE 8, update pve-manager there or ask another node`
         : 'its statistics are stale: /cluster/resources has had none for minutes; check pvestatd on it',
     );
   }
-  if (reading.kind === 'Failed') return unread(`its status could not be read: ${reading.detail}`);
+  if (reading.kind === 'Failed') return unreadable(`its status could not be read: ${reading.detail}`);
   if (resource.uptime === undefined || resource.cpu === undefined) {
-    return unread('its statistics are missing in /cluster/resources: the user needs Sys.Audit on /nodes');
+    return unreadable('its statistics are missing in /cluster/resources: the user needs Sys.Audit on /nodes');
   }
-  const behind = Math.round(reading.status.uptime - resource.uptime - reading.secondsAfterResources);
+  const lagSeconds = Math.round(reading.status.uptime - resource.uptime - reading.secondsAfterResources);
   // After a quick reboot, /cluster/resources has the old statistics until pvestatd writes new ones.
-  if (behind < -STALE_AFTER_SECONDS) {
+  if (lagSeconds < -STALE_AFTER_SECONDS) {
     return stale(
       'its statistics are stale: they are from before its last start; check pvestatd on it if this persists',
     );
   }
-  if (behind > STALE_AFTER_SECONDS) {
-    return stale(`its statistics are stale: ${behind} s behind its live uptime; check pvestatd on it`);
+  if (lagSeconds > STALE_AFTER_SECONDS) {
+    return stale(`its statistics are stale: ${lagSeconds} s behind its live uptime; check pvestatd on it`);
   }
-  return { name, uptimeSeconds, availability: 'Online', figures: figuresOf(reading.status, resource.cpu) };
+  return { name, uptimeSeconds, availability: 'Online', stats: statsOf(reading.status, resource.cpu) };
 }
 
 function isVersion8({ pveversion }: NodeStatus): boolean {
   return versionOf(pveversion).startsWith('8.');
 }
 
-function figuresOf(status: NodeStatus, cpuUsedShare: number): NodeFigures {
+function statsOf(status: NodeStatus, cpuUsedShare: number): NodeStats {
   const { cpuinfo, memory } = status;
   // The schema guarantees exactly three numeric values.
   const [oneMinute = 0, fiveMinutes = 0, fifteenMinutes = 0] = status.loadavg.map(Number);
   const { total: swapTotal = 0, used: swapUsed = 0 } = status.swap ?? {};
-  const figures: NodeFigures = {
+  const stats: NodeStats = {
     cpuMhz: Number(cpuinfo.mhz ?? 0),
     cpuCores: cpuinfo.cores,
     cpuSockets: cpuinfo.sockets,
@@ -186,7 +192,7 @@ function figuresOf(status: NodeStatus, cpuUsedShare: number): NodeFigures {
     ...(swapTotal > 0 && swapUsed > FULL_SWAP_FRACTION * swapTotal && { fullSwapBytes: swapUsed }),
   };
   // This is only a fallback for a node without history: `wait` has no defined window, and is 0 through pvesh.
-  return withIoWait(figures, Number(status.wait ?? 0));
+  return withIoWait(stats, Number(status.wait ?? 0));
 }
 
 const FULL_SWAP_FRACTION = 0.8;
@@ -196,13 +202,10 @@ const SWAPPING_IO_WAIT_FRACTION = 0.1;
  * Sets `swappedBytes` if swap is full and I/O wait is high. Full swap alone is normal, because Linux leaves
  * unused pages there.
  */
-export function withIoWait(
-  { swappedBytes: _, ...figures }: NodeFigures,
-  ioWaitFraction: number,
-): NodeFigures {
-  const { fullSwapBytes } = figures;
+export function withIoWait({ swappedBytes: _, ...stats }: NodeStats, ioWaitFraction: number): NodeStats {
+  const { fullSwapBytes } = stats;
   const isSwapping = fullSwapBytes !== undefined && ioWaitFraction > SWAPPING_IO_WAIT_FRACTION;
-  return isSwapping ? { ...figures, swappedBytes: fullSwapBytes } : figures;
+  return isSwapping ? { ...stats, swappedBytes: fullSwapBytes } : stats;
 }
 
 /**

@@ -2,8 +2,8 @@ import {
   type ClusterNode,
   type Guest,
   type GuestType,
-  guestRoomBytes,
   type IncomingMemory,
+  requiredMemoryBytes,
 } from '../../balancing/cluster.ts';
 import { type ClusterStatusEntry, isRunning, type TaskEntry } from '../answers/cluster.ts';
 import type { ResourceEntry } from '../answers/cluster-resources.ts';
@@ -26,14 +26,20 @@ export function runningTasks(tasks: readonly TaskEntry[], status: readonly Clust
 }
 
 /** Console tasks do not make a guest busy. They can stay open for days, and a migration just closes them. */
-const CONSOLES: readonly string[] = ['vncproxy', 'vncshell', 'termproxy', 'spiceproxy', 'spiceshell'];
+const CONSOLE_TASK_TYPES: readonly string[] = [
+  'vncproxy',
+  'vncshell',
+  'termproxy',
+  'spiceproxy',
+  'spiceshell',
+];
 
 /** Returns the type of each busy guest's task, by VMID. A migration takes precedence over other tasks. */
 export function activeTasks(running: readonly TaskEntry[]): ReadonlyMap<number, string> {
   const active = new Map<number, string>();
   for (const task of running) {
     const vmid = parseVmid(task.id);
-    if (vmid === undefined || CONSOLES.includes(task.type)) continue;
+    if (vmid === undefined || CONSOLE_TASK_TYPES.includes(task.type)) continue;
     if (!active.has(vmid) || isMigrateTask(task.type)) active.set(vmid, task.type);
   }
   return active;
@@ -61,12 +67,12 @@ export function runningMigrations(running: readonly TaskEntry[], resources: read
  * because HA runs the actual migration as root whether or not a user requested it.
  */
 export function endedMigrations(tasks: readonly TaskEntry[], guests: readonly Guest[]) {
-  const ofHa = new Set(guests.flatMap(({ vmid, ha }) => (ha === undefined ? [] : [vmid])));
+  const haVmids = new Set(guests.flatMap(({ vmid, ha }) => (ha === undefined ? [] : [vmid])));
   return tasks.flatMap(({ upid, type, id, endtime, status }) => {
     const vmid = parseVmid(id);
     const task = parseUpid(upid);
     if (vmid === undefined || task === undefined || endtime === undefined) return [];
-    if (!isMigrateTask(type) || (type === 'hamigrate') !== ofHa.has(vmid)) return [];
+    if (!isMigrateTask(type) || (type === 'hamigrate') !== haVmids.has(vmid)) return [];
     if (status !== 'OK') return [];
     /** The node that the guest left. It is unknown for an HA request, which any node accepts. */
     const source = type === 'hamigrate' ? undefined : task.node;
@@ -90,8 +96,8 @@ export function incomingMemory(
       .filter(({ name }) => (target === undefined ? name !== source : name === target))
       .map((node) => {
         // The size of an unreadable guest is unknown, so assume that it fills the node.
-        const wholeNode = node.availability === 'Online' ? node.figures.memoryTotalBytes : 0;
-        return { node: node.name, vmid, bytes: guest ? guestRoomBytes(guest) : wholeNode };
+        const wholeNode = node.availability === 'Online' ? node.stats.memoryTotalBytes : 0;
+        return { node: node.name, vmid, bytes: guest ? requiredMemoryBytes(guest) : wholeNode };
       });
   });
 }

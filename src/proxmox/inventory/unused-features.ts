@@ -1,5 +1,5 @@
 import { listOf } from '../../lib/fields.ts';
-import type { ProxmoxAnswer, ProxmoxReader } from '../answers/reader.ts';
+import type { ProxmoxReader, ProxmoxResponse } from '../answers/reader.ts';
 import { hasCaseSensitiveTags } from './cluster-reads.ts';
 
 /** The maximum age is below a policy's default interval, so only frequent evaluations reuse a response. */
@@ -40,9 +40,9 @@ const FEATURES = new Map<string, Feature>([
  * wraps the reader of one inventory.
  */
 export function createUnusedFeatureCache(): (reader: ProxmoxReader) => ProxmoxReader {
-  const cached = new Map<string, ProxmoxAnswer>();
+  const cached = new Map<string, ProxmoxResponse>();
   return (reader) => {
-    const requested = new Map<string, Promise<ProxmoxAnswer>>();
+    const requested = new Map<string, Promise<ProxmoxResponse>>();
     return {
       async get(path, ...rest) {
         const [feature, known] = [FEATURES.get(path), cached.get(path)];

@@ -1,5 +1,5 @@
 import { type CpuHistory, type CpuSeries, DAY_INTERVALS, INTERVAL_MS } from '../../balancing/cpu-history.ts';
-import { averageLoads, type LoadParty, type LoadSample } from '../../balancing/load-history.ts';
+import { averageLoads, type LoadKey, type LoadSample } from '../../balancing/load-history.ts';
 import { type OpenAccount, type Reservation, reserveMemory } from '../answers/answer-memory.ts';
 
 /** The average CPU use in the period that ends at `time`, which is Proxmox time in milliseconds. */
@@ -9,7 +9,7 @@ export interface CpuReading {
   readonly busyCpus: number;
 }
 
-interface KeptSeries {
+interface StoredSeries {
   readonly values: CpuSeries;
   readonly reservation: Reservation;
 }
@@ -18,29 +18,29 @@ export type CpuRecorder = ReturnType<typeof createCpuRecorder>;
 
 /** Keeps a day of CPU use for each guest and node of one cluster. */
 export function createCpuRecorder(openAccount?: OpenAccount) {
-  const kept = new Map<LoadParty, KeptSeries>();
+  const stored = new Map<LoadKey, StoredSeries>();
   /** The interval at index 0 of every series, counted from the epoch. */
   let newest = 0;
 
   /** Returns undefined if the tenant has no memory left for another series. */
-  function seriesOf(party: LoadParty): CpuSeries | undefined {
-    const known = kept.get(party);
+  function seriesOf(owner: LoadKey): CpuSeries | undefined {
+    const known = stored.get(owner);
     if (known) return known.values;
     const reservation = reserveMemory(openAccount, DAY_INTERVALS * Float32Array.BYTES_PER_ELEMENT);
     if (!reservation) return undefined;
     const values = new Float32Array(DAY_INTERVALS).fill(Number.NaN);
-    kept.set(party, { values, reservation });
+    stored.set(owner, { values, reservation });
     return values;
   }
 
   /** Shifts all series. This drops the oldest values, or the future ones after the clock was set back. */
   function moveTo(interval: number): void {
     if (interval === newest) return;
-    for (const [party, { values, reservation }] of kept) {
+    for (const [owner, { values, reservation }] of stored) {
       shift(values, interval - newest);
       if (!values.every(Number.isNaN)) continue;
       reservation.close();
-      kept.delete(party);
+      stored.delete(owner);
     }
     newest = interval;
   }
@@ -54,8 +54,8 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
       for (const [interval, group] of Map.groupBy(samples, ({ time }) => intervalOf(time))) {
         if (interval < first) continue;
         moveTo(interval);
-        for (const [party, { busyCpus }] of averageLoads(group)) {
-          const series = seriesOf(party);
+        for (const [owner, { busyCpus }] of averageLoads(group)) {
+          const series = seriesOf(owner);
           if (series) series[0] = busyCpus;
         }
       }
@@ -77,14 +77,14 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
     series(samples: readonly LoadSample[], now: number): CpuHistory['series'] {
       const recent = averageLoads(samples.filter(({ time }) => time > now - INTERVAL_MS));
       const elapsed = intervalOf(now - INTERVAL_MS / 2) - newest;
-      const copies = new Float32Array(kept.size * DAY_INTERVALS);
+      const copies = new Float32Array(stored.size * DAY_INTERVALS);
       return new Map(
-        [...kept].map(([party, { values }], position) => {
+        [...stored].map(([owner, { values }], position) => {
           const copy = copies.subarray(position * DAY_INTERVALS, (position + 1) * DAY_INTERVALS);
           copy.set(values);
           shift(copy, elapsed);
-          copy[0] = recent.get(party)?.busyCpus ?? Number.NaN;
-          return [party, copy];
+          copy[0] = recent.get(owner)?.busyCpus ?? Number.NaN;
+          return [owner, copy];
         }),
       );
     },

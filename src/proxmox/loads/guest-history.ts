@@ -1,14 +1,14 @@
 import type { Guest } from '../../balancing/cluster.ts';
 import { DAY_INTERVALS, INTERVAL_MS, LASTING_INTERVALS } from '../../balancing/cpu-history.ts';
 import { apiPath, type BoundReader, ifReadable } from '../answers/reader.ts';
-import { type AnswerOf, CPU_SHARE, integer, list, number, object } from '../answers/schema.ts';
+import { CPU_FRACTION, type Infer, integer, list, number, object } from '../answers/schema.ts';
 import type { CpuReading, CpuRecorder } from './cpu-recorder.ts';
 
 /**
  * GET /nodes/{node}/{type}/{vmid}/rrddata?timeframe=day has a row for each minute on Proxmox VE 9, and for
  * each half hour on 8. A row without data has only its time, in seconds since the epoch.
  */
-const guestRows = list(object({ time: integer(0, 1e11) }, { cpu: CPU_SHARE, maxcpu: number(0, 1e6) }), {
+const guestRows = list(object({ time: integer(0, 1e11) }, { cpu: CPU_FRACTION, maxcpu: number(0, 1e6) }), {
   maxItems: 3_000,
 });
 
@@ -29,18 +29,18 @@ const RESTORE_TIMEOUT_MS = LASTING_INTERVALS * INTERVAL_MS;
 /** Restores the guests' CPU history from Proxmox after the operator has started, spread over evaluations. */
 export function createHistoryRestorer(recorder: CpuRecorder) {
   let startTime: number | undefined;
-  const unread = new Set<number>();
+  const pending = new Set<number>();
 
   /** Reads the next guests, and returns the VMIDs that are still pending. `now` is Proxmox time. */
   return async (guests: readonly Guest[], now: number, reader: BoundReader): Promise<ReadonlySet<number>> => {
     if (startTime === undefined) {
       startTime = now;
-      for (const { vmid } of largestGuests(guests)) unread.add(vmid);
+      for (const { vmid } of largestGuests(guests)) pending.add(vmid);
     }
     const elapsedMs = Math.abs(now - startTime);
-    if (elapsedMs >= DAY_INTERVALS * INTERVAL_MS) unread.clear();
+    if (elapsedMs >= DAY_INTERVALS * INTERVAL_MS) pending.clear();
     const isOverdue = elapsedMs >= RESTORE_TIMEOUT_MS;
-    const queue = [...unread].flatMap((vmid) => guests.find((each) => each.vmid === vmid) ?? []);
+    const queue = [...pending].flatMap((vmid) => guests.find((each) => each.vmid === vmid) ?? []);
     // The guests of an offline node wait until it is back, or until HA has started them elsewhere.
     const reachable = queue.filter(({ status }) => status !== 'unknown');
     const failedNodes = new Set<string>();
@@ -51,17 +51,17 @@ export function createHistoryRestorer(recorder: CpuRecorder) {
       if (requests === MAX_REQUESTS) break;
       requests += 1;
       const response = await readRows(guest, reader);
-      unread.delete(guest.vmid);
+      pending.delete(guest.vmid);
       if (response) {
         recorder.restore(guest.vmid, readingsOf(response.data, guest));
         if (response.proxmoxTime - now > MAX_READ_MS) break;
         continue;
       }
       // The guest goes to the end of the queue.
-      if (!isOverdue) unread.add(guest.vmid);
+      if (!isOverdue) pending.add(guest.vmid);
       if (failedNodes.add(guest.node).size >= MAX_FAILED_NODES) break;
     }
-    return new Set(isOverdue ? [] : reachable.map(({ vmid }) => vmid).filter((vmid) => unread.has(vmid)));
+    return new Set(isOverdue ? [] : reachable.map(({ vmid }) => vmid).filter((vmid) => pending.has(vmid)));
   };
 }
 
@@ -78,7 +78,7 @@ function readRows({ node, type, vmid }: Guest, reader: BoundReader) {
 }
 
 /** Each row has its own period, because a response can join coarse and fine rows after an upgrade to 9. */
-function readingsOf(rows: AnswerOf<typeof guestRows>, { cpuCount }: Guest): readonly CpuReading[] {
+function readingsOf(rows: Infer<typeof guestRows>, { cpuCount }: Guest): readonly CpuReading[] {
   return rows.flatMap(({ time, cpu, maxcpu = cpuCount }, position) => {
     const previous = rows[position - 1];
     if (cpu === undefined || previous === undefined) return [];

@@ -1,13 +1,13 @@
-import { presentLoads } from '../../balancing/average-load.ts';
+import { currentLoads } from '../../balancing/average-load.ts';
 import type { Cluster, Load } from '../../balancing/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/cpu-history.ts';
 import {
-  type LoadingGuest,
-  type LoadParty,
+  type GuestWithLoad,
+  type LoadKey,
   type LoadSample,
   type Loads,
   packLoads,
-  partLoads,
+  splitLoads,
 } from '../../balancing/load-history.ts';
 import { type OpenAccount, type Reservation, reserveMemory } from '../answers/answer-memory.ts';
 import { guestResource, loadedNodeResource, type ResourceEntry } from '../answers/cluster-resources.ts';
@@ -16,54 +16,60 @@ import { matches } from '../answers/schema.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
 import { createCpuRecorder } from './cpu-recorder.ts';
 import { createHistoryRestorer } from './guest-history.ts';
-import { type NodeMinute, type NodePast, type NodePasts, pastOf, readNodeMinutes } from './node-history.ts';
+import {
+  type NodeHistories,
+  type NodeHistory,
+  type NodeMinute,
+  readNodeMinutes,
+  summarizeHistory,
+} from './node-history.ts';
 
 /** How often node history is read. It costs one call per node, and the ZFS cache grows slowly. */
-const HISTORY_EVERY_MS = 600_000;
+const HISTORY_INTERVAL_MS = 600_000;
 /** The minimum time between samples, because probes can run in quick succession. */
-const SAMPLE_EVERY_MS = 30_000;
-const MOST_SAMPLES = 60;
+const MIN_SAMPLE_INTERVAL_MS = 30_000;
+const MAX_SAMPLES = 60;
 
-export type LoadMemory = ReturnType<typeof createLoadMemory>;
+export type LoadStore = ReturnType<typeof createLoadStore>;
 
 /** Stores a cluster's recent loads, so that evaluations need not request them. */
-export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccount) {
+export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount) {
   const readTimes = new Map<string, number>();
-  const pasts = new Map<string, NodePast>();
-  const kept: { readonly sample: LoadSample; readonly reservation: Reservation }[] = [];
-  let places = new Map<number, string>();
-  const samples = (): readonly LoadSample[] => kept.map(({ sample }) => sample);
+  const nodeHistories = new Map<string, NodeHistory>();
+  const stored: { readonly sample: LoadSample; readonly reservation: Reservation }[] = [];
+  let nodeByVmid = new Map<number, string>();
+  const samples = (): readonly LoadSample[] => stored.map(({ sample }) => sample);
   const cpu = createCpuRecorder(openAccount);
   const restoreCpu = createHistoryRestorer(cpu);
   // CPU history is recorded only once a policy has asked for it.
   let recordsCpu = false;
 
-  function keep(time: number, loads: Loads): void {
-    const sample = packLoads(time, loads, kept.at(-1)?.sample);
-    const sharesParties = sample.parties === kept.at(-1)?.sample.parties;
-    const bytes = sample.figures.byteLength + (sharesParties ? 0 : 8 * sample.parties.length);
+  function store(time: number, loads: Loads): void {
+    const sample = packLoads(time, loads, stored.at(-1)?.sample);
+    const sharesParties = sample.keys === stored.at(-1)?.sample.keys;
+    const bytes = sample.values.byteLength + (sharesParties ? 0 : 8 * sample.keys.length);
     const reservation = reserveMemory(openAccount, bytes);
     if (!reservation) {
       // If the memory budget is exhausted, evict the oldest sample so that averages stay current.
-      const oldest = kept.shift();
+      const oldest = stored.shift();
       oldest?.reservation.close();
-      if (oldest) keep(time, loads);
+      if (oldest) store(time, loads);
       return;
     }
-    kept.push({ sample, reservation });
-    if (kept.length > MOST_SAMPLES) kept.shift()?.reservation.close();
+    stored.push({ sample, reservation });
+    if (stored.length > MAX_SAMPLES) stored.shift()?.reservation.close();
   }
 
   async function readHistories(nodes: readonly string[], now: number, signal: AbortSignal) {
     const histories = new Map<string, readonly NodeMinute[]>();
     // An admin may set the clock of the cluster back.
     const due = nodes.filter(
-      (node) => Math.abs(now - (readTimes.get(node) ?? Number.NEGATIVE_INFINITY)) >= HISTORY_EVERY_MS,
+      (node) => Math.abs(now - (readTimes.get(node) ?? Number.NEGATIVE_INFINITY)) >= HISTORY_INTERVAL_MS,
     );
     for (const node of due) readTimes.set(node, now);
     const read = async (node: string) => {
       const minutes = await readNodeMinutes(bind(reader, signal), node);
-      pasts.set(node, pastOf(minutes));
+      nodeHistories.set(node, summarizeHistory(minutes));
       histories.set(node, minutes);
     };
     // A failure here must not fail a successful probe.
@@ -72,16 +78,16 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
   }
 
   return {
-    get pasts(): NodePasts {
-      return pasts;
+    get nodeHistories(): NodeHistories {
+      return nodeHistories;
     },
     /** Returns the samples of about the last hour, oldest first. */
     samples,
     /** Returns the CPU use of the last day. `now` is Proxmox time, in milliseconds since the epoch. */
     async readCpuHistory(cluster: Cluster, now: number, signal: AbortSignal): Promise<CpuHistory> {
       // With a long `probeInterval`, the last sample may be too old to represent the current load.
-      const isStale = now - (kept.at(-1)?.sample.time ?? 0) >= INTERVAL_MS;
-      if (isStale) keep(now, presentLoads(cluster));
+      const isStale = now - (stored.at(-1)?.sample.time ?? 0) >= INTERVAL_MS;
+      if (isStale) store(now, currentLoads(cluster));
       if (isStale || !recordsCpu) cpu.record(samples());
       recordsCpu = true;
       const unread = await restoreCpu(cluster.guests, now, bind(reader, signal));
@@ -95,18 +101,18 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
     async observe(observed: ObservedLoads, now: number, signal: AbortSignal): Promise<void> {
       for (const known of [...readTimes.keys()].filter((name) => !observed.nodes.has(name))) {
         readTimes.delete(known);
-        pasts.delete(known);
+        nodeHistories.delete(known);
       }
       const histories = await readHistories([...observed.nodes.keys()], now, signal);
-      while ((kept.at(-1)?.sample.time ?? now) > now) kept.pop()?.reservation.close();
-      const last = kept.at(-1)?.sample;
-      if (last !== undefined && now - last.time < SAMPLE_EVERY_MS) return;
+      while ((stored.at(-1)?.sample.time ?? now) > now) stored.pop()?.reservation.close();
+      const last = stored.at(-1)?.sample;
+      if (last !== undefined && now - last.time < MIN_SAMPLE_INTERVAL_MS) return;
       if (last === undefined) {
-        for (const [time, loads] of guessPastLoads(observed, histories, now)) keep(time, loads);
+        for (const [time, loads] of estimatePastLoads(observed, histories, now)) store(time, loads);
       }
-      keep(now, partObserved(observed, places));
+      store(now, splitObservedLoads(observed, nodeByVmid));
       if (recordsCpu) cpu.record(samples());
-      places = new Map(observed.guests.map(({ vmid, node }) => [vmid, node]));
+      nodeByVmid = new Map(observed.guests.map(({ vmid, node }) => [vmid, node]));
     },
   };
 }
@@ -115,13 +121,13 @@ export function createLoadMemory(reader: ProxmoxReader, openAccount?: OpenAccoun
  * Estimates the last hour's node and guest loads from node history alone. It assumes that each guest's
  * fraction of its node's load was constant. Returns pairs of Proxmox time and loads, oldest first.
  */
-function guessPastLoads(
+function estimatePastLoads(
   { nodes, guests }: ObservedLoads,
   histories: ReadonlyMap<string, readonly NodeMinute[]>,
   now: number,
 ): readonly (readonly [number, Loads])[] {
   const byNode = Map.groupBy(guests, ({ node }) => node);
-  const past = new Map<number, Map<LoadParty, Load>>();
+  const past = new Map<number, Map<LoadKey, Load>>();
   for (const [name, minutes] of histories) {
     const node = nodes.get(name);
     if (node === undefined) continue;
@@ -130,18 +136,18 @@ function guessPastLoads(
       const milliseconds = time * 1_000;
       if (cpu === undefined || memused === undefined) continue;
       if (milliseconds < bootTime || milliseconds >= now) continue;
-      const loads = past.get(milliseconds) ?? new Map<LoadParty, Load>();
+      const loads = past.get(milliseconds) ?? new Map<LoadKey, Load>();
       past.set(milliseconds, loads);
       const cpuRatio = ratio(cpu * node.cpus, node.load.busyCpus);
       const memoryRatio = ratio(memused, node.load.memoryBytes);
-      const rest = { busyCpus: cpu * node.cpus, memoryBytes: memused };
+      const overhead = { busyCpus: cpu * node.cpus, memoryBytes: memused };
       for (const { vmid, load } of byNode.get(name) ?? []) {
         const then = { busyCpus: load.busyCpus * cpuRatio, memoryBytes: load.memoryBytes * memoryRatio };
         loads.set(vmid, then);
-        rest.busyCpus -= then.busyCpus;
-        rest.memoryBytes -= then.memoryBytes;
+        overhead.busyCpus -= then.busyCpus;
+        overhead.memoryBytes -= then.memoryBytes;
       }
-      loads.set(name, rest);
+      loads.set(name, overhead);
     }
   }
   return [...past].sort(([left], [right]) => left - right);
@@ -177,9 +183,9 @@ export function observeLoads(resources: readonly ResourceEntry[]) {
  *
  * @param before Each guest's node at the previous sample, by VMID.
  */
-function partObserved({ nodes, guests }: ObservedLoads, before: ReadonlyMap<number, string>): Loads {
-  const hasMoved = ({ vmid, node }: LoadingGuest) => (before.get(vmid) ?? node) !== node;
-  const loads = partLoads(
+function splitObservedLoads({ nodes, guests }: ObservedLoads, before: ReadonlyMap<number, string>): Loads {
+  const hasMoved = ({ vmid, node }: GuestWithLoad) => (before.get(vmid) ?? node) !== node;
+  const loads = splitLoads(
     new Map([...nodes].map(([name, { load }]) => [name, load])),
     guests.map((guest) => (hasMoved(guest) ? { ...guest, settling: true } : guest)),
   );

@@ -1,17 +1,17 @@
-import type { Cluster, NodeFigures, OnlineNode } from '../../balancing/cluster.ts';
+import type { Cluster, NodeStats, OnlineNode } from '../../balancing/cluster.ts';
 import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../answers/reader.ts';
-import { type AnswerOf, BYTES, CPU_SHARE, integer, list, number, object } from '../answers/schema.ts';
+import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../answers/schema.ts';
 import { type Inventory, onlineNodes, readInventory } from '../inventory/inventory.ts';
 import { withIoWait } from '../inventory/node-availability.ts';
 
 /** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
-export type NodeMinute = AnswerOf<typeof nodeMinutes>[number];
+export type NodeMinute = Infer<typeof nodeMinutes>[number];
 
 /** An average may exceed 100 a little. */
 const PERCENT = number(0, 101);
-const FIGURES = {
-  cpu: CPU_SHARE,
-  iowait: CPU_SHARE,
+const STATS = {
+  cpu: CPU_FRACTION,
+  iowait: CPU_FRACTION,
   memused: BYTES,
   arcsize: BYTES,
   pressurecpusome: PERCENT,
@@ -22,20 +22,20 @@ const FIGURES = {
  * GET /nodes/{node}/rrddata?timeframe=hour, oldest row first (docs/development/proxmox-api.md §4.9).
  * `memused` includes the ZFS cache, whose size is `arcsize`. `arcsize` and the pressures exist since PVE 9.0.
  */
-const nodeMinutes = list(object({ time: integer(0, 1e11) }, FIGURES), { maxItems: 1_000 });
+const nodeMinutes = list(object({ time: integer(0, 1e11) }, STATS), { maxItems: 1_000 });
 
 /**
  * The statistics that are only available from a node's history, which requires Sys.Audit. The ZFS cache size
  * and the pressures also require PVE 9.0.
  */
-export type NodePast = Pick<NodeFigures, 'zfsCacheBytes'> &
+export type NodeHistory = Pick<NodeStats, 'zfsCacheBytes'> &
   Pick<OnlineNode, 'pressures'> & {
     /** The average I/O wait of the last minutes, which every version reports. */
     readonly ioWaitFraction?: number;
   };
 
 /** Node histories by node name. */
-export type NodePasts = ReadonlyMap<string, NodePast>;
+export type NodeHistories = ReadonlyMap<string, NodeHistory>;
 
 /**
  * Reads a node's last hour, oldest row first. Returns no rows on failure. Any node can serve this request,
@@ -46,10 +46,10 @@ export async function readNodeMinutes(reader: BoundReader, node: string): Promis
   return (await ifReadable(read, reader.signal))?.data ?? [];
 }
 
-const MOST_MINUTES = 60;
+const MAX_MINUTES = 60;
 const IO_WAIT_MINUTES = 10;
 
-export function pastOf(minutes: readonly NodeMinute[]): NodePast {
+export function summarizeHistory(minutes: readonly NodeMinute[]): NodeHistory {
   const zfsCacheBytes = minutes.findLast(({ arcsize }) => arcsize !== undefined)?.arcsize;
   const pressures = minutes.flatMap(({ time, pressurecpusome: cpu, pressurememorysome: memory }) =>
     cpu === undefined || memory === undefined
@@ -61,19 +61,19 @@ export function pastOf(minutes: readonly NodeMinute[]): NodePast {
     ...(waits.length > 0 && { ioWaitFraction: waits.reduce((sum, wait) => sum + wait) / waits.length }),
     ...(zfsCacheBytes !== undefined && { zfsCacheBytes }),
     // If no row has data, it is unknown whether the node reports pressure.
-    ...(minutes.some(({ cpu }) => cpu !== undefined) && { pressures: pressures.slice(-MOST_MINUTES) }),
+    ...(minutes.some(({ cpu }) => cpu !== undefined) && { pressures: pressures.slice(-MAX_MINUTES) }),
   };
 }
 
-export function withPasts(cluster: Cluster, pasts: NodePasts): Cluster {
+export function withNodeHistories(cluster: Cluster, histories: NodeHistories): Cluster {
   const nodes = cluster.nodes.map((node) => {
-    const past = pasts.get(node.name);
-    if (node.availability !== 'Online' || past === undefined) return node;
-    const { zfsCacheBytes, pressures, ioWaitFraction } = past;
-    const figures = ioWaitFraction === undefined ? node.figures : withIoWait(node.figures, ioWaitFraction);
+    const history = histories.get(node.name);
+    if (node.availability !== 'Online' || history === undefined) return node;
+    const { zfsCacheBytes, pressures, ioWaitFraction } = history;
+    const stats = ioWaitFraction === undefined ? node.stats : withIoWait(node.stats, ioWaitFraction);
     return {
       ...node,
-      figures: { ...figures, ...(zfsCacheBytes !== undefined && { zfsCacheBytes }) },
+      stats: { ...stats, ...(zfsCacheBytes !== undefined && { zfsCacheBytes }) },
       ...(pressures && { pressures }),
     };
   });
@@ -86,10 +86,10 @@ export async function readInventoryOnce(
   signal: AbortSignal = new AbortController().signal,
 ): Promise<Inventory> {
   const inventory = await readInventory(reader, signal);
-  const pasts = await Promise.all(
+  const histories = await Promise.all(
     onlineNodes(inventory).map(async (node) => {
-      return [node, pastOf(await readNodeMinutes(bind(reader, signal), node))] as const;
+      return [node, summarizeHistory(await readNodeMinutes(bind(reader, signal), node))] as const;
     }),
   );
-  return { ...inventory, cluster: withPasts(inventory.cluster, new Map(pasts)) };
+  return { ...inventory, cluster: withNodeHistories(inventory.cluster, new Map(histories)) };
 }

@@ -1,5 +1,5 @@
 import type { CephHealthIssue } from '../../balancing/outage/ceph-state.ts';
-import { type AnswerOf, integer, list, object, oneOf, partial, record, text } from '../answers/schema.ts';
+import { type Infer, integer, list, object, oneOf, partial, record, text } from '../answers/schema.ts';
 
 const TEXT = text({ maxLength: 10_000 });
 const MESSAGE = object({ message: TEXT });
@@ -8,7 +8,7 @@ const CHECK = object(
   { severity: TEXT, detail: list(MESSAGE), muted: oneOf(true, false) },
 );
 
-export type CephStatus = AnswerOf<typeof cephStatus>;
+export type CephStatus = Infer<typeof cephStatus>;
 type CephCheck = NonNullable<CephStatus['health']['checks']>[string];
 
 /** GET /nodes/{node}/ceph/status (docs/development/proxmox-api.md §14.5). */
@@ -34,7 +34,7 @@ export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealth
   const found = checks.filter((finding) => finding !== undefined);
   if (found.some(({ weight }) => weight === 'Unsafe')) return found;
   // Placement groups are checked too, because muting a health check hides missing replicas.
-  const unsafe = (pgmap?.pgs_by_state ?? []).filter(({ state_name: state }) => !isWhole(state));
+  const unsafe = (pgmap?.pgs_by_state ?? []).filter(({ state_name: state }) => !hasAllReplicas(state));
   const [first] = unsafe;
   if (first) {
     const count = unsafe.reduce((sum, each) => sum + each.count, 0);
@@ -46,9 +46,10 @@ export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealth
 }
 
 /** The checks for missing or damaged replicas. A user cannot ignore these. */
-const DATA = /^(?:PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|PG_RECOVERY_FULL|OBJECT_UNFOUND|OSD_FULL)$/;
+const DATA_CHECKS = /^(?:PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|PG_RECOVERY_FULL|OBJECT_UNFOUND|OSD_FULL)$/;
 /** The checks for OSDs that are down, hanging or too full to recover. */
-const DOUBTFUL = /^(?:OSD_(?:\w+_)?DOWN|OSD_(?:NEAR|BACKFILL)FULL|PG_BACKFILL_FULL|SLOW_OPS|MGR_DOWN)$/;
+const DOUBTFUL_CHECKS =
+  /^(?:OSD_(?:\w+_)?DOWN|OSD_(?:NEAR|BACKFILL)FULL|PG_BACKFILL_FULL|SLOW_OPS|MGR_DOWN)$/;
 /** The checks that report cluster-wide or per-OSD flags. */
 const FLAGS = /^(?:OSDMAP_FLAGS|OSD_FLAGS)$/;
 /** Matches `noout,noscrub flag(s) set` and `host pve3 has flags noout`. */
@@ -59,11 +60,11 @@ const HARMLESS_FLAG = /^(?:noout|norebalance|noscrub|nodeep-scrub|nosnaptrim|not
 /** Classifies one health check. Returns undefined if it is muted and not about missing data. */
 function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined {
   const message = `Ceph reports ${name} (${check.summary.message.slice(0, 200)})`;
-  if (DATA.test(name)) return { weight: 'Unsafe', message };
+  if (DATA_CHECKS.test(name)) return { weight: 'Unsafe', message };
   if (check.muted) return undefined;
   const isDoubtful = FLAGS.test(name)
     ? !hasOnlyHarmlessFlags(check)
-    : check.severity === 'HEALTH_ERR' || DOUBTFUL.test(name);
+    : check.severity === 'HEALTH_ERR' || DOUBTFUL_CHECKS.test(name);
   return { weight: isDoubtful ? 'Doubtful' : 'Harmless', check: name, message };
 }
 
@@ -78,10 +79,10 @@ function hasOnlyHarmlessFlags({ summary, detail = [] }: CephCheck): boolean {
 }
 
 /** Whether a placement group has all replicas, as in `active+clean` or `active+remapped+backfilling`. */
-function isWhole(state: string): boolean {
+function hasAllReplicas(state: string): boolean {
   const parts = state.split('+');
-  return parts.includes('active') && !parts.some((part) => BROKEN.test(part));
+  return parts.includes('active') && !parts.some((part) => DEGRADED_STATES.test(part));
 }
 
-const BROKEN =
+const DEGRADED_STATES =
   /^(?:degraded|undersized|stale|inconsistent|incomplete|down|peering|failed_repair|\w+_unfound|recovery_toofull)$/;

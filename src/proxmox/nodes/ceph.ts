@@ -14,7 +14,7 @@ import {
   schema,
   text,
   textOrNull,
-  unexpected,
+  unexpectedResponse,
 } from '../answers/schema.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { type CephStatus, cephStatus, healthIssues } from './ceph-health.ts';
@@ -105,7 +105,7 @@ export async function readCeph(
     return { ...osd, host, isOnNode: nodeNamed(host) !== undefined };
   });
   if (osds.length === 0 && pools.data.length > 0)
-    throw unexpected(path('osd'), 'there are pools and no OSDs');
+    throw unexpectedResponse(path('osd'), 'there are pools and no OSDs');
   const rules = parseCrushRules(crush.data);
   return {
     monitors: status.monmap.mons.map(({ name }) => ({

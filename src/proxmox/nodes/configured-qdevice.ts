@@ -4,7 +4,7 @@ import { OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { readClusterStatus } from '../answers/cluster.ts';
 import { apiPath, type BoundReader } from '../answers/reader.ts';
-import { text, unexpected } from '../answers/schema.ts';
+import { text, unexpectedResponse } from '../answers/schema.ts';
 import { toReading } from './reading.ts';
 
 /**
@@ -57,7 +57,7 @@ export function createQDeviceLookup(): QDeviceLookup {
 async function readFromReport(reader: BoundReader, node: string): Promise<QDevice | undefined> {
   const path = apiPath('nodes', node, 'report');
   const algorithm = parseAlgorithm((await reader.read(systemReport, path)).data);
-  if (algorithm === undefined) throw unexpected(path, 'it lacks corosync.conf');
+  if (algorithm === undefined) throw unexpectedResponse(path, 'it lacks corosync.conf');
   if (algorithm === 'none') return undefined;
   return { algorithm: algorithm === 'lms' ? 'LastManStanding' : 'FiftyFifty', isConnected: false };
 }

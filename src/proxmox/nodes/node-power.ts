@@ -1,6 +1,6 @@
 import type { ClusterServices } from '../../balancing/outage/assess-outage.ts';
 import type { GuestOnNode } from '../answers/guest-answers.ts';
-import type { RequestAnswer } from '../client/client.ts';
+import type { WriteResult } from '../client/client.ts';
 
 /**
  * The Proxmox requests that a node maintenance needs in addition to the inventory. `proxmoxTime` is the
@@ -9,7 +9,7 @@ import type { RequestAnswer } from '../client/client.ts';
  */
 export interface NodePower {
   readKernels(node: string, signal: AbortSignal): Promise<NodeKernels>;
-  readStake(node: string, signal: AbortSignal): Promise<NodeStake>;
+  readShutdownImpact(node: string, signal: AbortSignal): Promise<ShutdownImpact>;
   /** Reads the node's uptime. Throws `NodeUnreachable` while the node is down. */
   readUptime(
     node: string,
@@ -22,11 +22,11 @@ export interface NodePower {
    * Requests a reboot at most once, and only if `maySend` returns true just before sending. Never throws.
    * Proxmox creates no task for a reboot.
    */
-  rebootNode(node: string, signal: AbortSignal, maySend: () => boolean): Promise<RequestAnswer>;
+  rebootNode(node: string, signal: AbortSignal, maySend: () => boolean): Promise<WriteResult>;
   /** Whether the credentials may create and see the lock. */
   mayLockReboots(signal: AbortSignal): Promise<boolean>;
   /** Takes the cluster's one lock for drains and reboots, or updates it if the holder has it already. */
-  takeRebootLock(holder: RebootHolder, signal: AbortSignal, maySend: () => boolean): Promise<LockAnswer>;
+  takeRebootLock(holder: RebootHolder, signal: AbortSignal, maySend: () => boolean): Promise<LockResponse>;
   /** Returns the lock's comment, or undefined if the lock is free. */
   readRebootLock(signal: AbortSignal): Promise<string | undefined>;
   /** Removes the lock if this holder has it. Returns whether the lock is free afterwards. */
@@ -38,7 +38,7 @@ export interface NodePower {
     guests: { readonly node: string; readonly vmids: readonly number[] },
     signal: AbortSignal,
     maySend: () => boolean,
-  ): Promise<RequestAnswer>;
+  ): Promise<WriteResult>;
   /** Returns the VMIDs of the given guests that have `onboot` set. */
   startingWithNode(guests: readonly GuestOnNode[], signal: AbortSignal): Promise<readonly number[]>;
   /** The SMBIOS UUID of a VM, in lower case. Undefined when its configuration has none. */
@@ -62,7 +62,7 @@ export interface NodeInterfaces {
 }
 
 /** What a node's shutdown affects, apart from its guests. */
-export interface NodeStake extends ClusterServices {
+export interface ShutdownImpact extends ClusterServices {
   /** The running tasks that the shutdown would abort, formatted like `vzdump 101`. */
   readonly tasks: readonly string[];
   /** The tasks that have run for more than a day and may be hanging. */
@@ -107,7 +107,7 @@ export interface RebootHolder {
   readonly guests: readonly number[];
 }
 
-export type LockAnswer =
+export type LockResponse =
   | { readonly kind: 'Taken' }
   | { readonly kind: 'Held'; readonly by: string }
   /** The credentials may not create pools, so there is no lock. */

@@ -1,6 +1,6 @@
 import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
 import { type BoundReader, unlessError } from '../answers/reader.ts';
-import { DECIMAL, list, NODE_NAME, object, partial, text, unexpected } from '../answers/schema.ts';
+import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } from '../answers/schema.ts';
 import type { QDeviceLookup } from './configured-qdevice.ts';
 
 /** GET /cluster/config/nodes. Empty on a standalone host. */
@@ -20,7 +20,7 @@ export async function readQuorum(
   ]);
   const votes = new Map(configured.data.map(({ node, quorum_votes: count = 1 }) => [node, Number(count)]));
   for (const { name } of nodes.filter((node) => !votes.has(node.name))) {
-    if (nodes.length > 1) throw unexpected('/cluster/config/nodes', `it lacks ${name}`);
+    if (nodes.length > 1) throw unexpectedResponse('/cluster/config/nodes', `it lacks ${name}`);
     votes.set(name, 1);
   }
   const online = new Set(nodes.filter((node) => node.online).map(({ name }) => name));

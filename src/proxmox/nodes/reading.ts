@@ -1,13 +1,13 @@
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { isLocalFault } from '../../lib/local-fault.ts';
+import { isLocalError } from '../../lib/local-fault.ts';
 
 /** Turns a failed read into `Unreadable`. Errors of the whole connection are thrown. */
 export async function toReading<T>(read: Promise<T>): Promise<Reading<T>> {
   try {
     return { kind: 'Read', value: await read };
   } catch (error) {
-    if (!isLocalFault(error) && !isOperatorError(error, 'Forbidden')) throw error;
+    if (!isLocalError(error) && !isOperatorError(error, 'Forbidden')) throw error;
     return { kind: 'Unreadable', detail: error.message };
   }
 }

@@ -2,9 +2,9 @@ import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { LOCK_PRIVILEGES, type Permissions } from '../access/missing-privileges.ts';
 import type { ProxmoxReader, Query } from '../answers/reader.ts';
-import { unexpected } from '../answers/schema.ts';
+import { unexpectedResponse } from '../answers/schema.ts';
 import type { PostOutcome, ProxmoxClient } from '../client/client.ts';
-import type { LockAnswer, RebootHolder } from './node-power.ts';
+import type { LockResponse, RebootHolder } from './node-power.ts';
 
 /**
  * The pool that serves as the cluster-wide reboot lock, shared by all operators. Creating a pool is the only
@@ -29,7 +29,7 @@ export async function takeRebootLock(
   holder: RebootHolder,
   signal: AbortSignal,
   maySend: () => boolean,
-): Promise<LockAnswer> {
+): Promise<LockResponse> {
   const comment = describeLock(holder);
   const before = await readRebootLock(client, signal);
   if (before !== undefined) {
@@ -84,7 +84,7 @@ export function isLockOf(id: string, by: string): boolean {
 /** Returns the pool's comment, which names the holder, or undefined if the lock is free. */
 export async function readRebootLock(reader: ProxmoxReader, signal: AbortSignal) {
   const { data } = await reader.get('/pools', {}, signal);
-  if (!Array.isArray(data)) throw unexpected('/pools', 'it is not a list');
+  if (!Array.isArray(data)) throw unexpectedResponse('/pools', 'it is not a list');
   const pool = data.map(fieldsOf).find(({ poolid }) => poolid === REBOOT_POOL);
   if (!pool) return undefined;
   return typeof pool.comment === 'string' ? pool.comment : '';

@@ -2,14 +2,16 @@ import { compareVersions, isSet } from '../answers/lenient.ts';
 import { nodeStatus } from '../answers/node-status.ts';
 import { apiPath, type BoundReader } from '../answers/reader.ts';
 import { anyOf, FLAG, list, object, text } from '../answers/schema.ts';
-import { answerTo, NOT_AS_PROXMOX, type Post, type RequestAnswer } from '../client/client.ts';
+import { type Post, toWriteResult, UNEXPECTED_RESPONSE_TEXT, type WriteResult } from '../client/client.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import type { NodeInterfaces, NodeKernels } from './node-power.ts';
 
 /** Sends the request at most once (docs/development/proxmox-api.md §14.1). Never throws. */
-export async function rebootNode(post: Post, node: string): Promise<RequestAnswer> {
+export async function rebootNode(post: Post, node: string): Promise<WriteResult> {
   const outcome = await post(apiPath('nodes', node, 'status'), { command: 'reboot' });
-  return answerTo(outcome, `the reboot of ${node}`, (data) => (data === null ? {} : NOT_AS_PROXMOX));
+  return toWriteResult(outcome, `the reboot of ${node}`, (data) =>
+    data === null ? {} : UNEXPECTED_RESPONSE_TEXT,
+  );
 }
 
 export async function readUptime(reader: BoundReader, node: string) {

@@ -4,7 +4,7 @@ import { type GuestOnNode, guestPath, vmConfig } from '../answers/guest-answers.
 import { isSet } from '../answers/lenient.ts';
 import { apiPath, type BoundReader } from '../answers/reader.ts';
 import { parseUpid } from '../answers/upid.ts';
-import { answerTo, NOT_AS_PROXMOX, type Post, type RequestAnswer } from '../client/client.ts';
+import { type Post, toWriteResult, UNEXPECTED_RESPONSE_TEXT, type WriteResult } from '../client/client.ts';
 import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
 import type { Restart, StoppedGuests } from './node-power.ts';
 
@@ -19,11 +19,11 @@ const STOPS: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'
 export async function startGuests(
   post: Post,
   { node, vmids }: { readonly node: string; readonly vmids: readonly number[] },
-): Promise<RequestAnswer> {
+): Promise<WriteResult> {
   // Without `force`, Proxmox starts only guests with `onboot`.
   const outcome = await post(apiPath('nodes', node, 'startall'), { vms: vmids.join(','), force: 1 });
-  return answerTo(outcome, `the start of guests on ${node}`, (upid) =>
-    typeof upid === 'string' && parseUpid(upid) ? {} : NOT_AS_PROXMOX,
+  return toWriteResult(outcome, `the start of guests on ${node}`, (upid) =>
+    typeof upid === 'string' && parseUpid(upid) ? {} : UNEXPECTED_RESPONSE_TEXT,
   );
 }
 
@@ -83,12 +83,12 @@ export async function readSystemUuid(reader: BoundReader, guest: GuestOnNode): P
 }
 
 /** Returns the VMIDs of the guests with `onboot`, which start on boot even if a user has stopped them. */
-export async function startingWithNode(reader: BoundReader, guests: readonly GuestOnNode[]) {
-  const answers = await Promise.all(
+export async function readOnbootGuests(reader: BoundReader, guests: readonly GuestOnNode[]) {
+  const results = await Promise.all(
     guests.map(async (guest) => {
       const { data } = await reader.get(guestPath(guest, 'config'));
       return isSet(fieldsOf(data).onboot) ? [guest.vmid] : [];
     }),
   );
-  return answers.flat();
+  return results.flat();
 }

@@ -5,7 +5,7 @@ import { isMigrateTask } from '../answers/upid.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import { readCephForShutdown } from './ceph.ts';
 import type { QDeviceLookup } from './configured-qdevice.ts';
-import type { NodeStake } from './node-power.ts';
+import type { ShutdownImpact } from './node-power.ts';
 import { readQuorum } from './quorum.ts';
 import { toReading } from './reading.ts';
 
@@ -14,11 +14,11 @@ const HARMLESS_TASK = /^(?:vnc|spice)|mtunnel$/;
 
 const DAY_SECONDS = 86_400;
 
-export async function readStake(
+export async function readShutdownImpact(
   reader: BoundReader,
   node: string,
   findStoppedQDevice: QDeviceLookup,
-): Promise<NodeStake> {
+): Promise<ShutdownImpact> {
   const { data: status } = await reader.read(clusterStatus, '/cluster/status');
   const members = status.filter((entry) => entry.type === 'node');
   const nodes = members.map(({ name }) => name);

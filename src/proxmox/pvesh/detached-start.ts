@@ -10,7 +10,7 @@ export const UNKNOWN_EXIT_CODE = 200;
  * renames the same file to cancel. Only one rename can succeed, so a cancelled request never runs. The
  * directory is kept for a minute, which is longer than `startScript` polls it.
  */
-function unit(create: string): string {
+function unitScript(create: string): string {
   return `dir=$1
 mv "$dir/go" "$dir/taken" || exit
 export LC_ALL=C.UTF-8
@@ -37,7 +37,7 @@ const LIST_TASKS = 'pvesh get /nodes/localhost/tasks --source=active --output-fo
  */
 export function startScript(create: string): string {
   return `dir=$(mktemp -dt cslb-XXXXXXXX) || exit
-printf %s ${quoted(unit(create))} >"$dir/run"
+printf %s ${quoted(unitScript(create))} >"$dir/run"
 : >"$dir/go"
 revoke() {
   mv "$dir/go" "$dir/revoked" 2>/dev/null || return

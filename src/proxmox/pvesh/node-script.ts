@@ -1,7 +1,7 @@
 import { commandLine, type NodeShell, type NotRun } from './node-shell.ts';
 
 /** Where a script runs. */
-export interface Place {
+export interface ScriptTarget {
   readonly endpoint: string;
   /** The node to reach from the endpoint, or undefined to run on the endpoint itself. */
   readonly node: OtherNode | undefined;
@@ -13,7 +13,7 @@ export interface OtherNode {
   readonly address: string;
 }
 
-export type ScriptEnd =
+export type ScriptOutcome =
   | { readonly kind: 'Ended'; readonly result: ScriptResult }
   /** The script did not finish. `stdout` is its partial output. */
   | { readonly kind: 'CutOff'; readonly why: string; readonly stdout: string }
@@ -30,17 +30,17 @@ export interface ScriptResult {
 /** Runs a script with a timeout of `seconds`. Throws the signal's reason if aborted. */
 export async function runScript(
   shell: NodeShell,
-  { endpoint, node }: Place,
+  { endpoint, node }: ScriptTarget,
   script: string,
   seconds: number,
   signal: AbortSignal,
-): Promise<ScriptEnd> {
+): Promise<ScriptOutcome> {
   const timeout = AbortSignal.timeout(seconds * 1_000);
   const command = node ? onNode(node, script) : script;
   // Append the exit code and the node's time. Output without this trailer means that the script was cut off.
-  const withEnd = `(${command}\n)\nprintf '\\n%s %s' "$?" "$(date +%s)"`;
+  const withTrailer = `(${command}\n)\nprintf '\\n%s %s' "$?" "$(date +%s)"`;
   try {
-    const output = await shell.run(endpoint, withEnd, AbortSignal.any([signal, timeout]));
+    const output = await shell.run(endpoint, withTrailer, AbortSignal.any([signal, timeout]));
     if (output.kind === 'NotRun') return output;
     const { stdout, stderr } = output;
     const end = /\n(\d+) (\d+)$/.exec(stdout);

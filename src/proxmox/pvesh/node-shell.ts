@@ -8,7 +8,7 @@ export interface NodeShell {
    *
    * @param endpoint The node, as given in the client's list of endpoints.
    */
-  run(endpoint: string, script: string, signal: AbortSignal): Promise<ProcessEnd | NotRun>;
+  run(endpoint: string, script: string, signal: AbortSignal): Promise<ProcessOutput | NotRun>;
   close(): Promise<void>;
 }
 
@@ -18,7 +18,7 @@ export interface NotRun {
   readonly error: OperatorError;
 }
 
-interface ProcessEnd {
+interface ProcessOutput {
   readonly kind: 'Ended';
   readonly stdout: string;
   readonly stderr: string;
@@ -27,7 +27,7 @@ interface ProcessEnd {
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The output limit, which exceeds any response of Proxmox VE. */
-const MOST_CHARACTERS = 32 * 1024 ** 2;
+const MAX_OUTPUT_LENGTH = 32 * 1024 ** 2;
 
 /**
  * Runs a program and returns its output, even if it failed to start or was killed. Throws the signal's reason
@@ -38,7 +38,7 @@ export function runProcess(
   args: readonly string[],
   env: Environment,
   signal: AbortSignal,
-): Promise<ProcessEnd> {
+): Promise<ProcessOutput> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
     // Use a separate process group, so that Ctrl-C reaches only us and we can kill the child with its
@@ -48,11 +48,11 @@ export function runProcess(
     for (const name of ['stdout', 'stderr'] as const) {
       child[name].setEncoding('utf8').on('data', (text: string) => {
         output[name] += text;
-        if (output[name].length > MOST_CHARACTERS) endGroup(child);
+        if (output[name].length > MAX_OUTPUT_LENGTH) killGroup(child);
       });
     }
     function onAbort(): void {
-      endGroup(child);
+      killGroup(child);
       reject(signal.reason);
     }
     signal.addEventListener('abort', onAbort, { once: true });
@@ -67,7 +67,7 @@ export function runProcess(
 }
 
 /** Terminates a detached process and its whole process group. */
-export function endGroup({ pid }: ChildProcess): void {
+export function killGroup({ pid }: ChildProcess): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGTERM');
   } catch {
@@ -97,7 +97,7 @@ export function createLocalShell(env: Environment): NodeShell {
     async run(endpoint, script, signal) {
       if (!checked) {
         const { stdout, stderr } = await runProcess('sh', ['-c', CHECK_NODE], env, signal);
-        const error = nodeFault(stdout + stderr, endpoint);
+        const error = nodeCheckError(stdout + stderr, endpoint);
         if (error) return { kind: 'NotRun', error };
         checked = true;
       }
@@ -111,7 +111,7 @@ export function createLocalShell(env: Environment): NodeShell {
 export const CHECK_NODE = `echo "cslb $(id -u) $(command -v pvesh)"`;
 
 /** Returns the line that `CHECK_NODE` printed, or undefined until that line is complete. */
-export function checkIn(printed: string): string | undefined {
+export function findCheckLine(printed: string): string | undefined {
   return printed
     .split('\n')
     .slice(0, -1)
@@ -119,8 +119,8 @@ export function checkIn(printed: string): string | undefined {
 }
 
 /** Returns an error if the output of `CHECK_NODE` shows that `pvesh` cannot work on the node. */
-export function nodeFault(printed: string, endpoint: string): OperatorError | undefined {
-  const [, user, program] = checkIn(printed)?.split(' ') ?? [];
+export function nodeCheckError(printed: string, endpoint: string): OperatorError | undefined {
+  const [, user, program] = findCheckLine(printed)?.split(' ') ?? [];
   if (program === '') {
     const message = `${endpoint} has no pvesh, so it is not a Proxmox VE node: name one with --proxmox-node, and use --proxmox-backend ssh or https.`;
     return new OperatorError('InvalidInput', message);

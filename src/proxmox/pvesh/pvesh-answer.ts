@@ -1,6 +1,6 @@
 import { nodeOfPath } from '../answers/reader.ts';
 import type { ExchangeRequest } from '../client/exchange.ts';
-import type { HttpAnswer } from '../client/http-answer.ts';
+import type { HttpResponse } from '../client/http-answer.ts';
 import type { ScriptResult } from './node-script.ts';
 
 /**
@@ -27,7 +27,7 @@ const FILE_SYSTEM_DOWN = /^ipcc_send_rec\S* failed: /;
  * Converts a `pvesh` result to the HTTP response that pveproxy would have sent, so that callers can treat
  * both transports alike (docs/development/proxmox-api.md §13).
  */
-export function answerOf(request: PveshRequest, result: ScriptResult): HttpAnswer {
+export function toHttpResponse(request: PveshRequest, result: ScriptResult): HttpResponse {
   const failure = result.exitCode === 0 ? undefined : failureOf(request, result);
   const { endpoint, method, path } = request;
   const { status = 200, ...details } = failure ?? {};
@@ -58,7 +58,7 @@ function failureOf({ method, path }: PveshRequest, { stderr, exitCode }: ScriptR
   }
   const index = lines.findIndex((line) => STATUS_LINE.test(line));
   const [, code, message = ''] = STATUS_LINE.exec(lines[index] ?? '') ?? [];
-  if (code === '400') return { status: 400, message, errors: complaintsIn(lines.slice(index + 1)) };
+  if (code === '400') return { status: 400, message, errors: parseParameterErrors(lines.slice(index + 1)) };
   if (code !== undefined) return { status: Number(code), message };
   if (exitCode === TIMED_OUT) return { status: 596, message: 'there was no response in time' };
   if (lines.some((line) => FILE_SYSTEM_DOWN.test(line))) {
@@ -70,12 +70,12 @@ function failureOf({ method, path }: PveshRequest, { stderr, exitCode }: ScriptR
   return { status: 500, message: last };
 }
 
-const COMPLAINT = /^([\w-]+): (.*)$/;
+const PARAMETER_ERROR = /^([\w-]+): (.*)$/;
 
 /** Parses lines such as `upid: no such task`, up to the start of the usage text. */
-function complaintsIn(lines: readonly string[]): Readonly<Record<string, string>> {
-  const found = lines.map((line) => COMPLAINT.exec(line));
+function parseParameterErrors(lines: readonly string[]): Readonly<Record<string, string>> {
+  const found = lines.map((line) => PARAMETER_ERROR.exec(line));
   const end = found.indexOf(null);
-  const complaints = end < 0 ? found : found.slice(0, end);
-  return Object.fromEntries(complaints.map((complaint) => [complaint?.[1], complaint?.[2]]));
+  const parameterErrors = end < 0 ? found : found.slice(0, end);
+  return Object.fromEntries(parameterErrors.map((match) => [match?.[1], match?.[2]]));
 }

@@ -1,16 +1,16 @@
 import { OperatorError } from '../../lib/errors.ts';
 import { type ClusterStatusEntry, clusterStatus } from '../answers/cluster.ts';
 import { nodeOfPath, type Query } from '../answers/reader.ts';
-import { expected, matches } from '../answers/schema.ts';
+import { matches, validateResponse } from '../answers/schema.ts';
 import { type ClientOptions, createClient, type ProxmoxClient } from '../client/client.ts';
-import { answerFault, endpointFault } from '../client/connection-fault.ts';
-import type { Exchange, Exchanger } from '../client/exchange.ts';
+import { endpointFailure, responseFailure } from '../client/connection-fault.ts';
+import type { Exchange, Transport } from '../client/exchange.ts';
 import { envelopeOf, isSuccess } from '../client/http-answer.ts';
 import { createRedaction } from '../client/redaction.ts';
 import { startScript, UNKNOWN_EXIT_CODE } from './detached-start.ts';
-import { type OtherNode, runScript, type ScriptEnd } from './node-script.ts';
+import { type OtherNode, runScript, type ScriptOutcome } from './node-script.ts';
 import { commandLine, lastLine, type NodeShell } from './node-shell.ts';
-import { answerOf, type PveshRequest } from './pvesh-answer.ts';
+import { type PveshRequest, toHttpResponse } from './pvesh-answer.ts';
 import { createReadBatches } from './read-batches.ts';
 
 const WRITE_COMMANDS = { POST: 'create', PUT: 'set', DELETE: 'delete' } as const;
@@ -23,7 +23,7 @@ export function createPveshClient(options: ClientOptions & { readonly shell: Nod
   return createClient({
     ...options,
     redaction: createRedaction(),
-    exchanger: createPveshExchanger(options.shell),
+    transport: createPveshTransport(options.shell),
     authenticate: () => ({
       headers: async () => ({ read: {}, write: {} }),
       refused: () => false,
@@ -34,48 +34,54 @@ export function createPveshClient(options: ClientOptions & { readonly shell: Nod
 }
 
 /** The timeout for an unresponsive shell. Starting a task takes less time than this. */
-const START_SECONDS = 60;
+const START_TIMEOUT_SECONDS = 60;
 const CLUSTER_STATUS = '/cluster/status';
 
 /** Sends requests through `pvesh` on a node. */
-function createPveshExchanger(shell: NodeShell): Exchanger {
-  const places = new Map<string, ReadonlyMap<string, OtherNode>>();
+function createPveshTransport(shell: NodeShell): Transport {
+  const nodesByEndpoint = new Map<string, ReadonlyMap<string, OtherNode>>();
   const read = createReadBatches(shell);
 
   async function get(request: PveshRequest, signal: AbortSignal): Promise<Exchange> {
     const { endpoint, path, query } = request;
     // Run on the node in the path. Until its address is known, `pvesh` forwards the call, which is slower.
-    const node = places.get(endpoint)?.get(nodeOfPath(path) ?? '');
-    const end = await read({ endpoint, node, words: pveshWords('get', path, query) }, signal);
-    const exchange = exchangeOf(request, end);
-    if (path === CLUSTER_STATUS && exchange.kind === 'Answered' && isSuccess(exchange.answer)) {
-      const status = envelopeOf(exchange.answer)?.data;
-      if (matches(clusterStatus, status)) places.set(endpoint, otherNodes(status));
+    const node = nodesByEndpoint.get(endpoint)?.get(nodeOfPath(path) ?? '');
+    const outcome = await read({ endpoint, node, args: pveshArgs('get', path, query) }, signal);
+    const exchange = exchangeOf(request, outcome);
+    if (path === CLUSTER_STATUS && exchange.kind === 'Answered' && isSuccess(exchange.response)) {
+      const status = envelopeOf(exchange.response)?.data;
+      if (matches(clusterStatus, status)) nodesByEndpoint.set(endpoint, otherNodes(status));
     }
     return exchange;
   }
 
   return {
-    joinsReads: true,
+    batchesReads: true,
     async send(request, signal) {
       signal.throwIfAborted();
       if (request.method === 'GET') return await get(request, signal);
       const { endpoint, method, path, form, query } = request;
-      if (!places.has(endpoint)) {
+      if (!nodesByEndpoint.has(endpoint)) {
         const status = await get({ endpoint, method: 'GET', path: CLUSTER_STATUS, headers: {} }, signal);
         if (status.kind === 'Failed') return { ...status, neverConnected: true };
-        if (!isSuccess(status.answer)) return status;
-        expected(clusterStatus, envelopeOf(status.answer)?.data, CLUSTER_STATUS);
+        if (!isSuccess(status.response)) return status;
+        validateResponse(clusterStatus, envelopeOf(status.response)?.data, CLUSTER_STATUS);
       }
-      const node = places.get(endpoint)?.get(nodeOfPath(path) ?? '');
-      const create = commandLine('pvesh', ...pveshWords(WRITE_COMMANDS[method], path, form ?? query));
-      const end = await runScript(shell, { endpoint, node }, startScript(create), START_SECONDS, signal);
-      if (end.kind === 'Ended' && end.result.exitCode === UNKNOWN_EXIT_CODE) {
-        const why = lastLine(end.result.stderr) || 'its task has not started yet';
+      const node = nodesByEndpoint.get(endpoint)?.get(nodeOfPath(path) ?? '');
+      const create = commandLine('pvesh', ...pveshArgs(WRITE_COMMANDS[method], path, form ?? query));
+      const outcome = await runScript(
+        shell,
+        { endpoint, node },
+        startScript(create),
+        START_TIMEOUT_SECONDS,
+        signal,
+      );
+      if (outcome.kind === 'Ended' && outcome.result.exitCode === UNKNOWN_EXIT_CODE) {
+        const why = lastLine(outcome.result.stderr) || 'its task has not started yet';
         const message = `${endpoint} did not report the outcome of POST ${path}: ${why}.`;
-        return answerFault(new OperatorError('UnexpectedAnswer', message));
+        return responseFailure(new OperatorError('UnexpectedAnswer', message));
       }
-      return exchangeOf(request, end);
+      return exchangeOf(request, outcome);
     },
     close: shell.close,
   };
@@ -89,17 +95,18 @@ function otherNodes(status: readonly ClusterStatusEntry[]): ReadonlyMap<string, 
 }
 
 /** Builds the arguments for `pvesh`, which expects paths without URL encoding. */
-function pveshWords(command: 'get' | 'create' | 'set' | 'delete', path: string, parameters: Query = {}) {
+function pveshArgs(command: 'get' | 'create' | 'set' | 'delete', path: string, parameters: Query = {}) {
   const options = Object.entries(parameters).map(([name, value]) => `--${name}=${value}`);
   const plainPath = path.split('/').map(decodeURIComponent).join('/');
   return [command, plainPath, ...options, '--output-format=json'];
 }
 
-function exchangeOf(request: PveshRequest, end: ScriptEnd): Exchange {
-  if (end.kind === 'Ended') return { kind: 'Answered', answer: answerOf(request, end.result) };
-  if (end.kind === 'NotRun') return endpointFault(end.error, true);
+function exchangeOf(request: PveshRequest, outcome: ScriptOutcome): Exchange {
+  if (outcome.kind === 'Ended')
+    return { kind: 'Answered', response: toHttpResponse(request, outcome.result) };
+  if (outcome.kind === 'NotRun') return endpointFailure(outcome.error, true);
   const { endpoint, method, path } = request;
-  const why = lastLine(end.why) || 'the connection was closed';
+  const why = lastLine(outcome.why) || 'the connection was closed';
   const message = `${endpoint} did not finish ${method} ${path}: ${why}.`;
-  return endpointFault(new OperatorError('Unreachable', message), false);
+  return endpointFailure(new OperatorError('Unreachable', message), false);
 }

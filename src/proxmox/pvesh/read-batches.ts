@@ -1,31 +1,31 @@
 import { setImmediate } from 'node:timers/promises';
 import { orAborted, whenAborted } from '../../lib/abort.ts';
 import { createConcurrencyLimit } from '../client/concurrency-limit.ts';
-import { type Place, runScript, type ScriptEnd, type ScriptResult } from './node-script.ts';
+import { runScript, type ScriptOutcome, type ScriptResult, type ScriptTarget } from './node-script.ts';
 import { commandLine, type NodeShell } from './node-shell.ts';
 
 /** A read-only `pvesh` call. */
-interface PveshRead extends Place {
+interface PveshRead extends ScriptTarget {
   /** The arguments to `pvesh`. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 }
 
 interface WaitingRead extends PveshRead {
   readonly signal: AbortSignal;
-  readonly end: PromiseWithResolvers<ScriptEnd>;
+  readonly end: PromiseWithResolvers<ScriptOutcome>;
 }
 
 /** This batch size keeps a batch's output well below the output limit of one process. */
-const MOST_READS = 50;
+const MAX_BATCH_SIZE = 50;
 /** The limit per endpoint. sshd allows ten sessions per connection, and starting tasks uses up to three. */
-const MOST_BATCHES = 5;
+const MAX_CONCURRENT_BATCHES = 5;
 /** The time allowed for logging in and loading the API. */
-const START_SECONDS = 30;
+const START_TIMEOUT_SECONDS = 30;
 
 /** Batches concurrent reads into one script per node, because most of a read's cost is startup. */
 export function createReadBatches(shell: NodeShell) {
   const queues = new Map<string, ReturnType<typeof createQueue>>();
-  return async (read: PveshRead, signal: AbortSignal): Promise<ScriptEnd> => {
+  return async (read: PveshRead, signal: AbortSignal): Promise<ScriptOutcome> => {
     const queue = queues.get(read.endpoint) ?? createQueue(shell);
     queues.set(read.endpoint, queue);
     return await orAborted(queue(read, signal), signal);
@@ -34,14 +34,14 @@ export function createReadBatches(shell: NodeShell) {
 
 /** Creates the read queue of one endpoint. */
 function createQueue(shell: NodeShell) {
-  const inTurn = createConcurrencyLimit(MOST_BATCHES, 0);
+  const limited = createConcurrencyLimit(MAX_CONCURRENT_BATCHES, 0);
   let waiting: readonly WaitingRead[] = [];
 
   async function runNext(): Promise<void> {
     // Wait one turn of the event loop, so that concurrent reads join the batch.
     await setImmediate();
     const wanted = waiting.filter(({ signal }) => !signal.aborted);
-    const batch = wanted.filter(({ node }) => node?.name === wanted[0]?.node?.name).slice(0, MOST_READS);
+    const batch = wanted.filter(({ node }) => node?.name === wanted[0]?.node?.name).slice(0, MAX_BATCH_SIZE);
     waiting = wanted.filter((read) => !batch.includes(read));
     const [first] = batch;
     if (!first) return;
@@ -53,10 +53,10 @@ function createQueue(shell: NodeShell) {
     }
   }
 
-  return (read: PveshRead, signal: AbortSignal): Promise<ScriptEnd> => {
-    const end = Promise.withResolvers<ScriptEnd>();
+  return (read: PveshRead, signal: AbortSignal): Promise<ScriptOutcome> => {
+    const end = Promise.withResolvers<ScriptOutcome>();
     waiting = [...waiting, { ...read, signal, end }];
-    void inTurn(runNext);
+    void limited(runNext);
     return end.promise;
   };
 }
@@ -64,9 +64,9 @@ function createQueue(shell: NodeShell) {
 /** Runs a batch, and aborts it once all of its callers have aborted. */
 async function run(
   shell: NodeShell,
-  place: Place,
+  target: ScriptTarget,
   batch: readonly WaitingRead[],
-): Promise<(index: number) => ScriptEnd> {
+): Promise<(index: number) => ScriptOutcome> {
   const unwanted = new AbortController();
   let wanted = batch.length;
   const removeListeners = batch.map(({ signal }) =>
@@ -75,9 +75,10 @@ async function run(
       if (wanted === 0) unwanted.abort();
     }),
   );
-  const seconds = START_SECONDS + READ_SECONDS * Math.ceil(batch.length / AT_ONCE);
+  const seconds =
+    START_TIMEOUT_SECONDS + READ_TIMEOUT_SECONDS * Math.ceil(batch.length / MAX_CONCURRENT_READS);
   try {
-    const end = await runScript(shell, place, readScript(batch), seconds, unwanted.signal);
+    const end = await runScript(shell, target, readScript(batch), seconds, unwanted.signal);
     if (end.kind === 'NotRun') return () => end;
     const results = readResults(end.kind === 'Ended' ? end.result.stdout : end.stdout);
     return (index) => {
@@ -93,9 +94,9 @@ async function run(
 }
 
 /** The timeout of one read. It equals the time that pveproxy waits for another node. */
-const READ_SECONDS = 30;
+const READ_TIMEOUT_SECONDS = 30;
 /** The concurrency within a batch. It equals the number of pveproxy workers. */
-const AT_ONCE = 3;
+const MAX_CONCURRENT_READS = 3;
 
 /**
  * The Perl program that runs a batch. `pvesh` needs a second of CPU time to load the API but only
@@ -138,7 +139,7 @@ sub begin {
   open my $err, "+>", undef or die "no temporary file: $!\\n";
   defined(my $pid = fork) or die "no new process: $!\\n";
   if ($pid) {
-    $running{$pid} = { number => $number, out => $out, err => $err, end => time + ${READ_SECONDS} };
+    $running{$pid} = { number => $number, out => $out, err => $err, end => time + ${READ_TIMEOUT_SECONDS} };
     return;
   }
   $SIG{TERM} = "DEFAULT";
@@ -156,7 +157,7 @@ sub begin {
 $| = 1;
 $begun = 0;
 while (%running || $begun < @calls) {
-  begin($begun++) while $begun < @calls && keys %running < ${AT_ONCE};
+  begin($begun++) while $begun < @calls && keys %running < ${MAX_CONCURRENT_READS};
   my $pid = waitpid -1, WNOHANG;
   if ($pid > 0) {
     finish($pid, WIFEXITED($?) ? WEXITSTATUS($?) : 128 + WTERMSIG($?)) if $running{$pid};
@@ -172,8 +173,8 @@ while (%running || $begun < @calls) {
 
 /** Returns the script for a batch of reads. */
 function readScript(calls: readonly PveshRead[]): string {
-  const words = calls.flatMap((call) => [String(call.words.length), ...call.words]);
-  return `export LC_ALL=C.UTF-8; exec nice ${commandLine('perl', '-e', PROGRAM, ...words)} </dev/null`;
+  const args = calls.flatMap((call) => [String(call.args.length), ...call.args]);
+  return `export LC_ALL=C.UTF-8; exec nice ${commandLine('perl', '-e', PROGRAM, ...args)} </dev/null`;
 }
 
 /** Parses the results by call index. Calls that did not finish are missing. */

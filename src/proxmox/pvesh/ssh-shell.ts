@@ -8,13 +8,13 @@ import { orAborted } from '../../lib/abort.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import {
   CHECK_NODE,
-  checkIn,
   commandLine,
   type Environment,
-  endGroup,
+  findCheckLine,
+  killGroup,
   lastLine,
   type NodeShell,
-  nodeFault,
+  nodeCheckError,
   runProcess,
 } from './node-shell.ts';
 
@@ -34,11 +34,11 @@ const OPTIONS = [
 ].flatMap((option) => ['-o', option]);
 
 /** Keeps the connection open until stdin closes, so that it never outlives this process. */
-const HOLD = `${CHECK_NODE}; cat >/dev/null`;
+const KEEP_OPEN = `${CHECK_NODE}; cat >/dev/null`;
 /**
  * Runs a command with a temporary directory for the socket, and removes it even if this process is killed.
  */
-const IN_FOLDER = 'trap : TERM; dir=$1; shift; mkdir -m 700 "$dir" || exit; "$@"; rm -rf "$dir"';
+const WITH_TEMP_DIRECTORY = 'trap : TERM; dir=$1; shift; mkdir -m 700 "$dir" || exit; "$@"; rm -rf "$dir"';
 
 /**
  * Creates a remote shell that uses the system's `ssh`. Endpoints look like `ssh://root@pve1`.
@@ -59,8 +59,8 @@ export function createSshShell(env: Environment, keyFile?: string): NodeShell {
 
   return {
     async run(endpoint, script, signal) {
-      const { socket, fault } = loginTo(endpoint);
-      const error = await orAborted(fault, signal);
+      const { socket, fault: loginError } = loginTo(endpoint);
+      const error = await orAborted(loginError, signal);
       if (error) return { kind: 'NotRun', error };
       const args = [...OPTIONS, '-o', 'ControlMaster=no', '-S', socket, endpoint];
       return await runProcess('ssh', [...args, commandLine('sh', '-c', script)], env, signal);
@@ -73,12 +73,15 @@ export function createSshShell(env: Environment, keyFile?: string): NodeShell {
 
 /** Opens a master connection that all commands share through `socket`, so that each takes milliseconds. */
 function logIn(destination: string, env: Environment, keyFile: string | undefined) {
-  const folder = join(tmpdir(), `cslb-${randomUUID().slice(0, 8)}`);
-  const socket = join(folder, 'ssh');
+  const directory = join(tmpdir(), `cslb-${randomUUID().slice(0, 8)}`);
+  const socket = join(directory, 'ssh');
   const ssh = ['ssh', ...OPTIONS, '-o', 'ControlMaster=yes', '-o', 'ControlPersist=no', '-S', socket];
   const key = keyFile === undefined ? [] : ['-i', keyFile];
-  const command = [...ssh, ...key, destination, commandLine('sh', '-c', HOLD)];
-  const process = spawn('sh', ['-c', IN_FOLDER, 'sh', folder, ...command], { env, detached: true });
+  const command = [...ssh, ...key, destination, commandLine('sh', '-c', KEEP_OPEN)];
+  const process = spawn('sh', ['-c', WITH_TEMP_DIRECTORY, 'sh', directory, ...command], {
+    env,
+    detached: true,
+  });
   const output = { stdout: '', stderr: '' };
   // Ignore errors on stdin. The `close` handler reports why ssh exited.
   process.stdin.on('error', () => undefined);
@@ -89,27 +92,27 @@ function logIn(destination: string, env: Environment, keyFile: string | undefine
     output.stderr += text;
   });
   /** Settles once it is known whether commands can run. */
-  const fault = new Promise<OperatorError | undefined>((resolve) => {
+  const loginError = new Promise<OperatorError | undefined>((resolve) => {
     process.stdout.setEncoding('utf8').on('data', (text: string) => {
       output.stdout += text;
-      if (checkIn(output.stdout) !== undefined) resolve(nodeFault(output.stdout, destination));
+      if (findCheckLine(output.stdout) !== undefined) resolve(nodeCheckError(output.stdout, destination));
     });
-    process.on('close', () => resolve(sshFault(destination, output.stderr)));
+    process.on('close', () => resolve(sshError(destination, output.stderr)));
   });
-  return { process, socket, fault };
+  return { process, socket, fault: loginError };
 }
 
-async function logOut({ process, fault }: Login): Promise<void> {
+async function logOut({ process, fault: loginError }: Login): Promise<void> {
   const ended = once(process, 'close');
   process.stdin.end();
   // A login that is still in progress may hang, so kill it.
-  const isThrough = await Promise.race([fault.then(() => true), setImmediate(false)]);
-  if (!isThrough) endGroup(process);
+  const isSettled = await Promise.race([loginError.then(() => true), setImmediate(false)]);
+  if (!isSettled) killGroup(process);
   await ended;
 }
 
 /** Classifies a failed login by its stderr, because the exit code of ssh is always 255. */
-function sshFault(destination: string, stderr: string): OperatorError {
+function sshError(destination: string, stderr: string): OperatorError {
   const { hostname, port } = new URL(destination);
   const host = hostname.replace(/^\[|\]$/g, '');
   if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(stderr)) {

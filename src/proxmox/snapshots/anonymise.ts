@@ -1,7 +1,7 @@
 import { compareNames } from '../../balancing/order.ts';
 import { parseProxlbTag, pinnedNodes } from '../../balancing/proxlb-tags.ts';
 import { apiPath } from '../answers/reader.ts';
-import { anonymousUpid, formOf } from './answer-forms.ts';
+import { anonymousUpid, scrubberFor } from './answer-forms.ts';
 import type { NameKind, Rename } from './form.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 
@@ -54,15 +54,15 @@ function numbered(kind: NameKind, names: ReadonlySet<string>): ReadonlyMap<strin
 }
 
 function renamed({ responses, errors = {}, times = {} }: Snapshot, rename: Rename): Snapshot {
-  const change = <T, R>(entries: Readonly<Record<string, T>>, form: (value: T, path: string) => R) =>
+  const change = <T, R>(entries: Readonly<Record<string, T>>, scrub: (value: T, path: string) => R) =>
     Object.fromEntries(
       Object.entries(entries)
-        .filter(([path]) => formOf(path))
-        .map(([path, value]) => [renamedPath(path, rename), form(value, path)]),
+        .filter(([path]) => scrubberFor(path))
+        .map(([path, value]) => [renamedPath(path, rename), scrub(value, path)]),
     );
   return {
     times: change(times, (time) => time),
-    responses: change(responses, (data, path) => formOf(path)?.(data, rename)),
+    responses: change(responses, (data, path) => scrubberFor(path)?.(data, rename)),
     errors: change(errors, anonymousError),
   };
 }
@@ -87,17 +87,17 @@ function renamedPath(path: string, rename: Rename): string {
 }
 
 /** The phrases that are kept in error messages, because errors are classified by them. */
-const TELLING =
+const KNOWN_ERROR_PHRASES =
   /(?:VM|CT) is locked \([a-z-]+\)|binary not installed|not initialized|rados_connect failed - No such file or directory|does not exist/;
 
 function anonymousError({ code, status, text: words, fields }: RecordedError): RecordedError {
-  const telling = (foreign: string) => TELLING.exec(foreign)?.[0] ?? '';
-  const names = Object.entries(fields).map(([field, complaint]) => [field, telling(complaint)]);
+  const knownPhrase = (untrusted: string) => KNOWN_ERROR_PHRASES.exec(untrusted)?.[0] ?? '';
+  const names = Object.entries(fields).map(([field, fieldError]) => [field, knownPhrase(fieldError)]);
   return {
     code,
     message: `Proxmox VE did not respond as expected (${code}).`,
     status,
-    text: telling(words),
+    text: knownPhrase(words),
     fields: Object.fromEntries(names),
   };
 }

@@ -3,19 +3,19 @@ import { formatUpid, parseUpid, parseVmid } from '../answers/upid.ts';
 import { hasDependency } from '../guests/ties/guest-options.ts';
 import { subnetOf } from '../guests/ties/local-networks.ts';
 import { nodesNamedIn } from '../tasks/task-log.ts';
-import { FAILOVER_FORMS } from './failover-forms.ts';
+import { FAILOVER_SCRUBBERS } from './failover-forms.ts';
 import {
-  asItIs,
+  byFixedKey,
   byName,
-  byWord,
-  type Form,
-  figure,
   keep,
   listOf,
   nameOf,
+  numberOrFlag,
   type Rename,
   record,
+  type Scrubber,
   text,
+  verbatim,
 } from './form.ts';
 
 const node = nameOf('node');
@@ -65,9 +65,9 @@ const agent = record(keep('mode', 'state'));
 
 const haManager = record({
   manager_status: record({
-    node_status: byName('node', asItIs),
+    node_status: byName('node', verbatim),
     node_request: byName('node', record({})),
-    service_status: byWord(record({ ...keep('state'), node })),
+    service_status: byFixedKey(record({ ...keep('state'), node })),
     disarm: agent,
     master_node: node,
   }),
@@ -89,7 +89,7 @@ const haRule = record({
   group: nameOf('rule'),
   nodes: nodesWithPriorities,
   // Only the presence of errors matters, not their text.
-  errors: byWord(() => 1),
+  errors: byFixedKey(() => 1),
 });
 
 const nodeStatus = record({
@@ -97,7 +97,7 @@ const nodeStatus = record({
   cpuinfo: record(keep('model', 'flags', 'mhz')),
   'current-kernel': record(keep('machine')),
   ksm: record({}),
-  loadavg: listOf(asItIs),
+  loadavg: listOf(verbatim),
   memory: record({}),
   swap: record({}),
 });
@@ -155,7 +155,7 @@ const qemuArguments = text((args) => {
  * Keeps the raw options that tie a container to its node. Values may contain paths, so only those of ID maps
  * are kept.
  */
-const rawOptions: Form = (pairs) =>
+const rawOptions: Scrubber = (pairs) =>
   [pairs].flat().flatMap((pair) => {
     const [key = '', value = ''] = [pair].flat().map(String);
     if (hasDependency('rawLxc', key, value, 'Device')) return [[key, '']];
@@ -192,7 +192,7 @@ const guestConfig = record(
     parent: nameOf('backup'),
   },
   [
-    [/^numa\d*$/, asItIs],
+    [/^numa\d*$/, verbatim],
     [/^net\d+$/, network],
     [/^dev\d+$/, text((value) => (hasDependency('lxc', 'dev0', value, 'Device') ? 'device' : undefined))],
     [/^(?:ide|sata|scsi|virtio|efidisk|tpmstate|unused|mp)\d+$|^rootfs$/, volumeValue],
@@ -217,15 +217,15 @@ const precondition = record({
   'allowed-nodes': listOf(node),
   not_allowed_nodes: refusals,
   'not-allowed-nodes': refusals,
-  local_disks: listOf(record({ volid: volumeValue, referenced_in_snapshot: byName('backup', figure) })),
-  local_resources: listOf(asItIs),
-  'mapped-resource-info': byWord(record({ name: nameOf('mapping') })),
-  'dependent-ha-resources': listOf(asItIs),
+  local_disks: listOf(record({ volid: volumeValue, referenced_in_snapshot: byName('backup', numberOrFlag) })),
+  local_resources: listOf(verbatim),
+  'mapped-resource-info': byFixedKey(record({ name: nameOf('mapping') })),
+  'dependent-ha-resources': listOf(verbatim),
 });
 
 /** The scrubber for each response that a plan needs, by path. */
-const FORMS: readonly (readonly [RegExp, Form])[] = [
-  ...FAILOVER_FORMS,
+const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
+  ...FAILOVER_SCRUBBERS,
   [/^\/version$/, record(keep('version', 'release'))],
   [
     /^\/storage$/,
@@ -265,6 +265,6 @@ const FORMS: readonly (readonly [RegExp, Form])[] = [
 ];
 
 /** Returns the scrubber for a path, or undefined if no plan needs its response. */
-export function formOf(path: string): Form | undefined {
-  return FORMS.find(([pattern]) => pattern.test(path))?.[1];
+export function scrubberFor(path: string): Scrubber | undefined {
+  return SCRUBBERS.find(([pattern]) => pattern.test(path))?.[1];
 }

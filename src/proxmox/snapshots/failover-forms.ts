@@ -2,14 +2,14 @@ import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
 import { matches } from '../answers/schema.ts';
 import { reduceReport } from '../nodes/configured-qdevice.ts';
 import { parseCrushRules } from '../nodes/crush-rules.ts';
-import { byWord, type Form, keep, listOf, nameOf, record, text } from './form.ts';
+import { byFixedKey, keep, listOf, nameOf, record, type Scrubber, text } from './form.ts';
 
 const cephName = nameOf('ceph');
 const host = text((name, rename) => rename('node', name.split('.')[0] ?? ''));
 /** Bucket types are renamed too, because admins may define their own. */
 const bucketType = text((type, rename) => (type === 'osd' ? type : rename('ceph', type)));
 
-const bucket: Form = record({
+const bucket: Scrubber = record({
   ...keep('status'),
   type: bucketType,
   name: text((name, rename) => (/^osd\.\d+$/.test(name) ? name : rename('ceph', name))),
@@ -34,7 +34,7 @@ const crushMap = text((map, rename) =>
 const cephStatus = record({
   health: record({
     ...keep('status'),
-    checks: byWord(record({ ...keep('severity'), summary: record({ message: text(() => 'left out') }) })),
+    checks: byFixedKey(record({ ...keep('severity'), summary: record({ message: text(() => 'left out') }) })),
   }),
   quorum_names: listOf(cephName),
   monmap: record({ mons: listOf(record({ name: cephName })) }),
@@ -44,7 +44,7 @@ const cephStatus = record({
 const poolName = text((name, rename) => (name === '.mgr' ? name : rename('ceph', name)));
 
 /** The scrubbers for the responses that only the failover check needs. */
-export const FAILOVER_FORMS: readonly (readonly [RegExp, Form])[] = [
+export const FAILOVER_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [
     /^\/access\/permissions$/,
     (held) => (matches(permissions, held) && seesAllGuests(held) ? { '/vms': { 'VM.Audit': 1 } } : {}),

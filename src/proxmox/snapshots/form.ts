@@ -1,64 +1,64 @@
 import { isRecord } from '../../lib/is-record.ts';
 
 /** Removes identifying data from part of a response. Returns undefined to drop the part. */
-export type Form = (value: unknown, rename: Rename) => unknown;
+export type Scrubber = (value: unknown, rename: Rename) => unknown;
 
 /** Keeps a value unchanged. Use it for numbers and for Proxmox VE's own keywords. */
-export const asItIs: Form = (value) => value;
+export const verbatim: Scrubber = (value) => value;
 
 /** Keeps numbers, booleans and null, which identify no one, and drops everything else. */
-export const figure: Form = (value) =>
+export const numberOrFlag: Scrubber = (value) =>
   typeof value === 'number' || typeof value === 'boolean' || value === null ? value : undefined;
 
 /** Keeps the given fields unchanged. */
-export function keep(...fields: readonly string[]): Readonly<Record<string, Form>> {
-  return Object.fromEntries(fields.map((field) => [field, asItIs]));
+export function keep(...fields: readonly string[]): Readonly<Record<string, Scrubber>> {
+  return Object.fromEntries(fields.map((field) => [field, verbatim]));
 }
 
-export function text(change: (value: string, rename: Rename) => string | undefined): Form {
-  return (value, rename) => (typeof value === 'string' ? change(value, rename) : figure(value, rename));
+export function text(change: (value: string, rename: Rename) => string | undefined): Scrubber {
+  return (value, rename) => (typeof value === 'string' ? change(value, rename) : numberOrFlag(value, rename));
 }
 
-export function nameOf(kind: NameKind): Form {
+export function nameOf(kind: NameKind): Scrubber {
   return text((name, rename) => rename(kind, name));
 }
 
-export function listOf(form: Form): Form {
+export function listOf(scrub: Scrubber): Scrubber {
   return (value, rename) =>
-    Array.isArray(value) ? value.map((item) => form(item, rename) ?? null) : figure(value, rename);
+    Array.isArray(value) ? value.map((item) => scrub(item, rename) ?? null) : numberOrFlag(value, rename);
 }
 
 /**
  * Scrubs the fields that match a name or pattern. Other fields are kept only if they are numbers or flags.
  */
 export function record(
-  fields: Readonly<Record<string, Form>>,
-  patterns: readonly (readonly [RegExp, Form])[] = [],
-): Form {
-  const formOf = (key: string) =>
+  fields: Readonly<Record<string, Scrubber>>,
+  patterns: readonly (readonly [RegExp, Scrubber])[] = [],
+): Scrubber {
+  const scrubberFor = (key: string) =>
     Object.hasOwn(fields, key) ? fields[key] : patterns.find(([pattern]) => pattern.test(key))?.[1];
   return entries((key, value, rename) => {
-    const form = formOf(key);
+    const scrub = scrubberFor(key);
     // Drop unusual keys, because they may be user-chosen names.
-    return /^[a-z][a-z0-9_-]*$/i.test(key) ? [key, (form ?? figure)(value, rename)] : undefined;
+    return /^[a-z][a-z0-9_-]*$/i.test(key) ? [key, (scrub ?? numberOrFlag)(value, rename)] : undefined;
   });
 }
 
 /** Scrubs an object whose keys are user-chosen names, and renames the keys. */
-export function byName(kind: NameKind, form: Form): Form {
-  return entries((key, value, rename) => [rename(kind, key), form(value, rename)]);
+export function byName(kind: NameKind, scrub: Scrubber): Scrubber {
+  return entries((key, value, rename) => [rename(kind, key), scrub(value, rename)]);
 }
 
 /** Scrubs an object whose keys are defined by Proxmox VE, such as `vm:100` and `hostpci0`. */
-export function byWord(form: Form): Form {
-  return entries((key, value, rename) => [key, form(value, rename)]);
+export function byFixedKey(scrub: Scrubber): Scrubber {
+  return entries((key, value, rename) => [key, scrub(value, rename)]);
 }
 
 function entries(
   change: (key: string, value: unknown, rename: Rename) => readonly [string, unknown] | undefined,
-): Form {
+): Scrubber {
   return (value, rename) => {
-    if (!isRecord(value)) return figure(value, rename);
+    if (!isRecord(value)) return numberOrFlag(value, rename);
     const changed = Object.entries(value).flatMap(([key, part]) => {
       const entry = change(key, part, rename);
       return entry === undefined || entry[1] === undefined ? [] : [entry];

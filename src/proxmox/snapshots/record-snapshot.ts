@@ -21,11 +21,11 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   const recorder: ProxmoxReader = {
     async get(path, query, own) {
       try {
-        const answer = await reader.get(path, query, own);
+        const response = await reader.get(path, query, own);
         // Keep the first response, because the inventory was built from it.
-        responses[path] ??= path.endsWith('/report') ? reduceReport(answer.data) : answer.data;
-        times[path] ??= new Date(answer.proxmoxTime).toISOString();
-        return answer;
+        responses[path] ??= path.endsWith('/report') ? reduceReport(response.data) : response.data;
+        times[path] ??= new Date(response.proxmoxTime).toISOString();
+        return response;
       } catch (error) {
         if (isOperatorError(error)) errors[path] = recorded(error);
         throw error;

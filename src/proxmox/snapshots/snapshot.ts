@@ -2,9 +2,9 @@ import { OperatorError } from '../../lib/errors.ts';
 import type { ProxmoxReader } from '../answers/reader.ts';
 import {
   ANYTHING,
-  type AnswerOf,
-  faultOf,
+  describeMismatch,
   INTEGER,
+  type Infer,
   list,
   matches,
   object,
@@ -31,7 +31,7 @@ export interface SnapshotReader extends ProxmoxReader {
 }
 
 /** A recorded error. `status`, `text` and `fields` come from Proxmox VE itself (see `ProxmoxError`). */
-export type RecordedError = AnswerOf<typeof recordedError>;
+export type RecordedError = Infer<typeof recordedError>;
 
 const recordedError = object({
   code: oneOf(...REQUEST_FAILURES),
@@ -42,7 +42,7 @@ const recordedError = object({
 });
 
 /** The recorded responses to GET requests, by path. */
-export type Snapshot = AnswerOf<typeof snapshotSchema>;
+export type Snapshot = Infer<typeof snapshotSchema>;
 
 const snapshotSchema = object(
   {
@@ -68,7 +68,7 @@ const snapshotSchema = object(
  */
 export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotReader {
   if (!matches(snapshotSchema, json)) {
-    const message = `This is not a snapshot of a cluster: ${faultOf(snapshotSchema, json)}. Record one with \`cslb snapshot\`.`;
+    const message = `This is not a snapshot of a cluster: ${describeMismatch(snapshotSchema, json)}. Record one with \`cslb snapshot\`.`;
     throw new OperatorError('InvalidInput', message);
   }
   const { responses, errors = {}, times = {}, policy } = json;
@@ -82,13 +82,13 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     if (error) throw new ProxmoxError(error.code, error.message, { ...error, proxmoxTime });
     // PVE 8 has groups instead of rules.
     const hasGroups = path === '/cluster/ha/rules' && Object.hasOwn(responses, '/cluster/ha/groups');
-    if (hasGroups || DETAIL.test(path)) {
+    if (hasGroups || OPTIONAL_PATH.test(path)) {
       throw new OperatorError('NotImplemented', `The snapshot has no response to GET ${path}.`);
     }
     const data =
       path === '/cluster/status'
         ? quorateStatus(responses['/cluster/resources'])
-        : (UNPROBLEMATIC[path] ?? ofGuest(path));
+        : (DEFAULT_RESPONSES[path] ?? defaultGuestResponse(path));
     if (data === undefined) {
       const present = Object.keys(responses).filter((key) => key.startsWith('/')).length;
       const message = `The snapshot has no response to GET ${path} (it has ${present} others). Record it again with \`cslb snapshot\`.`;
@@ -136,7 +136,7 @@ function resourcesOf(responses: Snapshot['responses']): unknown {
 }
 
 /** The responses of a cluster without any obstacle to migrations. */
-const UNPROBLEMATIC: Readonly<Record<string, unknown>> = {
+const DEFAULT_RESPONSES: Readonly<Record<string, unknown>> = {
   '/cluster/tasks': [],
   '/cluster/ha/resources': [],
   '/cluster/ha/rules': [],
@@ -146,12 +146,13 @@ const UNPROBLEMATIC: Readonly<Record<string, unknown>> = {
 };
 
 /** Optional paths, which only make a plan more accurate. */
-const DETAIL = /^\/(nodes\/[^/]+\/(network|capabilities|rrddata|storage|qemu$)|cluster\/(qemu|backup|sdn))\b/;
+const OPTIONAL_PATH =
+  /^\/(nodes\/[^/]+\/(network|capabilities|rrddata|storage|qemu$)|cluster\/(qemu|backup|sdn))\b/;
 
 /** The paths that `examineGuest` reads. */
 const GUEST_PATH = /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/(config|migrate|status\/current)$/;
 
-function ofGuest(path: string): unknown {
+function defaultGuestResponse(path: string): unknown {
   const match = GUEST_PATH.exec(path);
   if (!match) return undefined;
   return match[1] === 'qemu' && match[2] === 'migrate' ? { local_disks: [], local_resources: [] } : {};

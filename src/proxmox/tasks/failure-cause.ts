@@ -5,8 +5,8 @@
  */
 
 /** Lines are truncated, because a guest's hook script may print anything to the log. */
-const LINE_LENGTH = 2_000;
-const CAUSE_LENGTH = 500;
+const MAX_LINE_LENGTH = 2_000;
+const MAX_CAUSE_LENGTH = 500;
 
 interface Line {
   readonly text: string;
@@ -20,13 +20,14 @@ export function failureCause(log: readonly string[]): string | undefined {
   if (!decisive) return undefined;
   const { index, reason } = decisive;
   const before = outputBefore(lines, index);
-  const cause = SAYS_ONLY_THAT.test(reason) ? (before.findLast(isTelling) ?? reason) : reason;
-  return withDetail(cause, before).slice(0, CAUSE_LENGTH);
+  const cause = GENERIC_ERROR.test(reason) ? (before.findLast(isInformative) ?? reason) : reason;
+  return withDetail(cause, before).slice(0, MAX_CAUSE_LENGTH);
 }
 
 function parseLine(line: string): Line {
   const [, error, text = ''] =
-    /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?((?:TASK )?ERROR: )?(.*)/.exec(line.slice(0, LINE_LENGTH)) ?? [];
+    /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?((?:TASK )?ERROR: )?(.*)/.exec(line.slice(0, MAX_LINE_LENGTH)) ??
+    [];
   return { text: text.trim(), isError: error !== undefined };
 }
 
@@ -57,7 +58,7 @@ function decisiveError(
 }
 
 /** Generic errors, whose cause is in the preceding lines. */
-const SAYS_ONLY_THAT =
+const GENERIC_ERROR =
   /^remote command failed with exit code \d+$|^command '.*' failed: exit code \d+$|check log$|aborting$/;
 /** Lines that start a new step. Only the output of the last step is relevant to the error. */
 const STEP =
@@ -75,16 +76,16 @@ function outputBefore(lines: readonly Line[], end: number): readonly string[] {
 const START_FAILED =
   /^(?:\[\S+\] )?start(?:up for container '\d+' failed$| failed: QEMU exited with code \d+$)/;
 /** Lines that report a failure without a reason. */
-const PASSED_ON =
+const UNINFORMATIVE =
   /^(?:run_buffer|lxc_init|lxc_spawn|__lxc_start): |: network script \S+ failed with status \d+$|^(?:WARN: |stopping swtpm )|^resource '\S+' on target node '\S+'$/;
 
-const isTelling = (text: string) => !PASSED_ON.test(text);
+const isInformative = (text: string) => !UNINFORMATIVE.test(text);
 
 function withDetail(cause: string, output: readonly string[]): string {
   if (!START_FAILED.test(cause)) return cause.replace(/:$/, '');
   const detail = output
     .filter((text) => text !== cause)
     .map((text) => text.replace(/^\[\S+\] /, ''))
-    .findLast(isTelling);
+    .findLast(isInformative);
   return detail === undefined ? cause : `${cause} (${detail})`;
 }

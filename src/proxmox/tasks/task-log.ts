@@ -5,7 +5,7 @@ import { parseUpid } from '../answers/upid.ts';
 /** GET /nodes/{node}/tasks/{upid}/log (docs/development/proxmox-api.md §7.3). */
 const taskLog = list(object({ n: INTEGER, t: text() }));
 
-const LINES = 50;
+const PAGE_LINES = 50;
 
 /**
  * Reads a page of a task's log, 50 lines by default. A `limit` of 0 reads to the end. `total` is the line
@@ -14,7 +14,7 @@ const LINES = 50;
 async function readLog(
   reader: BoundReader,
   upid: string,
-  { start = 0, limit = LINES }: { readonly start?: number; readonly limit?: number } = {},
+  { start = 0, limit = PAGE_LINES }: { readonly start?: number; readonly limit?: number } = {},
 ) {
   const path = apiPath('nodes', parseUpid(upid)?.node ?? 'localhost', 'tasks', upid, 'log');
   const { data, total } = await reader.read(taskLog, path, { start, limit });
@@ -37,9 +37,10 @@ export async function readLogTail(
   const read = (part: Parameters<typeof readLog>[2]) =>
     ifReadable(readLog(reader, upid, part), reader.signal);
   const { lines: head = [], total } = (await read({})) ?? {};
-  if (head.length < LINES || total === LINES) return head;
-  const { lines = [] } = (await read(total === undefined ? { limit: 0 } : { start: total - LINES })) ?? {};
-  const tail = lines.slice(-LINES);
+  if (head.length < PAGE_LINES || total === PAGE_LINES) return head;
+  const { lines = [] } =
+    (await read(total === undefined ? { limit: 0 } : { start: total - PAGE_LINES })) ?? {};
+  const tail = lines.slice(-PAGE_LINES);
   if (tail.length === 0 || isEnough(tail)) return tail;
   if (total === undefined) return lines.slice(-MAX_LINES);
   return (await read({ start: Math.max(0, total - MAX_LINES), limit: MAX_LINES }))?.lines ?? tail;
@@ -48,12 +49,12 @@ export async function readLogTail(
 /**
  * The cache size, which exceeds any realistic number of concurrent tasks. The oldest entry is evicted first.
  */
-const REMEMBERED = 1_000;
+const MAX_CACHED_TARGETS = 1_000;
 
-export type TargetMemory = ReturnType<typeof createTargetMemory>;
+export type TargetCache = ReturnType<typeof createTargetCache>;
 
 /** Caches the target nodes of migrate tasks. A target never changes, so entries never go stale. */
-export function createTargetMemory() {
+export function createTargetCache() {
   // Targets by UPID, oldest first.
   const targets = new Map<string, string>();
 
@@ -61,7 +62,7 @@ export function createTargetMemory() {
     // Copy the string, because a substring would keep its whole log line in memory.
     targets.set(upid, Buffer.from(target).toString());
     const [oldest] = targets.keys();
-    if (oldest !== undefined && targets.size > REMEMBERED) targets.delete(oldest);
+    if (oldest !== undefined && targets.size > MAX_CACHED_TARGETS) targets.delete(oldest);
   }
 
   return {

@@ -33,7 +33,7 @@ export interface MigrateTask {
   readonly running: boolean;
 }
 
-const LISTED_TASKS = 100;
+const MAX_LISTED_TASKS = 100;
 
 /**
  * Reads the state of a task from its own node, because no other node knows it
@@ -104,7 +104,7 @@ export async function readTaskList(
   { node, vmid }: GuestOnNode,
 ): Promise<{ readonly entries: readonly TaskEntry[]; readonly proxmoxTime: number }> {
   try {
-    const query = { source: 'all', vmid, limit: LISTED_TASKS };
+    const query = { source: 'all', vmid, limit: MAX_LISTED_TASKS };
     const { data, proxmoxTime } = await reader.read(taskList, apiPath('nodes', node, 'tasks'), query);
     return { entries: data, proxmoxTime };
   } catch (error) {
@@ -117,7 +117,7 @@ export async function readTaskList(
 /** Reads a node's newest tasks. Throws if the node is down. */
 export async function readNodeTasks(reader: BoundReader, node: string, query: Query) {
   const path = apiPath('nodes', node, 'tasks');
-  return (await reader.read(taskList, path, { ...query, limit: LISTED_TASKS })).data;
+  return (await reader.read(taskList, path, { ...query, limit: MAX_LISTED_TASKS })).data;
 }
 
 /** Whether an exit status means success, with or without warnings (docs/development/proxmox-api.md §7.2). */

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readPolicyFile } from '../../../src/commands/files/policy-file.ts';
-import { withoutNames } from '../../../src/commands/files/without-names.ts';
+import { anonymiseWithPolicy } from '../../../src/commands/files/without-names.ts';
 import { anonymise } from '../../../src/proxmox/snapshots/anonymise.ts';
 import type { NameKind } from '../../../src/proxmox/snapshots/form.ts';
 import type { Snapshot } from '../../../src/proxmox/snapshots/snapshot.ts';
@@ -45,7 +45,7 @@ describe('cslb snapshot --anonymise', () => {
       );
 
     const named = await planOf({ ...snapshot, policy });
-    const anonymous = await planOf(withoutNames(snapshot, policy));
+    const anonymous = await planOf(anonymiseWithPolicy(snapshot, policy));
 
     expect(nameless(anonymous)).to.equal(nameless(named));
     for (const [index, { source, target }] of named.report.migrations.entries()) {

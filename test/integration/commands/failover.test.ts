@@ -174,7 +174,8 @@ describe('the failover verdict', () => {
     const { simulator, proxmox, advance, cslb, evaluate } = await start();
     const reports = () => simulator.requests().flatMap(({ path }) => /(pve\d)\/report/.exec(path)?.[1] ?? []);
     const reboot = async () =>
-      assessOutage({ kind: 'Planned', nodes: ['pve3'] }, await proxmox.readStake('pve3', signal)).verdict;
+      assessOutage({ kind: 'Planned', nodes: ['pve3'] }, await proxmox.readShutdownImpact('pve3', signal))
+        .verdict;
     expect([await reboot(), reports()]).to.deep.equal(['Safe', []]);
 
     simulator.control.setQDevice('stopped');

@@ -30,7 +30,7 @@ describe('cslb init after an earlier run', () => {
   });
 
   it('prints all undo commands after an interruption, with the shared account apart', async () => {
-    cluster.simulator.control.loseNextAnswer({ method: 'POST', path: /token/ });
+    cluster.simulator.control.loseNextResponse({ method: 'POST', path: /token/ });
     await init('--yes');
     expect((await init('--yes')).trimEnd().split('\n').slice(-5)).to.deep.equal([
       `  pveum user token remove cslb@pve ${cluster.tokens()[0]?.id}`,

@@ -115,7 +115,7 @@ describe('cslb init', () => {
       ['DELETE', /token/],
       ['PUT', /acl$/],
     ] as const) {
-      cluster.simulator.control.loseNextAnswer({ method, path });
+      cluster.simulator.control.loseNextResponse({ method, path });
       expect((await unattended(cluster)).stderr).to.include('can safely be run again');
     }
     expectPlan(await unattended(cluster));
@@ -235,7 +235,7 @@ describe('cslb init', () => {
     const cluster = await start({ totp: true });
     const matches = { path: /ticket/ };
     cluster.simulator.control.addFault({ matches, effect: { kind: 'slow', delayMs: 0 } });
-    cluster.simulator.control.loseNextAnswer(matches);
+    cluster.simulator.control.loseNextResponse(matches);
     expectRejection(cluster, await unattended(cluster, ['--totp', TOTP_CODE]), /never sent twice/);
   });
 

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
-import { readSnapshot, type SeenCluster } from '../../../src/commands/plan/cluster-source.ts';
+import { type LoadedCluster, readSnapshot } from '../../../src/commands/plan/cluster-source.ts';
 import { explainPlan } from '../../../src/commands/plan/explained-plan.ts';
 import { examineInBackground, examineRecorded } from '../../../src/commands/ui/guest-examinations.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
@@ -9,7 +9,7 @@ import { runCslb } from '../../support/commands/run-cslb.ts';
 
 describe('what cslb ui reports of a guest with a device that no plan wants to move', () => {
   const labs = liveLabs();
-  let seen: SeenCluster;
+  let seen: LoadedCluster;
 
   beforeEach(async () => {
     const { env } = await labs.start({

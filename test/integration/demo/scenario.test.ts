@@ -17,7 +17,7 @@ import { createProxmoxCluster, type ProxmoxCluster } from '../../../src/proxmox/
 import { createVirtualClock, type VirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 const SCENARIO = fileURLToPath(new URL('../../../scripts/demo/scenario.yaml', import.meta.url));
-const MOST_RUNS = 10;
+const MAX_RUNS = 10;
 
 /** The lab of the demo in one process and on one clock, without an operator. */
 interface World {
@@ -71,7 +71,7 @@ async function balance(
 ): Promise<Plan[]> {
   const { signal } = new AbortController();
   const plans: Plan[] = [];
-  while (plans.length < MOST_RUNS) {
+  while (plans.length < MAX_RUNS) {
     const { cluster } = await proxmox.readInventory(signal);
     const plan = makePlan(cluster, settings);
     plans.push(plan);

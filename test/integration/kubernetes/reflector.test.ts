@@ -23,7 +23,7 @@ import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts'
 
 const REQUEST_TIMEOUT_MS = 60_000;
 /** With jitter. The reflector's pauses pass in tenths of them; what is longer is a limit, and passes only by hand. */
-const LONGEST_PAUSE_MS = 36_000;
+const MAX_BACKOFF_MS = 36_000;
 const SPEED = 10;
 
 const added = (name: string, version: string, size = 1) => event('ADDED', storedWidget(name, version, size));
@@ -57,7 +57,7 @@ describe('the reflector, over a connection', () => {
     const clock: Clock = {
       ...limits,
       sleep: (milliseconds, signal) =>
-        (milliseconds > LONGEST_PAUSE_MS ? limits : pauses).sleep(milliseconds, signal),
+        (milliseconds > MAX_BACKOFF_MS ? limits : pauses).sleep(milliseconds, signal),
     };
     const client = createApiClient({
       kubeConfig,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { listNodes } from '../../../src/controllers/kubernetes-nodes/node-api.ts';
 import { openTenantClient } from '../../../src/controllers/kubernetes-nodes/tenant-client.ts';
-import { createAnswerMemory } from '../../../src/proxmox/answers/answer-memory.ts';
+import { createMemoryBudget } from '../../../src/proxmox/answers/answer-memory.ts';
 import { createRecordingLogger } from '../../support/commands/recording-logger.ts';
 import {
   json,
@@ -18,7 +18,7 @@ const REJECTED = "could not list nodes in the Kubernetes cluster 'blue' (the res
 
 describe('the API server that a tenant names in kubernetesClusters', () => {
   let server: ScriptedApiServer;
-  const memory = createAnswerMemory(2 * MIB);
+  const memory = createMemoryBudget(2 * MIB);
   const node = (metadata: object = {}) => ({
     metadata: { name: 'a', uid: 'a', resourceVersion: '1', ...metadata },
   });

@@ -8,7 +8,7 @@ import {
   openOutageWorld,
   putCredentials,
 } from '../../support/outages/outage-world.ts';
-import { readyShares } from '../../support/outages/ready-share.ts';
+import { readyFractions } from '../../support/outages/ready-share.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -44,7 +44,7 @@ describe('after a short outage of Proxmox', () => {
     spoilAll(REFUSED);
     await world.pass(3_000);
     expect(world.policy('Ready')).to.match(/^False/);
-    world.simulator.control.forgetFaults();
+    world.simulator.control.clearFaults();
 
     expect(await recovery()).to.be.lessThan(10);
     await world.pass(HOUR_MS);
@@ -70,7 +70,7 @@ describe('after a short outage of Proxmox', () => {
     spoilAll(BAD_GATEWAY);
     await world.pass(14 * MINUTE_MS, () => world.cluster('Ready').startsWith('False'));
     expect(world.cluster('Ready')).to.equal('False DataIncomplete');
-    world.simulator.control.forgetFaults();
+    world.simulator.control.clearFaults();
 
     expect(await recovery()).to.be.lessThan(10);
   });
@@ -89,7 +89,7 @@ describe('after a short outage of Proxmox', () => {
 
   it('readiness barely drops if 9 % of all reads fail', async () => {
     await open();
-    const { policy, cluster } = await readyShares({ seed: 1, hours: 2, spoiled: 0.09 });
+    const { policy, cluster } = await readyFractions({ seed: 1, hours: 2, spoiled: 0.09 });
     expect(policy).to.be.greaterThan(0.95);
     expect(cluster).to.be.greaterThan(0.95);
   });

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { burstyTrace } from '../../../bench/time/bursty-trace.ts';
 import { policyBalancer } from '../../../bench/time/policy-balancer.ts';
 import { hotHours, noBalancer, type Replay, replay } from '../../../bench/time/replay.ts';
-import { courseOf, readTrace, type Trace, type TraceGuest } from '../../../bench/time/trace.ts';
+import { loadProfileOf, readTrace, type Trace, type TraceGuest } from '../../../bench/time/trace.ts';
 import { measureTrace } from '../../../bench/time/trace-command.ts';
 
 const DAY = 288;
@@ -35,7 +35,7 @@ const during = (first: number, end: number, cpus: number) => (step: number) =>
 const hourly = (cpus: number) => (step: number) => ((step + DAY) % 12 === 6 ? cpus : 0);
 const times = (count: number, vm: Vm) => Array.from({ length: count }, () => vm);
 const run = (trace: Trace, spec: object = {}, restartSteps?: number) =>
-  replay(courseOf(trace), policyBalancer(spec, restartSteps));
+  replay(loadProfileOf(trace), policyBalancer(spec, restartSteps));
 const stepsOf = ({ moves }: Replay) => moves.map(({ step }) => step - DAY);
 const conditionAt = ({ steps }: Replay, step: number, type: string) =>
   steps[step]?.conditions?.find((each) => each.type === type);
@@ -45,7 +45,7 @@ describe('Optimize under bursty CPU load', () => {
     const trace = burstyTrace(1, { nodes: 8, hours: 24 });
 
     it('removes most contention with few migrations, also if the operator restarts every eight hours', async () => {
-      const unbalanced = hotHours(await replay(courseOf(trace), noBalancer));
+      const unbalanced = hotHours(await replay(loadProfileOf(trace), noBalancer));
       for (const restartSteps of [undefined, 96]) {
         const result = await run(trace, {}, restartSteps);
         expect(hotHours(result)).to.be.below(unbalanced / 4);
@@ -55,7 +55,7 @@ describe('Optimize under bursty CPU load', () => {
 
     it('with load.window chases the bursts, and migrates more in an hour than otherwise in a day', async () => {
       const { moves } = await replay(
-        { ...courseOf(trace), steps: 12 },
+        { ...loadProfileOf(trace), steps: 12 },
         policyBalancer({ load: { window: '15m' } }),
       );
       expect(moves.length).to.be.above(30);
@@ -63,7 +63,7 @@ describe('Optimize under bursty CPU load', () => {
 
     it('fills a new node within the hour', async () => {
       const grown = { ...trace, nodes: { ...trace.nodes, count: 9 } };
-      const { moves } = await replay({ ...courseOf(grown), steps: 12 }, policyBalancer({}));
+      const { moves } = await replay({ ...loadProfileOf(grown), steps: 12 }, policyBalancer({}));
       const bytes = moves
         .filter(({ target }) => target === 'pve9')
         .reduce((sum, move) => sum + move.bytes, 0);

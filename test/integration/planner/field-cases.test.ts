@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { StrategyName } from '../../../src/balancing/plan.ts';
-import { type FieldAnswer, planFieldCase } from '../../support/commands/field-case.ts';
+import { type FieldResponse, planFieldCase } from '../../support/commands/field-case.ts';
 
 interface FieldCase {
   /** Of the files in `test/fixtures/field`: `name.snapshot.json` and `name.strategy.yaml`. */
@@ -8,7 +8,7 @@ interface FieldCase {
   readonly strategy: StrategyName;
   /** What is right. */
   readonly right: string;
-  readonly check: (answer: FieldAnswer) => void;
+  readonly check: (answer: FieldResponse) => void;
 }
 
 /** Clusters on which balancers went wrong, rebuilt from reports of their users. */
@@ -248,12 +248,12 @@ function onlyTo(node: string): FieldCase['check'] {
   };
 }
 
-function storageFull({ report }: FieldAnswer): void {
+function storageFull({ report }: FieldResponse): void {
   expect(report.migrations).to.deep.equal([]);
   expect(report.skipped[0]?.reason).to.equal('storage local-lvm of b has no space for its disks');
 }
 
-function tooLarge({ report }: FieldAnswer): void {
+function tooLarge({ report }: FieldResponse): void {
   expect(report.migrations).to.deep.equal([]);
   expect(report.skipped[0]?.reason).to.equal('it is configured with more memory than s1 has');
 }

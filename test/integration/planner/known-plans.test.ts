@@ -4,7 +4,7 @@ import { type KnownPlan, readKnownPlans } from '../../../bench/planner/shared-ca
 import { scoreRecordedCase } from '../../../bench/planner/shared-results.ts';
 
 /** Of five migrations. */
-const MOST_RUNS = 10;
+const MAX_RUNS = 10;
 
 /** Clusters for which plans are known that an earlier search did not find (test/fixtures/planner/known-plans). */
 describe('Optimize on clusters with a known plan', () => {
@@ -34,7 +34,7 @@ describe('Optimize on clusters with a known plan', () => {
       const settings = { ...known.settings, strategy: 'Optimize', maxMigrations: 5 } as const;
       let { cluster } = known;
       let reached = false;
-      for (let run = 0; run < MOST_RUNS && !reached; run += 1) {
+      for (let run = 0; run < MAX_RUNS && !reached; run += 1) {
         const { migrations, withinTolerance } = await scoreRecordedCase({ ...known, cluster, settings });
         expect(migrations, known.name).to.have.length.within(1, 5);
         const state = createAdditiveCluster(cluster);

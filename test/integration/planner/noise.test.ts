@@ -40,7 +40,7 @@ describe('Optimize with loads that vary by a tenth over two days', () => {
       // Half of the tolerance, as policies have it.
       const wanted = {
         ...start.settings,
-        aim: start.settings.tolerance / 2,
+        targetSpread: start.settings.tolerance / 2,
         maxMigrations: 5,
         minimumGain: 0.01,
       };

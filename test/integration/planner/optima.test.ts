@@ -4,7 +4,7 @@ import { type Optimum, optimumOf, readOptima, solvedCases } from '../../../bench
 import { type Score, score } from '../../../bench/planner/score.ts';
 import { exactGap, meanOf } from '../../../bench/planner/summary.ts';
 
-const MOST_MEAN_GAP = 0.05;
+const MAX_MEAN_GAP = 0.05;
 /** What the solver itself leaves open. */
 const PROOF_GAP = 0.001;
 
@@ -50,7 +50,7 @@ describe('Optimize beside the exact optimum (bench/planner/exact)', () => {
       const cases = results.filter(({ plannerCase }) => plannerCase.cluster.guests.length === guests);
       const gaps = cases.flatMap(({ score: reached, optimum }) => exactGap(reached, optimum) ?? []);
       expect(gaps).to.have.lengthOf(cases.length);
-      expect(meanOf(gaps), `${guests} guests`).to.be.at.most(MOST_MEAN_GAP);
+      expect(meanOf(gaps), `${guests} guests`).to.be.at.most(MAX_MEAN_GAP);
     }
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { type FieldAnswer, planFieldCase } from '../../support/commands/field-case.ts';
+import { type FieldResponse, planFieldCase } from '../../support/commands/field-case.ts';
 
-type Report = FieldAnswer['report'];
+type Report = FieldResponse['report'];
 
 interface FieldCase {
   /** Of the files in `test/fixtures/field`: `name.snapshot.json` and `name.Optimize.yaml`. */

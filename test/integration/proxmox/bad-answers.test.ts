@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { assessOutage } from '../../../src/balancing/outage/assess-outage.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
-import { createAnswerMemory } from '../../../src/proxmox/answers/answer-memory.ts';
+import { createMemoryBudget } from '../../../src/proxmox/answers/answer-memory.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { LOGIN, testClient } from '../../support/proxmox-api/proxmox-client.ts';
 import { labScenario, START } from '../../support/simulator/scenarios.ts';
@@ -38,8 +38,8 @@ function callsAbout(upid: string): Readonly<Record<string, Call>> {
       `${(await cluster.listMigrateTasks(MOVING, signal)).tasks.length} tasks`,
     taskTargets: async (cluster) => String(await cluster.taskTargets(upid, MOVING.target, signal)),
     readKernels: async (cluster) => (await cluster.readKernels('pve1', signal)).newest,
-    readStake: async (cluster) => {
-      const stake = await cluster.readStake('pve1', signal);
+    readShutdownImpact: async (cluster) => {
+      const stake = await cluster.readShutdownImpact('pve1', signal);
       return `${assessOutage({ kind: 'Planned', nodes: ['pve1'] }, stake).verdict} ${stake.tasks.length}`;
     },
     readUptime: async (cluster) => `${(await cluster.readUptime('pve1', signal)).uptimeSeconds > 0}`,
@@ -88,7 +88,7 @@ function expectedOf(
   const [, node] = /^\/nodes\/(pve\d)\/(?:status|qemu)$/.exec(path) ?? [];
   if (node !== undefined && name === 'inventory') return [withUnknown(good, node)];
   const refused = name.startsWith('examine') ? ['Unread', 'UnexpectedAnswer'] : ['UnexpectedAnswer'];
-  if (name === 'readStake') refused.push(good.replace('Safe', 'Unknown'));
+  if (name === 'readShutdownImpact') refused.push(good.replace('Safe', 'Unknown'));
   // Not everything has numbers, and some of them do not matter.
   const harmless = [good, 'Unknown Unknown Unknown, 0 guests'];
   return kind === 'stringNumbers' ? [...refused, ...harmless] : refused;
@@ -129,7 +129,7 @@ describe('invalid responses to each read of the operator', () => {
     const options = {
       credentials: { kind: 'Password', ...LOGIN } as const,
       caCertificates: simulator.caCertificate,
-      openAccount: () => createAnswerMemory().open('', 256 * 1024),
+      openAccount: () => createMemoryBudget().open('', 256 * 1024),
     };
     const cluster = createProxmoxCluster(testClient([simulator.url], options));
     closing.unshift(() => cluster.close());
@@ -160,7 +160,7 @@ describe('invalid responses to each read of the operator', () => {
           for (const kind of MALFORMATIONS) {
             simulator.control.addFault({ matches, times: 100, effect: { kind } });
             const found = await told(call, isKnown(name, path) ? connect(simulator) : cluster);
-            simulator.control.forgetFaults();
+            simulator.control.clearFaults();
             expect(expectedOf(name, path, kind, good), `${name} of ${kind} from ${path}`).to.include(found);
           }
           expect(await told(call, cluster), `${name} after bad answers from ${path}`).to.equal(good);

@@ -5,7 +5,7 @@ import { explainGuests } from '../../../src/balancing/explained-guests.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { readReports, reportContents } from '../../../src/controllers/guest-report/report-contents.ts';
 import { makeCachedPlan } from '../../../src/migrations/plan/cached-plan.ts';
-import { answerFor } from '../../../src/presentation/guest-reasons.ts';
+import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { type SettingsTraits, settings } from '../../support/balancing/cluster-model.ts';
 import { fixtureError } from '../../support/proxmox-api/fake-reader.ts';
@@ -68,7 +68,7 @@ describe('evaluations with cached guests', () => {
         cluster,
         plans,
         moved: plan.migrations.map(({ vmid }) => vmid),
-        answers: guests.map((guest) => answerFor(guest, nodes)),
+        answers: guests.map((guest) => explainGuest(guest, nodes)),
         paths: simulator
           .requests()
           .slice(before)

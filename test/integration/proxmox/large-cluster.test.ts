@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { startSimulator } from '../../../simulator/simulator.ts';
-import { createAnswerMemory, WHOLE_CLUSTER_BYTES } from '../../../src/proxmox/answers/answer-memory.ts';
+import { createMemoryBudget, MAX_CLUSTER_BYTES } from '../../../src/proxmox/answers/answer-memory.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { operatorError, testClient } from '../../support/proxmox-api/proxmox-client.ts';
 import { labScenario, OPERATOR_TOKEN, START } from '../../support/simulator/scenarios.ts';
@@ -34,8 +34,8 @@ describe('a cluster of 100 nodes and 10,000 guests', () => {
       unauthorizedDelayMs: 0,
     });
     // A quarter more, for the loads of the last hour.
-    const memory = createAnswerMemory(1.25 * WHOLE_CLUSTER_BYTES);
-    const openAccount = () => memory.open('', WHOLE_CLUSTER_BYTES / 2);
+    const memory = createMemoryBudget(1.25 * MAX_CLUSTER_BYTES);
+    const openAccount = () => memory.open('', MAX_CLUSTER_BYTES / 2);
     const [id, secret] = [OPERATOR_TOKEN.id, OPERATOR_TOKEN.secret];
     const options = {
       credentials: { kind: 'Token', id, secret },

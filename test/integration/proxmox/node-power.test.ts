@@ -77,7 +77,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     const sent = () => simulator.requests().filter(({ method }) => method === 'POST').length;
     expect((await power.rebootNode('pve2', signal, () => false)).kind).to.equal('NotSent');
     expect(sent()).to.equal(0);
-    simulator.control.loseNextAnswer(REBOOT, { afterActing: false });
+    simulator.control.loseNextResponse(REBOOT, { afterActing: false });
     expect((await power.rebootNode('pve2', signal, () => true)).kind).to.equal('Unknown');
     simulator.control.addFault({ matches: REBOOT, effect: { kind: 'html' } });
     expect((await power.rebootNode('pve2', signal, () => true)).kind).to.equal('Unknown');
@@ -97,7 +97,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
   it('reports what else the cluster loses with the node', async () => {
     const [simulator, power] = await start({ options: { ha: { shutdown_policy: 'migrate' } } });
     const task = { node: 'pve2', user: 'root@pam', durationMs: 60_000 };
-    expect(await power.readStake('pve2', signal)).to.deep.equal({
+    expect(await power.readShutdownImpact('pve2', signal)).to.deep.equal({
       quorum: quorumOf(['pve1', 'pve2', 'pve3']),
       ceph: NO_CEPH,
       tasks: [],
@@ -112,12 +112,12 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     simulator.control.runTask({ ...task, node: 'pve1', type: 'vzdump', id: '103' });
     simulator.control.setOptions({ ha: { shutdown_policy: 'freeze' } });
     simulator.control.setNodeOffline('pve3');
-    const stake = await power.readStake('pve2', signal);
+    const stake = await power.readShutdownImpact('pve2', signal);
     expect([...stake.tasks].sort()).to.deep.equal(['aptupdate', 'vzdump 101']);
     expect(stake.oldTasks).to.deep.equal([]);
     simulator.control.runTask({ ...task, type: 'vzdump', id: '104', durationMs: 90 * 3_600_000 });
     await clock.advance(25 * 3_600_000);
-    const { oldTasks } = await power.readStake('pve2', signal);
+    const { oldTasks } = await power.readShutdownImpact('pve2', signal);
     expect(oldTasks.map(({ name }) => name)).to.deep.equal(['vzdump 104']);
     expect(oldTasks[0]?.upid).to.match(/^UPID:pve2:.*:vzdump:104:/);
     expect(stake).to.deep.include({
@@ -139,7 +139,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     // Its answer was lost, or it is left from another node.
     expect(await take({ ...one, node: 'pve1' })).to.deep.equal({ kind: 'Taken' });
     expect(await power.releaseRebootLock(one.id, signal)).to.equal(true);
-    simulator.control.loseNextAnswer({ method: 'POST', path: /^\/pools$/ }, { afterActing: true });
+    simulator.control.loseNextResponse({ method: 'POST', path: /^\/pools$/ }, { afterActing: true });
     expect(await take(one)).to.have.property('kind', 'Failed');
     expect(await take(other)).to.deep.equal({ kind: 'Taken' });
     const [idle, weak] = await start();
@@ -237,7 +237,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
   async function objections(power: Awaited<ReturnType<typeof start>>[1], node: string, ...more: string[]) {
     const found = assessOutage(
       { kind: 'Planned', nodes: [node, ...more] },
-      await power.readStake(node, signal),
+      await power.readShutdownImpact(node, signal),
     );
     return found.objections.map(({ verdict, message }) => `${verdict}: ${message}`);
   }

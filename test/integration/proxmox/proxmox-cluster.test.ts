@@ -158,7 +158,7 @@ describe('Proxmox cluster against the simulator', () => {
       const [simulator, cluster] = await start({ nodes: [{ ...first, zfsCache: '16Gi' }, ...others] });
       const caches = async () =>
         (await cluster.readInventory(signal)).cluster.nodes.map((node) =>
-          node.availability === 'Online' ? (node.figures.zfsCacheBytes ?? 0) / 2 ** 30 : undefined,
+          node.availability === 'Online' ? (node.stats.zfsCacheBytes ?? 0) / 2 ** 30 : undefined,
         );
       const histories = () => simulator.requests().filter(({ path }) => path.endsWith('/rrddata')).length;
 
@@ -220,7 +220,7 @@ describe('Proxmox cluster against the simulator', () => {
 
     it('reads past a connection that breaks', async () => {
       const [simulator, cluster] = await start();
-      simulator.control.loseNextAnswer({ method: 'GET', path: /^\/cluster\/resources/ });
+      simulator.control.loseNextResponse({ method: 'GET', path: /^\/cluster\/resources/ });
 
       expect((await cluster.readInventory(signal)).cluster.guests).to.have.lengthOf(6);
     });
@@ -324,7 +324,7 @@ describe('Proxmox cluster against the simulator', () => {
 
     it('whose response is lost is unknown, sent once, and found again', async () => {
       const [simulator, cluster] = await start();
-      simulator.control.loseNextAnswer({ method: 'POST', path: /migrate$/ });
+      simulator.control.loseNextResponse({ method: 'POST', path: /migrate$/ });
 
       const answer = await cluster.startMigration(VM, signal, () => true);
 
@@ -338,7 +338,7 @@ describe('Proxmox cluster against the simulator', () => {
 
     it('that never arrived is unknown as well, and leaves no task', async () => {
       const [simulator, cluster] = await start();
-      simulator.control.loseNextAnswer({ method: 'POST', path: /migrate$/ }, { afterActing: false });
+      simulator.control.loseNextResponse({ method: 'POST', path: /migrate$/ }, { afterActing: false });
 
       expect((await cluster.startMigration(VM, signal, () => true)).kind).to.equal('Unknown');
       expect(posts(simulator)).to.equal(1);
@@ -350,7 +350,7 @@ describe('Proxmox cluster against the simulator', () => {
         const [simulator] = await start();
         const cluster = connect(simulator);
         closing.push(() => cluster.close());
-        simulator.control.hangNextAnswer({ method: 'POST', path: /migrate$/ });
+        simulator.control.hangNextResponse({ method: 'POST', path: /migrate$/ });
 
         const outcome = cluster.startMigration(VM, signal, () => true);
         while (simulator.cluster.tasks().length === 0) await new Promise((resolve) => setImmediate(resolve));

@@ -46,7 +46,7 @@ describe('the client through pvesh', function () {
   }
 
   function messageOf(outcome: PostOutcome): string {
-    return outcome.kind === 'Done' ? outcome.answer.body : outcome.error.message;
+    return outcome.kind === 'Done' ? outcome.response.body : outcome.error.message;
   }
 
   it('gives the UPID of a migration that runs', async () => {

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { UserDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { errorFixture } from '../../support/proxmox-api/proxmox-fixture.ts';
-import { pveRequest, type RawAnswer } from '../../support/simulator/pve-request.ts';
+import { pveRequest, type RawResponse } from '../../support/simulator/pve-request.ts';
 import { runningSimulators } from '../../support/simulator/running-simulators.ts';
 import { labScenario } from '../../support/simulator/scenarios.ts';
 
@@ -25,7 +25,7 @@ interface Login {
   readonly NeedTFA?: number;
 }
 
-function login(simulator: Simulator, form: Readonly<Record<string, string>>): Promise<RawAnswer> {
+function login(simulator: Simulator, form: Readonly<Record<string, string>>): Promise<RawResponse> {
   return pveRequest(simulator, '/access/ticket', { method: 'POST', form, token: undefined });
 }
 

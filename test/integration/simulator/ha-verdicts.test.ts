@@ -19,7 +19,7 @@ import {
 import { createWorld } from '../../support/simulator/scenarios.ts';
 
 /** More than any recorded cluster needs to come to rest. */
-const MOST_ROUNDS = 20;
+const MAX_ROUNDS = 20;
 
 describe("The simulator's HA", () => {
   const recordings = readHaRecordings();
@@ -134,7 +134,7 @@ function outcomeOf(cluster: Cluster, sid: string, target: string): Required<HaVe
 /** Lets HA move what it wants elsewhere, until it is content. */
 function settle(cluster: Cluster, guests: readonly Guest[]): readonly string[] {
   const moves: string[] = [];
-  for (let round = 0; round < MOST_ROUNDS; round += 1) {
+  for (let round = 0; round < MAX_ROUNDS; round += 1) {
     const before = moves.length;
     for (const guest of guests.filter(({ service }) => service?.state === 'started')) {
       const node = selectNode(cluster, guest);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { freePort } from '../../support/processes/free-port.ts';
-import { pveRequest, type RawAnswer } from '../../support/simulator/pve-request.ts';
+import { pveRequest, type RawResponse } from '../../support/simulator/pve-request.ts';
 import { runningSimulators } from '../../support/simulator/running-simulators.ts';
 import { labScenario } from '../../support/simulator/scenarios.ts';
 
@@ -10,7 +10,7 @@ describe('a simulated cluster with a port for every node', () => {
   const running = runningSimulators();
   const start = () => running.start({ listen: 'perNode' });
 
-  function ask(simulator: Simulator, node: string, path: string): Promise<RawAnswer> {
+  function ask(simulator: Simulator, node: string, path: string): Promise<RawResponse> {
     return pveRequest({ ...simulator, url: simulator.urls[node] ?? '' }, path);
   }
 

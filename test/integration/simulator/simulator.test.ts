@@ -117,7 +117,7 @@ describe('a simulated cluster', () => {
 
   it('acts on a request whose response is lost, or does not, as told', async () => {
     const simulator = await start();
-    simulator.control.loseNextAnswer(MIGRATE);
+    simulator.control.loseNextResponse(MIGRATE);
     expect(await failureOf(pvePost(simulator, '/nodes/pve1/qemu/100/migrate', TO_PVE2))).to.equal(
       'ECONNRESET',
     );
@@ -125,7 +125,7 @@ describe('a simulated cluster', () => {
     await clock.advance(60_000);
     expect(simulator.cluster.nodeOf(100)).to.equal('pve2');
 
-    simulator.control.loseNextAnswer({ method: 'POST', path: /\/lxc\/200\// }, { afterActing: false });
+    simulator.control.loseNextResponse({ method: 'POST', path: /\/lxc\/200\// }, { afterActing: false });
     const lost = pvePost(simulator, '/nodes/pve1/lxc/200/migrate', { target: 'pve3', restart: '1' });
     expect(await failureOf(lost)).to.equal('ECONNRESET');
     expect(simulator.cluster.tasks()).to.have.length(1);
@@ -134,7 +134,7 @@ describe('a simulated cluster', () => {
 
   it('acts on a request to which it never responds', async () => {
     const simulator = await start();
-    simulator.control.hangNextAnswer(MIGRATE);
+    simulator.control.hangNextResponse(MIGRATE);
     let answered = false;
     const hanging = pvePost(simulator, '/nodes/pve1/qemu/100/migrate', TO_PVE2).finally(() => {
       answered = true;

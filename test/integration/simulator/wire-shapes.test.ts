@@ -5,7 +5,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { PROFILES } from '../../../simulator/scenario/profile.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import {
-  type Answered,
+  type AnsweredRequest,
   askEverything,
   everythingScenario,
   problemsOf,
@@ -36,7 +36,7 @@ for (const { release } of PROFILES) {
       await simulator.stop();
     });
 
-    async function expectValid(token?: Token): Promise<Answered[]> {
+    async function expectValid(token?: Token): Promise<AnsweredRequest[]> {
       const answers = await askEverything(simulator, agent, token);
       expect(problemsOf(answers)).to.deep.equal([]);
       return answers;

@@ -10,7 +10,7 @@ import { optimize, rule } from '../../support/balancing/placement-settings.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4'];
 /** Whoever pulls the guests back and forth does so for ever. Clusters of this size need far fewer plans. */
-const MOST_PLANS = 40;
+const MAX_PLANS = 40;
 
 const anyGuest = fc.record({
   node: fc.constantFrom(...NODES),
@@ -38,7 +38,7 @@ function wishes(maxMigrations: number, memoryMark: number): BalanceSettings {
   const relieveAbove = { memory: memoryMark, cpu: 0.5 };
   return optimize({
     tolerance: 0.2,
-    aim: 0.1,
+    targetSpread: 0.1,
     minimumGain: 0.01,
     containers: 'Restart',
     maxMigrations,
@@ -53,12 +53,12 @@ function settle(start: Cluster, settings: BalanceSettings): Cluster {
   let continues = false;
   let moved = new Map<number, readonly string[]>();
   const told: string[] = [];
-  for (let plans = 0; plans < MOST_PLANS; plans += 1) {
+  for (let plans = 0; plans < MAX_PLANS; plans += 1) {
     const remembering = cluster.guests.map(
       (guest): Guest => ({ ...guest, leftNodes: moved.get(guest.vmid) ?? [] }),
     );
     const plan = makePlan({ ...cluster, guests: remembering }, { ...settings, continues });
-    continues = continuesAfter(plan, continues, { acts: true, resting: false });
+    continues = continuesAfter(plan, continues, { acts: true, isInCooldown: false });
     if (plan.migrations.length === 0 && moved.size === 0) return cluster;
     // A day later, guests may return.
     if (plan.migrations.length === 0) moved = new Map();

@@ -59,12 +59,12 @@ describe('whatever the cluster, planCslb', () => {
       const overloaded = plan.nodes.filter(({ role }) => role === 'Overloaded').map(({ name }) => name);
       for (const { target } of movesOf(plan, cluster)) {
         expect(overloaded).to.not.include(target.name);
-        const { figures } = target;
-        const [one, five, fifteen] = figures.loadAverage;
-        const logicalCpus = Math.max(figures.cpuCores, figures.cpuThreads);
+        const { stats } = target;
+        const [one, five, fifteen] = stats.loadAverage;
+        const logicalCpus = Math.max(stats.cpuCores, stats.cpuThreads);
         expect(one / 3 + five / 3 + fifteen / 3).to.be.below(logicalCpus);
         if (weights.memory > 0) {
-          expect(figures.memoryUsedBytes + figures.ksmSharedBytes).to.be.below(figures.memoryTotalBytes);
+          expect(stats.memoryUsedBytes + stats.ksmSharedBytes).to.be.below(stats.memoryTotalBytes);
         }
       }
     });
@@ -134,19 +134,19 @@ describe('whatever the cluster, planCslb', () => {
     alwaysHolds((plan, cluster, { localDisks }) => {
       for (const { guest, source, target } of movesOf(plan, cluster)) {
         expect(guest.replicationTargets ?? [target.name]).to.include(target.name);
-        const architectures = new Set([source, target].map(({ figures }) => figures.architecture));
+        const architectures = new Set([source, target].map(({ stats }) => stats.architecture));
         architectures.delete('');
         expect(architectures.size).to.be.at.most(1);
-        if (guest.type === 'qemu') expect(guest.cpuCount).to.be.at.most(target.figures.cpuThreads);
+        if (guest.type === 'qemu') expect(guest.cpuCount).to.be.at.most(target.stats.cpuThreads);
         // A guest that is configured with more memory than its own node has is limited by its node.
-        if (guest.memoryMaxBytes <= source.figures.memoryTotalBytes)
-          expect(guest.memoryMaxBytes).to.be.at.most(target.figures.memoryTotalBytes);
+        if (guest.memoryMaxBytes <= source.stats.memoryTotalBytes)
+          expect(guest.memoryMaxBytes).to.be.at.most(target.stats.memoryTotalBytes);
         if (guest.examination === undefined) continue;
         if (guest.examination.kind !== 'Examined') throw new Error(`${guest.vmid} may not be moved`);
         const { devices, dependents, volumes, allowedNodes, cpu } = guest.examination;
         expect([...devices, ...(dependents ?? [])]).to.deep.equal([]);
         expect(allowedNodes ?? [target.name]).to.include(target.name);
-        if (cpu?.kind !== 'Named') expect(target.figures.cpuModel).to.equal(source.figures.cpuModel);
+        if (cpu?.kind !== 'Named') expect(target.stats.cpuModel).to.equal(source.stats.cpuModel);
         for (const { local, kind } of volumes) {
           if (local && kind !== 'CloudInit') expect([localDisks, kind]).to.deep.equal([true, 'Disk']);
         }
@@ -173,7 +173,7 @@ describe('whatever the cluster, planCslb', () => {
   it('only moves guests to where they have capacity', () => {
     alwaysHolds((plan, cluster) => {
       for (const { guest, target } of movesOf(plan, cluster)) {
-        const { memoryTotalBytes, memoryUsedBytes, memoryFreeBytes } = target.figures;
+        const { memoryTotalBytes, memoryUsedBytes, memoryFreeBytes } = target.stats;
         const incoming = cluster.incoming
           .filter(({ node }) => node === target.name)
           .reduce((sum, { bytes }) => sum + bytes, 0);

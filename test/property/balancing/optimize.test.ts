@@ -4,7 +4,7 @@ import type { PlannerCase } from '../../../bench/planner/case.ts';
 import { FAMILIES } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';
 import { createAdditiveCluster } from '../../../bench/planner/judge/additive-cluster.ts';
-import { judge } from '../../../bench/planner/judge/verdict.ts';
+import { evaluatePlan } from '../../../bench/planner/judge/verdict.ts';
 import { isWithinTolerance } from '../../../bench/planner/score.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { createRandom, shuffled } from '../../../src/lib/random.ts';
@@ -42,7 +42,11 @@ describe('whatever the cluster, Optimize', () => {
   for (const [kind, cases] of CASES) {
     it(`never makes a rule worse, exceeds the capacity of a target, or moves what may not move, on ${kind}`, () => {
       alwaysHolds(cases, 20, (one) => {
-        const { worsened, overRoom, forbidden } = judge(one.cluster, one.settings, plan(one).migrations);
+        const { worsened, overRoom, forbidden } = evaluatePlan(
+          one.cluster,
+          one.settings,
+          plan(one).migrations,
+        );
         expect({ worsened, overRoom, forbidden }).to.deep.equal({
           worsened: [],
           overRoom: [],
@@ -83,7 +87,7 @@ describe('whatever the cluster, Optimize', () => {
         state.move(vmid, target);
         const node = state.cluster().nodes.find(({ name }) => name === target);
         if (node?.availability !== 'Online') throw new Error(`${target} is not online`);
-        const { cpuUsedShare, memoryUsedBytes, memoryTotalBytes } = node.figures;
+        const { cpuUsedShare, memoryUsedBytes, memoryTotalBytes } = node.stats;
         expect(cpuUsedShare).to.be.at.most(relieveAbove.cpu + 1e-9);
         expect(memoryUsedBytes / memoryTotalBytes).to.be.at.most(relieveAbove.memory + 1e-9);
       }
@@ -92,12 +96,12 @@ describe('whatever the cluster, Optimize', () => {
 
   it('never leaves more violations, fuller drained nodes or, beside that, wider spreads than it found', () => {
     alwaysHolds(plannerCase, 15, (one) => {
-      const { violations, undrained } = judge(one.cluster, one.settings, plan(one).migrations);
+      const { violations, undrained } = evaluatePlan(one.cluster, one.settings, plan(one).migrations);
       expect(violations.after).to.be.at.most(violations.before);
       expect(undrained.after).to.be.at.most(undrained.before);
       if (violations.before + undrained.before > 0) return;
       // The first part of a longer way may widen one spread, but its end does not.
-      const { spreads } = judge(one.cluster, one.settings, planWholeWay(one).migrations);
+      const { spreads } = evaluatePlan(one.cluster, one.settings, planWholeWay(one).migrations);
       const widest = ({ cpu, memory }: typeof spreads.after) => Math.max(cpu, memory);
       expect(widest(spreads.after)).to.be.at.most(
         Math.max(one.settings.tolerance, widest(spreads.before)) + 1e-9,
@@ -129,7 +133,7 @@ describe('whatever the cluster, Optimize', () => {
       const way = wayToTolerance(one);
       if (way === undefined) return;
       reached += 1;
-      const verdict = judge(one.cluster, one.settings, plan(one).migrations);
+      const verdict = evaluatePlan(one.cluster, one.settings, plan(one).migrations);
       expect(verdict.violations.after + verdict.undrained.after, 'unmet').to.equal(0);
       expect(isWithinTolerance(one, verdict), JSON.stringify({ way, spreads: verdict.spreads })).to.equal(
         true,

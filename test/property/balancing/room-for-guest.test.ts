@@ -5,7 +5,7 @@ import { expectGuest } from '../../../src/balancing/new-guest.ts';
 import { chooseNode } from '../../../src/balancing/optimize/choose-node.ts';
 import { unitGuests } from '../../../src/balancing/optimize/unit.ts';
 import { whyNoLongerPossible } from '../../../src/balancing/recheck.ts';
-import { findRoomForGuest } from '../../../src/balancing/room-for-guest.ts';
+import { findCapacityForGuest } from '../../../src/balancing/room-for-guest.ts';
 import { plannerCase } from '../../support/balancing/planner-cases.ts';
 
 describe('whatever the cluster, migrations that make room for a new guest', () => {
@@ -18,7 +18,7 @@ describe('whatever the cluster, migrations that make room for a new guest', () =
         ({ cluster, settings }, share) => {
           const largest = Math.max(
             ...cluster.nodes.map((node) =>
-              node.availability === 'Online' ? node.figures.memoryTotalBytes : 0,
+              node.availability === 'Online' ? node.stats.memoryTotalBytes : 0,
             ),
           );
           const request = {
@@ -27,7 +27,7 @@ describe('whatever the cluster, migrations that make room for a new guest', () =
           };
           const now = chooseNode(expectGuest(cluster, request, settings), settings);
           if (now.best !== undefined && now.overfilled.length === 0) return;
-          const room = findRoomForGuest(expectGuest(cluster, request, settings), settings);
+          const room = findCapacityForGuest(expectGuest(cluster, request, settings), settings);
           if (room === undefined) return;
           found += 1;
           const after = createAdditiveCluster(cluster);

@@ -4,7 +4,7 @@ import { leastCostProblem } from '../../../bench/planner/exact/least-cost-proble
 import { solve } from '../../../bench/planner/exact/solve.ts';
 import { FAMILIES } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';
-import { type JudgedMigration, judge } from '../../../bench/planner/judge/verdict.ts';
+import { evaluatePlan, type OracleMigration } from '../../../bench/planner/judge/verdict.ts';
 import { isWithinTolerance } from '../../../bench/planner/score.ts';
 
 const GIB = 2 ** 30;
@@ -15,11 +15,11 @@ function leastCostByTrial(plannerCase: PlannerCase): number {
   const names = cluster.nodes.map(({ name }) => name);
   let least = Number.POSITIVE_INFINITY;
   for (let code = 0; code < names.length ** cluster.guests.length; code += 1) {
-    const migrations = cluster.guests.flatMap(({ vmid, node }, index): JudgedMigration[] => {
+    const migrations = cluster.guests.flatMap(({ vmid, node }, index): OracleMigration[] => {
       const target = names[Math.floor(code / names.length ** index) % names.length] ?? node;
       return target === node ? [] : [{ vmid, source: node, target }];
     });
-    const verdict = judge(cluster, settings, migrations);
+    const verdict = evaluatePlan(cluster, settings, migrations);
     if (verdict.costBytes / GIB >= least || !isWithinTolerance(plannerCase, verdict)) continue;
     if (verdict.violations.after + verdict.undrained.after > 0) continue;
     // Order and room on the way are no part of the problem; who may move at all, and where to, is.
@@ -32,7 +32,7 @@ function leastCostByTrial(plannerCase: PlannerCase): number {
 }
 
 /** A satisfied affinity cannot move without being broken for a while. */
-function movesPart({ settings, cluster }: PlannerCase, migrations: readonly JudgedMigration[]): boolean {
+function movesPart({ settings, cluster }: PlannerCase, migrations: readonly OracleMigration[]): boolean {
   const kept = settings.placement.rules.filter(({ type }) => type === 'Affinity');
   return migrations.some(({ vmid }) => {
     const tags = cluster.guests.find((guest) => guest.vmid === vmid)?.tags ?? [];
@@ -44,10 +44,10 @@ function movesPart({ settings, cluster }: PlannerCase, migrations: readonly Judg
 
 function hasRoomAtTheEnd(
   { cluster, settings }: PlannerCase,
-  migrations: readonly JudgedMigration[],
+  migrations: readonly OracleMigration[],
 ): boolean {
   // Those that leave go first: then the room at each arrival is at least that at the end.
-  const { overRoom } = judge(cluster, settings, migrations);
+  const { overRoom } = evaluatePlan(cluster, settings, migrations);
   if (overRoom.length === 0) return true;
   return cluster.nodes.every((node) => {
     if (node.availability !== 'Online') return true;
@@ -57,8 +57,8 @@ function hasRoomAtTheEnd(
         sum + (target === node.name ? sizeOf(vmid) : 0) - (source === node.name ? sizeOf(vmid) : 0),
       0,
     );
-    const { memoryUsedBytes, memoryTotalBytes } = node.figures;
-    const limit = memoryTotalBytes * (1 - settings.placement.memoryReserveShare);
+    const { memoryUsedBytes, memoryTotalBytes } = node.stats;
+    const limit = memoryTotalBytes * (1 - settings.placement.memoryReserveFraction);
     return memoryUsedBytes + change <= Math.max(limit, memoryUsedBytes);
   });
 }
@@ -79,7 +79,7 @@ describe('the exact solution', () => {
       expect(answer.status).to.equal('Optimal');
       expect(answer.cost).to.be.closeTo(expected, 1e-3);
       const migrations = choices.filter(({ variable }) => answer.chosen.includes(variable));
-      const verdict = judge(plannerCase.cluster, plannerCase.settings, migrations);
+      const verdict = evaluatePlan(plannerCase.cluster, plannerCase.settings, migrations);
       expect(verdict.costBytes / GIB).to.be.closeTo(expected, 1e-3);
       expect(isWithinTolerance(plannerCase, verdict)).to.equal(true);
     });

@@ -4,7 +4,7 @@ import type {
   ClusterNode,
   ClusterStorage,
   Guest,
-  NodeFigures,
+  NodeStats,
 } from '../../../src/balancing/cluster.ts';
 import type { GuestExamination } from '../../../src/balancing/guest-examination.ts';
 import type { ClusterHa, HaRule, HaService } from '../../../src/balancing/high-availability.ts';
@@ -13,13 +13,13 @@ import type { BalanceSettings } from '../../../src/balancing/plan.ts';
 import { gib } from './cluster-model.ts';
 
 /** Figures as clusters have them, or anything that the model allows: finite and not negative. */
-export interface Figures {
+export interface StatsArbitraries {
   readonly number: (realistic: fc.Arbitrary<number>) => fc.Arbitrary<number>;
 }
 
-export const realistic: Figures = { number: (arbitrary) => arbitrary };
+export const realistic: StatsArbitraries = { number: (arbitrary) => arbitrary };
 
-export const extreme: Figures = {
+export const extreme: StatsArbitraries = {
   number: (arbitrary) =>
     fc.oneof(
       { weight: 3, arbitrary },
@@ -46,7 +46,7 @@ const FIRST_VMID = 100;
 const TAGS = ['pve-cslb-ignore', 'pinned', 'web', 'db'] as const;
 const POOLS = ['prod', 'test'] as const;
 
-function nodeFigures({ number }: Figures): fc.Arbitrary<NodeFigures> {
+function nodeFigures({ number }: StatsArbitraries): fc.Arbitrary<NodeStats> {
   const load = number(mostly(decimal(15), decimal(80)));
   return fc.record({
     cpuMhz: number(fc.constantFrom(0, 2_000, 3_392.312)),
@@ -66,13 +66,13 @@ function nodeFigures({ number }: Figures): fc.Arbitrary<NodeFigures> {
   });
 }
 
-function clusterNode(name: string, figures: Figures): fc.Arbitrary<ClusterNode> {
+function clusterNode(name: string, stats: StatsArbitraries): fc.Arbitrary<ClusterNode> {
   const uptimeSeconds = mostly(fc.constant(1_000_000), fc.integer({ min: 0, max: 600 }));
   const online = fc.record({
     name: fc.constant(name),
     uptimeSeconds,
     availability: fc.constant('Online' as const),
-    figures: nodeFigures(figures),
+    stats: nodeFigures(stats),
   });
   const absent = fc.record({
     name: fc.constant(name),
@@ -192,7 +192,7 @@ function examination(names: readonly string[]): fc.Arbitrary<GuestExamination | 
   return fc.option(mostly(examined, failed), { nil: undefined, freq: 1 });
 }
 
-function guestOn(names: readonly string[], { number }: Figures): fc.Arbitrary<Guest> {
+function guestOn(names: readonly string[], { number }: StatsArbitraries): fc.Arbitrary<Guest> {
   return fc.record({
     vmid: fc.constant(FIRST_VMID),
     type: fc.constantFrom('qemu', 'qemu', 'lxc'),
@@ -217,20 +217,20 @@ function guestOn(names: readonly string[], { number }: Figures): fc.Arbitrary<Gu
   });
 }
 
-export function anyCluster(figures: Figures): fc.Arbitrary<Cluster> {
+export function anyCluster(stats: StatsArbitraries): fc.Arbitrary<Cluster> {
   return fc.integer({ min: 0, max: 12 }).chain((count) => {
     const names = Array.from({ length: count }, (_, index) => `pve${index + 1}`);
     return fc.record({
-      nodes: fc.tuple(...names.map((name) => clusterNode(name, figures))),
+      nodes: fc.tuple(...names.map((name) => clusterNode(name, stats))),
       guests: fc
-        .array(guestOn(names, figures), { maxLength: 8 * count, size: 'max' })
+        .array(guestOn(names, stats), { maxLength: 8 * count, size: 'max' })
         .map((guests) => guests.map((guest, index) => ({ ...guest, vmid: FIRST_VMID + index }))),
       unreadable: fc.constant([]),
       incoming: fc.array(
         fc.record({
           node: fc.constantFrom(...names, 'elsewhere'),
           vmid: fc.integer({ min: FIRST_VMID, max: FIRST_VMID + 100 }),
-          bytes: figures.number(bytes(16)),
+          bytes: stats.number(bytes(16)),
         }),
         { maxLength: 3 },
       ),
@@ -272,7 +272,7 @@ export const anyPlacement: fc.Arbitrary<Placement> = fc.record({
     ],
   ),
   drainNodes: fc.oneof(none, fc.subarray(['pve1', 'pve2', 'pve*1'])),
-  memoryReserveShare: fc.constantFrom(0, 0, 0.1),
+  memoryReserveFraction: fc.constantFrom(0, 0, 0.1),
 });
 
 export const anySettings: fc.Arbitrary<BalanceSettings> = fc.record({
@@ -296,7 +296,7 @@ export const anySettings: fc.Arbitrary<BalanceSettings> = fc.record({
   localDisks: fc.boolean(),
   placement: fc.constant(NO_PLACEMENT),
   minimumGain: fc.constant(0),
-  aim: fc.constantFrom(0, 0.01),
+  targetSpread: fc.constantFrom(0, 0.01),
   continues: fc.boolean(),
   relieveAbove: fc.constantFrom({ cpu: 1, memory: 1 }, { cpu: 0.95, memory: 0.9 }, { cpu: 0.5, memory: 0.5 }),
   ignoreBelow: fc.constantFrom(0, 0, 0.3),

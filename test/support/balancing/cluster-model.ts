@@ -1,5 +1,15 @@
-import type { AbsentNode, Cluster, Guest, NodeFigures, OnlineNode } from '../../../src/balancing/cluster.ts';
-import type { ExaminedGuest, GuestVolume, HardwareNeeds } from '../../../src/balancing/guest-examination.ts';
+import type {
+  Cluster,
+  Guest,
+  NodeStats,
+  OnlineNode,
+  UnavailableNode,
+} from '../../../src/balancing/cluster.ts';
+import type {
+  ExaminedGuest,
+  GuestVolume,
+  HardwareRequirements,
+} from '../../../src/balancing/guest-examination.ts';
 import { type HaService, NO_HA } from '../../../src/balancing/high-availability.ts';
 import { NO_PLACEMENT } from '../../../src/balancing/placement.ts';
 import type { BalanceSettings } from '../../../src/balancing/plan.ts';
@@ -7,7 +17,7 @@ import type { BalanceSettings } from '../../../src/balancing/plan.ts';
 const GIB = 2 ** 30;
 export const gib = (count: number): number => Math.round(count * GIB);
 
-export interface NodeTraits extends Partial<NodeFigures> {
+export interface NodeTraits extends Partial<NodeStats> {
   readonly uptimeSeconds?: number;
   /** All three load averages. */
   readonly load?: number;
@@ -16,13 +26,13 @@ export interface NodeTraits extends Partial<NodeFigures> {
 
 /** An online node of 16 cores at 2 GHz and 100 GiB, by default idle. */
 export function node(name: string, traits: NodeTraits = {}): OnlineNode {
-  const { uptimeSeconds = 1_000_000, load = 0, memoryUsedGib = 0, ...figures } = traits;
+  const { uptimeSeconds = 1_000_000, load = 0, memoryUsedGib = 0, ...stats } = traits;
   const used = gib(memoryUsedGib);
   return {
     name,
     availability: 'Online',
     uptimeSeconds,
-    figures: {
+    stats: {
       cpuMhz: 2_000,
       cpuCores: 16,
       cpuSockets: 1,
@@ -37,12 +47,12 @@ export function node(name: string, traits: NodeTraits = {}): OnlineNode {
       memoryUsedBytes: used,
       memoryFreeBytes: gib(100) - used,
       ksmSharedBytes: 0,
-      ...figures,
+      ...stats,
     },
   };
 }
 
-export function absentNode(name: string, availability: AbsentNode['availability']): AbsentNode {
+export function absentNode(name: string, availability: UnavailableNode['availability']): UnavailableNode {
   return { name, availability, uptimeSeconds: 0, detail: `the node is ${availability}` };
 }
 
@@ -73,7 +83,12 @@ export function guest(vmid: number, onNode: string, traits: Partial<Guest> = {})
   };
 }
 
-export const NO_HARDWARE_NEEDS: HardwareNeeds = { vcpus: 1, cpus: 0, numaNodes: 0, hugepages: undefined };
+export const NO_HARDWARE_NEEDS: HardwareRequirements = {
+  vcpus: 1,
+  cpus: 0,
+  numaNodes: 0,
+  hugepages: undefined,
+};
 
 /** A closer look that has found nothing in the way. */
 export function examined(traits: Partial<ExaminedGuest> = {}): ExaminedGuest {
@@ -141,7 +156,7 @@ export function settings({ exclusions, ...traits }: SettingsTraits = {}): Balanc
     localDisks: false,
     placement: NO_PLACEMENT,
     minimumGain: 0,
-    aim: traits.tolerance ?? 0.05,
+    targetSpread: traits.tolerance ?? 0.05,
     continues: false,
     relieveAbove: { cpu: 1, memory: 1 },
     ignoreBelow: 0,

@@ -1,13 +1,13 @@
 import { type Cluster, onlineNodes } from '../../../src/balancing/cluster.ts';
 import { type CpuHistory, HOUR_INTERVALS } from '../../../src/balancing/cpu-history.ts';
-import { presentLoad, presentNodeLoad } from '../../../src/balancing/load.ts';
-import { partLoads } from '../../../src/balancing/load-history.ts';
+import { currentLoad, currentNodeLoad } from '../../../src/balancing/load.ts';
+import { splitLoads } from '../../../src/balancing/load-history.ts';
 
 /** Returns the history of a cluster whose loads have not changed for an hour. */
 export function steadyCpuHistory(cluster: Cluster): CpuHistory {
-  const loads = partLoads(
-    new Map(onlineNodes(cluster).map((node) => [node.name, presentNodeLoad(node)])),
-    cluster.guests.map((guest) => ({ ...guest, load: presentLoad(guest), settling: false })),
+  const loads = splitLoads(
+    new Map(onlineNodes(cluster).map((node) => [node.name, currentNodeLoad(node)])),
+    cluster.guests.map((guest) => ({ ...guest, load: currentLoad(guest), settling: false })),
   );
   const series = [...loads].map(
     ([party, { busyCpus }]) => [party, new Float32Array(HOUR_INTERVALS).fill(busyCpus)] as const,

@@ -14,7 +14,7 @@ export function optimize({ placement, ...traits }: OptimizeTraits = {}): Balance
     weights: { cpu: 50, memory: 50 },
     maxMigrations: 100,
     ...traits,
-    placement: { rules: [], drainNodes: [], memoryReserveShare: 0, ...placement },
+    placement: { rules: [], drainNodes: [], memoryReserveFraction: 0, ...placement },
   });
 }
 

@@ -56,20 +56,20 @@ function withNoise(cluster: Cluster, noise: number, random: () => number): Clust
   const guests = cluster.guests.map((guest) => withFactor(guest, factors.get(guest.vmid) ?? 1));
   const nodes = cluster.nodes.map((node) => {
     if (node.availability !== 'Online') return node;
-    const { figures } = node;
+    const { stats } = node;
     const own = cluster.guests.filter((guest) => guest.node === node.name && guest.status === 'running');
     const extra = (value: (guest: Guest) => number) =>
       own.reduce((sum, guest) => sum + value(guest) * ((factors.get(guest.vmid) ?? 1) - 1), 0);
     const memory = Math.round(extra((guest) => guest.memoryHostBytes || guest.memoryBytes));
     const busy = extra((guest) => guest.cpuUsedShare * guest.cpuCount);
-    const [one, five, fifteen] = figures.loadAverage;
+    const [one, five, fifteen] = stats.loadAverage;
     return {
       ...node,
-      figures: {
-        ...figures,
-        memoryUsedBytes: figures.memoryUsedBytes + memory,
-        memoryFreeBytes: figures.memoryFreeBytes - memory,
-        cpuUsedShare: figures.cpuUsedShare + busy / figures.cpuThreads,
+      stats: {
+        ...stats,
+        memoryUsedBytes: stats.memoryUsedBytes + memory,
+        memoryFreeBytes: stats.memoryFreeBytes - memory,
+        cpuUsedShare: stats.cpuUsedShare + busy / stats.cpuThreads,
         loadAverage: [one + busy, five + busy, fifteen + busy] as const,
       },
     };
@@ -88,7 +88,7 @@ function withFactor(guest: Guest, factor: number): Guest {
 
 function withResting(cluster: Cluster, resting: ReadonlySet<number>): Cluster {
   const guests = cluster.guests.map((guest) =>
-    resting.has(guest.vmid) ? { ...guest, restsUntil: '2026-01-01T00:00:00Z' } : guest,
+    resting.has(guest.vmid) ? { ...guest, cooldownUntil: '2026-01-01T00:00:00Z' } : guest,
   );
   return { ...cluster, guests };
 }

@@ -1,21 +1,21 @@
 import type { PlannerCase } from '../../../bench/planner/case.ts';
 import { createAdditiveCluster } from '../../../bench/planner/judge/additive-cluster.ts';
-import { type JudgedMigration, judge } from '../../../bench/planner/judge/verdict.ts';
+import { evaluatePlan, type OracleMigration } from '../../../bench/planner/judge/verdict.ts';
 import { isWithinTolerance } from '../../../bench/planner/score.ts';
 
 /**
  * Migrations that lead within the tolerance, with everything asked for met, and none of which the judge objects to; undefined
  * when there are none. It tries them all, so it is for a handful of guests only.
  */
-export function wayToTolerance(plannerCase: PlannerCase): readonly JudgedMigration[] | undefined {
+export function wayToTolerance(plannerCase: PlannerCase): readonly OracleMigration[] | undefined {
   const { cluster, settings } = plannerCase;
-  const start: readonly JudgedMigration[] = [];
+  const start: readonly OracleMigration[] = [];
   const seen = new Set([keyOf(plannerCase, start)]);
   let frontier = [start];
   while (frontier.length > 0) {
-    const next: (readonly JudgedMigration[])[] = [];
+    const next: (readonly OracleMigration[])[] = [];
     for (const way of frontier) {
-      const verdict = judge(cluster, settings, way);
+      const verdict = evaluatePlan(cluster, settings, way);
       if (
         isWithinTolerance(plannerCase, verdict) &&
         verdict.violations.after + verdict.undrained.after === 0
@@ -26,7 +26,7 @@ export function wayToTolerance(plannerCase: PlannerCase): readonly JudgedMigrati
         const longer = [...way, migration];
         const key = keyOf(plannerCase, longer);
         if (seen.has(key)) continue;
-        const { worsened, overRoom, forbidden } = judge(cluster, settings, longer);
+        const { worsened, overRoom, forbidden } = evaluatePlan(cluster, settings, longer);
         if (worsened.length + overRoom.length + forbidden.length > 0) continue;
         seen.add(key);
         next.push(longer);
@@ -39,8 +39,8 @@ export function wayToTolerance(plannerCase: PlannerCase): readonly JudgedMigrati
 
 function migrationsFrom(
   { cluster }: PlannerCase,
-  way: readonly JudgedMigration[],
-): readonly JudgedMigration[] {
+  way: readonly OracleMigration[],
+): readonly OracleMigration[] {
   const state = createAdditiveCluster(cluster);
   for (const { vmid, target } of way) state.move(vmid, target);
   return cluster.guests.flatMap(({ vmid }) => {
@@ -49,7 +49,7 @@ function migrationsFrom(
   });
 }
 
-function keyOf({ cluster }: PlannerCase, way: readonly JudgedMigration[]): string {
+function keyOf({ cluster }: PlannerCase, way: readonly OracleMigration[]): string {
   const ends = new Map(way.map(({ vmid, target }) => [vmid, target]));
   return cluster.guests.map(({ vmid, node }) => ends.get(vmid) ?? node).join();
 }

@@ -6,7 +6,7 @@ import { runBalance } from '../../../src/commands/balance/run-balance.ts';
 import { createRunRecord, type RecordStore } from '../../../src/commands/balance/run-record.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
-import { createMortalCalls, type MortalCalls } from '../policies/mortal-calls.ts';
+import { createKillableCalls, type KillableCalls } from '../policies/mortal-calls.ts';
 import { PROXMOX_CALLS } from '../policies/proxmox-calls.ts';
 import { requestViolations } from '../policies/request-violations.ts';
 import {
@@ -20,7 +20,7 @@ import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 export interface BalanceWorld {
   readonly proxmox: FakeProxmoxCluster;
   /** Those of Proxmox and of the file. */
-  readonly calls: MortalCalls;
+  readonly calls: KillableCalls;
   /** Migrate requests without their stored intent, or for a guest that is under way. */
   readonly violations: readonly string[];
   /** As it is stored. */
@@ -43,7 +43,7 @@ const specWith = (nodes: readonly string[], vmids: readonly string[]) =>
 export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): BalanceWorld {
   const clock = createVirtualClock();
   const proxmox = createFakeProxmoxCluster(clock, SKEWED_NODES);
-  const calls = createMortalCalls();
+  const calls = createKillableCalls();
   const violations: string[] = [];
   const warnings: string[] = [];
   let stored: string | undefined;
@@ -66,7 +66,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       identity: proxmox.identity,
     });
     const output = {
-      news: { write: () => undefined },
+      info: { write: () => undefined },
       steps: undefined,
       warnings: { write: (text: string) => warnings.push(text) },
     };
@@ -80,7 +80,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       logger: silentLogger,
       signal: new AbortController().signal,
       wait: true,
-      onTrouble: (message) => warnings.push(message),
+      onRetry: (message) => warnings.push(message),
       onStep: () => undefined,
       onSettling: () => undefined,
     });

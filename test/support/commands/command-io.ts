@@ -46,7 +46,7 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
     screenSize: () => options.terminal?.size() ?? { columns: 80, rows: 24 },
     isVerbose: false,
     readStdin: async () => options.stdin ?? '',
-    askSecret: async (question) => {
+    prompt: async (question) => {
       written.stderr += question;
       return typed.shift() ?? options.secret;
     },

@@ -4,7 +4,7 @@ import type { StrategyName } from '../../../src/balancing/plan.ts';
 import { runPlan } from './plan-folder.ts';
 
 /** What `cslb plan` answers to a case of `test/fixtures/field`. */
-export interface FieldAnswer {
+export interface FieldResponse {
   /** The form of `cslb plan --output json`. */
   readonly report: {
     readonly balanced: boolean | null;
@@ -28,7 +28,7 @@ export function fieldSnapshot(name: string): unknown {
 }
 
 /** Plans the snapshot `name` with the policy `name.strategy`, each a file of the folder. */
-export async function planFieldCase(name: string, strategy: StrategyName): Promise<FieldAnswer> {
+export async function planFieldCase(name: string, strategy: StrategyName): Promise<FieldResponse> {
   const { code, stdout, stderr } = await runPlan([
     '--snapshot',
     fieldFile(`${name}.snapshot.json`),

@@ -23,7 +23,7 @@ export interface LiveLab {
 }
 
 /** As long as that of a migrate request. No command sleeps for so long. */
-const SHORTEST_TIME_LIMIT_MS = 120_000;
+const MIN_TIMEOUT_MS = 120_000;
 
 export interface LiveLabs {
   /** For the files of one test. */
@@ -81,7 +81,7 @@ export function openLiveLab(
     now,
     monotonic,
     sleep: (milliseconds, signal) =>
-      milliseconds < SHORTEST_TIME_LIMIT_MS ? sleep(milliseconds) : systemClock.sleep(milliseconds, signal),
+      milliseconds < MIN_TIMEOUT_MS ? sleep(milliseconds) : systemClock.sleep(milliseconds, signal),
   });
   return { simulator, env, advance, clock };
 }

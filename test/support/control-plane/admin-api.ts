@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
  */
 export interface AdminApi {
   /** Resolves whatever the answer is. */
-  ask(question: ApiQuestion): Promise<ApiAnswer>;
+  ask(question: ApiQuestion): Promise<AdminApiResponse>;
   /** Gives what a successful answer without warnings holds, and throws any other. */
   call<T>(question: ApiQuestion): Promise<T>;
   /** Throws when there is no such object. */
@@ -37,7 +37,7 @@ export interface ApiQuestion {
   readonly accept?: string;
 }
 
-export interface ApiAnswer {
+export interface AdminApiResponse {
   readonly status: number;
   readonly text: string;
   /** Such as of a deprecated field. kubectl writes them to stderr. */
@@ -66,7 +66,7 @@ interface ApiResource {
 }
 
 /** The sentence of a refusal, which kubectl prints as well. */
-export function messageOf({ text }: ApiAnswer): string {
+export function messageOf({ text }: AdminApiResponse): string {
   return text.startsWith('{') ? (JSON.parse(text).message ?? text) : text;
 }
 
@@ -78,7 +78,7 @@ export function createAdminApi(server: {
 }): AdminApi {
   let agent: Agent | undefined;
 
-  async function ask(question: ApiQuestion): Promise<ApiAnswer> {
+  async function ask(question: ApiQuestion): Promise<AdminApiResponse> {
     const { method, path, body, contentType = 'application/json', accept = 'application/json' } = question;
     // A test that blocks the event loop for minutes would reuse a connection that the server has closed.
     agent ??= new Agent({ keepAlive: false, ca: readFileSync(server.certificateAuthority) });

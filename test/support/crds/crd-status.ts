@@ -1,5 +1,5 @@
 import type { Kind } from '../../../src/api/validation/crd-schema.ts';
-import { wrongShapes } from '../../../src/api/validation/shape.ts';
+import { schemaViolations } from '../../../src/api/validation/shape.ts';
 import { CRD_FILES } from './crd-files.ts';
 
 /** What the API server would refuse of a status, each as a sentence. */
@@ -8,5 +8,5 @@ export function statusProblems(kind: Kind, status: unknown): readonly string[] {
   if (!schema) throw new Error(`${kind} has no status in its CRD`);
   if (status === undefined) return [];
   const stored: unknown = JSON.parse(JSON.stringify(status));
-  return wrongShapes(schema, stored).map(({ path, message }) => `${path} ${message}`);
+  return schemaViolations(schema, stored).map(({ path, message }) => `${path} ${message}`);
 }

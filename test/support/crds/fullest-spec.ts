@@ -3,7 +3,7 @@ import { isRecord } from '../../../src/lib/is-record.ts';
 import { fullest } from './fullest.ts';
 
 /** Of all domains together. */
-const MOST_DOMAIN_NODES = 64;
+const MAX_DOMAIN_NODES = 64;
 
 /** The largest spec of a kind that its rules allow: they refuse equal names, a node in two domains, and fields of another type of rule. */
 export function fullestSpec(schema: StructuralSchema): unknown {
@@ -25,8 +25,8 @@ export function fullestSpec(schema: StructuralSchema): unknown {
       })),
       domains: domains.map((_, index) => ({
         name: unique(index, 40),
-        nodes: Array.from({ length: MOST_DOMAIN_NODES / domains.length }, (__, node) =>
-          unique(index * MOST_DOMAIN_NODES + node, 63),
+        nodes: Array.from({ length: MAX_DOMAIN_NODES / domains.length }, (__, node) =>
+          unique(index * MAX_DOMAIN_NODES + node, 63),
         ),
       })),
     },

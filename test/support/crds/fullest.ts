@@ -1,6 +1,6 @@
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 
-const LONGEST_TIME = '2026-12-31T23:59:59.999999999+00:00';
+const MAX_LENGTH_TIMESTAMP = '2026-12-31T23:59:59.999999999+00:00';
 // As we write times: to the second.
 const TIME = '2026-12-31T23:59:59Z';
 
@@ -29,7 +29,7 @@ export function fullest(schema: StructuralSchema, index = 0): unknown {
 function longest(schema: StructuralSchema): string {
   if (schema.enum) return schema.enum.reduce((best, word) => (word.length > best.length ? word : best));
   if (schema.format === 'date-time')
-    return (schema.maxLength ?? 0) < LONGEST_TIME.length ? TIME : LONGEST_TIME;
+    return (schema.maxLength ?? 0) < MAX_LENGTH_TIMESTAMP.length ? TIME : MAX_LENGTH_TIMESTAMP;
   if (typeof schema.default === 'string') return schema.default;
   const wants = (part: string) =>
     schema['x-kubernetes-validations']?.some(({ rule }) => rule.includes(part)) ?? false;

@@ -1,9 +1,9 @@
-import { type ConditionUpdate, unseenConditions } from '../../../src/controllers/conditions.ts';
+import { type ConditionUpdate, initialConditions } from '../../../src/controllers/conditions.ts';
 import {
-  CLUSTER_FINDINGS,
+  CLUSTER_CONDITION_TYPES,
+  clusterProblemOf,
   failedProbeConditions,
   probedConditions,
-  shortcomingOf,
   type Warnings,
 } from '../../../src/controllers/pve-cluster/cluster-conditions.ts';
 import { type ErrorCode, OperatorError } from '../../../src/lib/errors.ts';
@@ -24,7 +24,7 @@ const PROBE: ClusterProbe = {
 
 function probed(changes: Partial<ClusterProbe>, older?: string, warnings: Partial<Warnings> = {}) {
   const probe = { ...PROBE, ...changes };
-  return probedConditions(probe, shortcomingOf(probe, older), {
+  return probedConditions(probe, clusterProblemOf(probe, older), {
     unverified: false,
     unbound: undefined,
     ...warnings,
@@ -43,7 +43,7 @@ export const CLUSTER_SITUATIONS: readonly (readonly [
 ])[] = [
   [
     'not probed yet',
-    unseenConditions('Nothing is known yet.', CLUSTER_FINDINGS),
+    initialConditions('Nothing is known yet.', CLUSTER_CONDITION_TYPES),
     { kstatus: 'InProgress', argoCd: 'Progressing' },
   ],
   ['ready', probed({}), { kstatus: 'Current', argoCd: 'Healthy' }],

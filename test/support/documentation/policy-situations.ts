@@ -5,14 +5,14 @@ import { describeConflicts } from '../../../src/controllers/balance-policy/statu
 import {
   evaluatedConditions,
   migratingConditions,
-  nothingBegunConditions,
-  POLICY_FINDINGS,
+  nothingStartedConditions,
+  POLICY_CONDITION_TYPES,
   settlingConditions,
 } from '../../../src/controllers/balance-policy/status/policy-conditions.ts';
 import {
   type ConditionUpdate,
   failedConditions,
-  unseenConditions,
+  initialConditions,
 } from '../../../src/controllers/conditions.ts';
 import { outcomeOfError } from '../../../src/controllers/error-outcomes.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
@@ -35,7 +35,7 @@ function planOf(loads: readonly number[], unknown = 0): Plan {
   return planCslb(cluster({ nodes, guests }), settings());
 }
 
-export const unseenPolicy = unseenConditions('Nothing is known yet.', POLICY_FINDINGS);
+export const unseenPolicy = initialConditions('Nothing is known yet.', POLICY_CONDITION_TYPES);
 export const balanced = planOf([4, 4, 4]);
 export const imbalanced = planOf([2, 2, 14, 2, 2]);
 const exhausted = planOf([2, 14]);
@@ -46,7 +46,7 @@ export const acting: Activity = { kind: 'Acting' };
 export function failedPolicy(
   code: ConstructorParameters<typeof OperatorError>[0],
 ): readonly ConditionUpdate[] {
-  return failedConditions(outcomeOfError(new OperatorError(code, 'It is so.')), POLICY_FINDINGS);
+  return failedConditions(outcomeOfError(new OperatorError(code, 'It is so.')), POLICY_CONDITION_TYPES);
 }
 
 export const CONFLICT = {
@@ -59,7 +59,7 @@ const unnamed = { subject: "rule 'web'", kind: 'NoGuests', reason: 'names no gue
 export const contradictory: Plan = { ...imbalanced, problems: [CONFLICT] };
 const STALLED = describeConflicts(contradictory);
 
-export const WORK = { underWay: 2, toCome: 1, overdue: [], specChanged: false };
+export const WORK = { inFlight: 2, pending: 1, overdue: [], specChanged: false };
 
 /** What people and tools read in each situation: Ready, Balanced, DataComplete, and in one word what kstatus and Argo CD make of it. */
 export const POLICY_SITUATIONS: readonly (readonly [
@@ -281,7 +281,7 @@ export const POLICY_SITUATIONS: readonly (readonly [
   ],
   [
     'unable to begin anything',
-    nothingBegunConditions(),
+    nothingStartedConditions(),
     { Ready: 'True Imbalanced', Balanced: 'False Imbalanced', kstatus: 'Current', argoCd: 'Healthy' },
   ],
   [

@@ -5,7 +5,7 @@ import type { Lab } from './lab.ts';
 export type Person = 'viewer' | 'editor' | 'stranger';
 
 /** Creates these people in the namespace of a lab. Gives the kubeconfig of each. */
-export async function addPeople(lab: Lab): Promise<Readonly<Record<Person, string>>> {
+export async function addUsers(lab: Lab): Promise<Readonly<Record<Person, string>>> {
   const { controlPlane, namespace } = lab;
   const objects = await renderChart({ chart: 'pve-cslb-operator', namespace });
   const roles = objects.filter(

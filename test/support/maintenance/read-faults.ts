@@ -8,7 +8,7 @@ import type { PolicyWorld } from '../policies/policy-world.ts';
 /** Makes single reads of a world fail, go stale or come back partial. */
 
 export interface Read {
-  /** `readStake`, or `list Node` for Kubernetes. */
+  /** `readShutdownImpact`, or `list Node` for Kubernetes. */
   readonly name: string;
   readonly isKubernetes: boolean;
   /** Equal for calls with the same arguments. */
@@ -40,7 +40,7 @@ export function interceptReads({ proxmox, api }: PolicyWorld, intercept: Interce
 
 /** The read, its true response, and its earlier responses from oldest to newest. */
 type Fault = (read: Read, response: never, earlier: readonly unknown[]) => unknown;
-type ResponseOf<K extends 'readInventory' | 'readStake'> = Awaited<ReturnType<ProxmoxCluster[K]>>;
+type ResponseOf<K extends 'readInventory' | 'readShutdownImpact'> = Awaited<ReturnType<ProxmoxCluster[K]>>;
 
 const failWith =
   (code: 'Unreachable' | 'ServerError', status: number): Fault =>
@@ -88,9 +88,9 @@ const PARTIAL: Readonly<Record<string, Readonly<Record<string, Fault>>>> = {
       })),
     })),
   },
-  readStake: {
-    'lacks Ceph': (_, stake: ResponseOf<'readStake'>) => ({ ...stake, ceph: UNREADABLE }),
-    'lacks the votes': (_, stake: ResponseOf<'readStake'>) => ({ ...stake, quorum: UNREADABLE }),
+  readShutdownImpact: {
+    'lacks Ceph': (_, stake: ResponseOf<'readShutdownImpact'>) => ({ ...stake, ceph: UNREADABLE }),
+    'lacks the votes': (_, stake: ResponseOf<'readShutdownImpact'>) => ({ ...stake, quorum: UNREADABLE }),
   },
   readSystemUuid: { 'lacks the UUID': () => undefined },
   readVirtualMachines: { 'lacks the guests': () => [] },

@@ -159,7 +159,7 @@ function createWeather(world: RebootWorld, random: () => number) {
     },
     calm(): void {
       endWhatIsDue(Number.POSITIVE_INFINITY);
-      control.forgetFaults();
+      control.clearFaults();
     },
   };
 }

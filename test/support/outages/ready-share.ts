@@ -25,7 +25,7 @@ export function spoiledReads(share: number): readonly Fault[] {
   }));
 }
 
-export interface ReadyShares {
+export interface ReadyFractions {
   /** Of the time after the first minute, from 0 to 1. */
   readonly policy: number;
   readonly cluster: number;
@@ -33,11 +33,11 @@ export interface ReadyShares {
 }
 
 /** For which share of the time PveCluster and policy are Ready while a share of all GETs is spoiled. */
-export async function readyShares(options: {
+export async function readyFractions(options: {
   readonly seed: number;
   readonly hours: number;
   readonly spoiled: number;
-}): Promise<ReadyShares> {
+}): Promise<ReadyFractions> {
   const { seed, hours, spoiled } = options;
   const world = await openOutageWorld({ seed, policy: { interval: '1m' } });
   try {

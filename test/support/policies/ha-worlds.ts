@@ -44,7 +44,7 @@ export function createGroupWorld(
 }
 
 /** The guests that have a cooldown. */
-export function resting(world: PolicyWorld): readonly number[] {
+export function guestsInCooldown(world: PolicyWorld): readonly number[] {
   return (world.policy().status?.cooldowns ?? []).map(({ vmid }) => vmid).toSorted();
 }
 

@@ -3,7 +3,7 @@ import { createNodeAccess, type NodeAccess } from '../../../src/controllers/kube
 import type { NodeLabels } from '../../../src/controllers/kubernetes-nodes/node-labels.ts';
 import { reconcileKubernetesNodes } from '../../../src/controllers/kubernetes-nodes/nodes-reconciler.ts';
 import type { MaintenanceReconcilerOptions } from '../../../src/controllers/node-maintenance/maintenance-cycle.ts';
-import type { Surroundings } from '../../../src/controllers/surroundings.ts';
+import type { ControllerDependencies } from '../../../src/controllers/surroundings.ts';
 import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../src/kubernetes/controller.ts';
 import { countAccounts } from '../proxmox-api/counted-accounts.ts';
@@ -24,7 +24,7 @@ const sweepers = new WeakMap<object, ReturnType<typeof createMarkSweeper>>();
 
 /** Returns the access of one process. */
 export function nodeAccessOf(
-  process: Surroundings & { readonly client: ApiClient },
+  process: ControllerDependencies & { readonly client: ApiClient },
   settings: KubernetesSettings,
 ): NodeAccess {
   const { client, clock, clusters } = process;
@@ -48,7 +48,7 @@ export function nodeAccessOf(
 }
 
 /** Polls the nodes of one PveCluster, and sweeps for abandoned marks. */
-export async function lookForNodes(
+export async function discoverNodes(
   key: string,
   context: ReconcileContext,
   process: MaintenanceReconcilerOptions,

@@ -10,14 +10,14 @@ export interface CrashPoint {
 }
 
 /** A process that calls; once dead it gets nowhere any more. */
-export interface MortalProcess {
+export interface KillableProcess {
   dead: boolean;
   /** Ends the time for the reconcile under way. */
   readonly expire?: () => void;
 }
 
 /** Counts calls, and kills the process that makes one. */
-export interface MortalCalls {
+export interface KillableCalls {
   /** Since the beginning, of all processes. */
   readonly count: number;
   /** Counted from the next call. */
@@ -25,21 +25,25 @@ export interface MortalCalls {
   /** Nobody is to be killed any more. */
   spare(): void;
   /** The same, but every call counts, and may be the process's last. */
-  mortal<T extends object>(target: T, calls: readonly (keyof T)[], process: () => MortalProcess): T;
+  mortal<T extends object>(target: T, calls: readonly (keyof T)[], process: () => KillableProcess): T;
 }
 
 class Crash extends Error {}
 
-export function createMortalCalls(): MortalCalls {
+export function createKillableCalls(): KillableCalls {
   let count = 0;
   let crashPoint: CrashPoint | undefined;
 
-  function die(process: MortalProcess): never {
+  function die(process: KillableProcess): never {
     process.dead = true;
     throw new Crash(`died at call ${count}`);
   }
 
-  function mortal<T extends object>(target: T, calls: readonly (keyof T)[], process: () => MortalProcess): T {
+  function mortal<T extends object>(
+    target: T,
+    calls: readonly (keyof T)[],
+    process: () => KillableProcess,
+  ): T {
     return new Proxy(target, {
       get(object, name) {
         const member: unknown = Reflect.get(object, name);

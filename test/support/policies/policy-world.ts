@@ -12,7 +12,7 @@ import {
   type ClusterState,
   createClusterDirectory,
 } from '../../../src/controllers/physical-cluster/cluster-directory.ts';
-import { createClusterHolds } from '../../../src/controllers/physical-cluster/cluster-holds.ts';
+import { createClusterLocks } from '../../../src/controllers/physical-cluster/cluster-holds.ts';
 import { clusterKeyOf } from '../../../src/controllers/physical-cluster/find-cluster.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/controllers/resources.ts';
 import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
@@ -34,9 +34,9 @@ import { equalCluster, SKEWED_NODES, skewedCluster } from '../proxmox-cluster/sk
 import { drive } from '../virtual-time/drive.ts';
 import { createPausableClock } from '../virtual-time/pausable-clock.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
-import { type KubernetesSettings, lookForNodes, nodeAccessOf } from './look-for-nodes.ts';
+import { discoverNodes, type KubernetesSettings, nodeAccessOf } from './look-for-nodes.ts';
 import { createMaintenanceObjects, keyOf, type MaintenanceObjects, namesOf } from './maintenance-objects.ts';
-import { type CrashPoint, createMortalCalls, type MortalProcess } from './mortal-calls.ts';
+import { type CrashPoint, createKillableCalls, type KillableProcess } from './mortal-calls.ts';
 import { policySpec } from './policy-spec.ts';
 import { PROXMOX_CALLS } from './proxmox-calls.ts';
 import { createReconcileQueue } from './reconcile-queue.ts';
@@ -108,7 +108,7 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   run(milliseconds: number, done?: () => boolean): Promise<boolean>;
 }
 
-interface Process extends MortalProcess {
+interface Process extends KillableProcess {
   readonly options: PolicyReconcilerOptions & MaintenanceReconcilerOptions & { readonly client: ApiClient };
   readonly signal: AbortSignal;
 }
@@ -132,7 +132,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
   const violations: string[] = [];
   const doubts: string[] = [];
   const queue = createReconcileQueue(clock);
-  const calls = createMortalCalls();
+  const calls = createKillableCalls();
   const states = new Map<string, ClusterState>();
   const judged = new WeakSet<object>();
   let reconciles = 0;
@@ -179,8 +179,8 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     directory.onChange((key) => {
       for (const each of policies()) if (clusterKeyOf(each) === key) queue.add(objectKey(each));
     });
-    directory.onDoubt((key) => doubts.push(key));
-    const holds = createClusterHolds();
+    directory.onProbeRequested((key) => doubts.push(key));
+    const clusterLocks = createClusterLocks();
     return {
       client: calls.mortal<ApiClient>(api, ['get', 'list', 'applyStatus', 'patch', 'evict'], process),
       events: {
@@ -201,7 +201,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
       get isNamespaced() {
         return world.isNamespaced;
       },
-      holds,
+      clusterLocks,
       get kubernetesNodes() {
         return world.kubernetesNodes;
       },
@@ -229,7 +229,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     const context = { signal: late.signal, stopSignal, logger };
     try {
       if (key.startsWith(NODES))
-        return await drive(clock, lookForNodes(key.slice(NODES.length), context, options));
+        return await drive(clock, discoverNodes(key.slice(NODES.length), context, options));
       return await drive(
         clock,
         key.startsWith(MAINTENANCE)

@@ -12,7 +12,7 @@ export const PROXMOX_CALLS = [
   'taskTargets',
   'readTime',
   'readKernels',
-  'readStake',
+  'readShutdownImpact',
   'readUptime',
   'readInterfaces',
   'isShuttingDown',

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';
 import type { Plan } from '../../../src/balancing/plan.ts';
-import { type Planner, plannerInThisThread } from '../../../src/planning/planner.ts';
+import { blockingPlanner, type Planner } from '../../../src/planning/planner.ts';
 
 const plans = new Map<string, Plan>();
-const MOST_PLANS = 5_000;
-/** All that a plan asks of the time that a node or guest has been up: `TARGET_UPTIME_SECONDS` and `GROWN_SECONDS`. */
+const MAX_PLANS = 5_000;
+/** All that a plan asks of the time that a node or guest has been up: `TARGET_UPTIME_SECONDS` and `WARM_UP_SECONDS`. */
 const UPTIMES_SECONDS = [300, 86_400];
 
 /**
@@ -24,8 +24,8 @@ export const rememberingPlanner: Planner = {
       .digest('base64');
     const known = plans.get(key);
     if (known !== undefined) return known;
-    const plan = await plannerInThisThread.makePlan(cluster, settings, request);
-    if (plans.size >= MOST_PLANS) plans.clear();
+    const plan = await blockingPlanner.makePlan(cluster, settings, request);
+    if (plans.size >= MAX_PLANS) plans.clear();
     plans.set(key, plan);
     return plan;
   },

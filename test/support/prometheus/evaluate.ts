@@ -11,7 +11,7 @@ interface Sample {
 type Vector = readonly Sample[];
 
 /** Each series that an expression gives, to its value. */
-export type Answer = Readonly<Record<string, number>>;
+export type QueryResult = Readonly<Record<string, number>>;
 
 /**
  * Answers expressions of PromQL for one scrape. Functions over a range give the present value, and `histogram_quantile` the buckets
@@ -20,7 +20,7 @@ export type Answer = Readonly<Record<string, number>>;
  * @param samples by series, as `parseSamples` gives them
  * @throws Error for what the alerts and dashboards do not use
  */
-export function answersFrom(samples: ReadonlyMap<string, number>): (expression: string) => Answer {
+export function queryResultsFrom(samples: ReadonlyMap<string, number>): (expression: string) => QueryResult {
   const page = [...samples].map(([series, value]) => ({ labels: labelsOf(series), value }));
   return (expression) => {
     const text = expression

@@ -5,7 +5,7 @@ export function countAccounts(): { readonly openAccount: OpenAccount; readonly o
   const accounts = new Set<object>();
   return {
     openAccount() {
-      const account = { take: () => undefined, close: () => void accounts.delete(account) };
+      const account = { charge: () => undefined, close: () => void accounts.delete(account) };
       accounts.add(account);
       return account;
     },

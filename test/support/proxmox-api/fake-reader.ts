@@ -1,5 +1,5 @@
 import { OperatorError } from '../../../src/lib/errors.ts';
-import type { ProxmoxAnswer, ProxmoxReader, Query } from '../../../src/proxmox/answers/reader.ts';
+import type { ProxmoxReader, ProxmoxResponse, Query } from '../../../src/proxmox/answers/reader.ts';
 import { errorOf } from '../../../src/proxmox/client/proxmox-error.ts';
 import { createRedaction } from '../../../src/proxmox/client/redaction.ts';
 import { TOKEN } from './proxmox-client.ts';
@@ -16,7 +16,7 @@ export function fakeReader(answers: Readonly<Record<string, unknown>>): FakeRead
   const calls: { path: string; query: Query }[] = [];
   return {
     calls,
-    async get(path, query = {}): Promise<ProxmoxAnswer> {
+    async get(path, query = {}): Promise<ProxmoxResponse> {
       calls.push({ path, query });
       const found = Object.hasOwn(answers, path)
         ? answers[path]

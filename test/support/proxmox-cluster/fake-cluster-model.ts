@@ -1,4 +1,4 @@
-import { type Cluster, type Guest, guestRoomBytes } from '../../../src/balancing/cluster.ts';
+import { type Cluster, type Guest, requiredMemoryBytes } from '../../../src/balancing/cluster.ts';
 import { NO_HA } from '../../../src/balancing/high-availability.ts';
 import type { RunningMigration } from '../../../src/proxmox/inventory/running-migration.ts';
 import { gib, guest as guestOf, haService, node as nodeOf } from '../balancing/cluster-model.ts';
@@ -44,14 +44,14 @@ export function fakeClusterModel(state: FakeClusterState): Cluster {
         return { name, availability: 'Offline', uptimeSeconds: 0, detail: 'the node is offline' };
       if (isUnknown(name)) {
         const detail = 'its status could not be read';
-        return { name, availability: 'Unknown', uptimeSeconds: 0, detail, doubt: 'Unread' };
+        return { name, availability: 'Unknown', uptimeSeconds: 0, detail, statsProblem: 'Unread' };
       }
       if (isShuttingDownGuests(name)) {
         const uptimeSeconds = state.uptimeSeconds(name);
         return { name, availability: 'Maintenance', uptimeSeconds, detail: 'it shuts down' };
       }
       const own = model.filter((guest) => guest.node === name && guest.status === 'running');
-      const used = own.reduce((sum, guest) => sum + guestRoomBytes(guest), gib(5));
+      const used = own.reduce((sum, guest) => sum + requiredMemoryBytes(guest), gib(5));
       return nodeOf(name, {
         uptimeSeconds: state.uptimeSeconds(name),
         load: own.reduce((sum, guest) => sum + guest.cpuUsedShare * guest.cpuCount, 0.5),
@@ -75,7 +75,7 @@ export function fakeClusterModel(state: FakeClusterState): Cluster {
     incoming: running.flatMap(({ vmid, target }) => {
       const moving = model.find((guest) => guest.vmid === vmid);
       const targets = nodes.filter((name) => target === undefined || name === target);
-      return moving ? targets.map((node) => ({ node, vmid, bytes: guestRoomBytes(moving) })) : [];
+      return moving ? targets.map((node) => ({ node, vmid, bytes: requiredMemoryBytes(moving) })) : [];
     }),
   };
 }

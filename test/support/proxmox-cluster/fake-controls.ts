@@ -4,7 +4,7 @@ import type { MigrationRequest } from '../../../src/proxmox/guests/migration.ts'
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import type { FakeGuest } from './fake-guest.ts';
 import type { FakePower } from './fake-power.ts';
-import type { FakeTask, HaCourse, StartFault, TaskCourse } from './fake-task.ts';
+import type { FakeTask, HaScript, StartFault, TaskScript } from './fake-task.ts';
 
 export type ProxmoxCall = Exclude<
   keyof ProxmoxCluster,
@@ -65,12 +65,12 @@ export interface FakeProxmoxCluster extends ProxmoxCluster {
   addGuest(vmid: number, node: string, traits?: Partial<FakeGuest>): void;
   removeGuest(vmid: number): void;
   /** A migration that somebody starts at the cluster's own interface. */
-  startForeign(vmid: number, target: string, options?: TaskCourse & { readonly user?: string }): FakeTask;
+  startForeign(vmid: number, target: string, options?: TaskScript & { readonly user?: string }): FakeTask;
   nextStart(vmid: number, fault: StartFault): void;
   /** How all later tasks of this guest go. */
-  course(vmid: number, course: TaskCourse): void;
+  course(vmid: number, course: TaskScript): void;
   /** What HA makes of all later requests for this guest. */
-  haCourse(vmid: number, course: HaCourse): void;
+  haCourse(vmid: number, course: HaScript): void;
   /** The next `times` calls of this sort throw. */
   fail(call: ProxmoxCall, code: ErrorCode, times?: number): void;
   /** Called with each migrate request before anything happens. */

@@ -1,11 +1,11 @@
 import { OperatorError } from '../../../src/lib/errors.ts';
-import type { RequestAnswer } from '../../../src/proxmox/client/client.ts';
+import type { WriteResult } from '../../../src/proxmox/client/client.ts';
 import type {
-  LockAnswer,
+  LockResponse,
   NodeKernels,
   NodePower,
-  NodeStake,
   Restart,
+  ShutdownImpact,
 } from '../../../src/proxmox/nodes/node-power.ts';
 import { describeLock } from '../../../src/proxmox/nodes/reboot-lock.ts';
 import { NO_CEPH, quorumOf } from '../balancing/cluster-services.ts';
@@ -49,9 +49,9 @@ export interface FakePower {
   /** Whether Proxmox rejects the deletion of that pool. */
   keepsLock: boolean;
   /** What each request for the lock gets instead of it. */
-  lockAnswer: LockAnswer | undefined;
+  lockAnswer: LockResponse | undefined;
   /** What speaks against a shutdown, beside its votes. */
-  stake: Partial<NodeStake>;
+  stake: Partial<ShutdownImpact>;
   missingPrivileges: readonly string[];
   /** By VMID: guests that a reboot may shut down, and whether Proxmox starts them with their node. */
   readonly mayStop: Map<number, 'WithNode' | 'ByHand'>;
@@ -191,7 +191,7 @@ export function createFakePower(
       answering(node);
       return kernelsOf(node);
     },
-    async readStake(node) {
+    async readShutdownImpact(node) {
       answering(node);
       const quorum = quorumOf(
         nodes,
@@ -217,7 +217,7 @@ export function createFakePower(
         last !== undefined && last.time + BEGINS_AFTER_MS > since && now() >= last.time + BEGINS_AFTER_MS
       );
     },
-    async rebootNode(node, _signal, maySend): Promise<RequestAnswer> {
+    async rebootNode(node, _signal, maySend): Promise<WriteResult> {
       if (!maySend()) return { kind: 'NotSent', message: 'not any more' };
       requests.push(node);
       const fault = power.faults.get(node);
@@ -247,7 +247,7 @@ export function createFakePower(
       answering(node);
       return new Map(asked.map(({ vmid }) => [vmid, restarts.get(vmid) ?? { kind: 'Down' }]));
     },
-    async startGuests({ node, vmids }, _signal, maySend): Promise<RequestAnswer> {
+    async startGuests({ node, vmids }, _signal, maySend): Promise<WriteResult> {
       if (!maySend()) return { kind: 'NotSent', message: 'not any more' };
       const fault = power.faults.get(node);
       power.faults.delete(node);

@@ -5,7 +5,7 @@ import type { Clock } from '../../../src/lib/clock.ts';
 import { type ErrorCode, OperatorError } from '../../../src/lib/errors.ts';
 import type { ClusterProbe } from '../../../src/proxmox/access/probe.ts';
 import type { GuestReading } from '../../../src/proxmox/guests/guest.ts';
-import type { MigrationRequest, StartAnswer } from '../../../src/proxmox/guests/migration.ts';
+import type { MigrationRequest, StartResult } from '../../../src/proxmox/guests/migration.ts';
 import type { Inventory } from '../../../src/proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../../src/proxmox/inventory/running-migration.ts';
 import { REBOOT_POOL } from '../../../src/proxmox/nodes/reboot-lock.ts';
@@ -238,7 +238,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       });
       return new Map(cached);
     },
-    async startMigration(request, _signal, maySend): Promise<StartAnswer> {
+    async startMigration(request, _signal, maySend): Promise<StartResult> {
       calls.push('startMigration');
       if (!maySend()) return { kind: 'NotSent', message: 'not any more' };
       requests.push(request);
@@ -296,7 +296,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       return known === undefined ? undefined : known === target;
     },
     readKernels: (...call) => onNode('readKernels', call, power.readKernels),
-    readStake: (...call) => onNode('readStake', call, power.readStake),
+    readShutdownImpact: (...call) => onNode('readShutdownImpact', call, power.readShutdownImpact),
     readInterfaces: (...call) => onNode('readInterfaces', call, power.readInterfaces),
     readUptime: (...call) => onNode('readUptime', call, power.readUptime),
     async isShuttingDown(node, since, signal) {

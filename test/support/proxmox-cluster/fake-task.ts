@@ -9,7 +9,7 @@ export type StartFault =
   | { readonly kind: 'Refused'; readonly message: string };
 
 /** How a task ends; by default OK after 20 s. */
-export interface TaskCourse {
+export interface TaskScript {
   readonly milliseconds?: number;
   readonly exitStatus?: string;
   readonly errorText?: string;
@@ -21,7 +21,7 @@ export interface TaskCourse {
  * What HA makes of the next requests for a guest: by default a round of its managers later a task of root that goes as the
  * guest's course says.
  */
-export type HaCourse =
+export type HaScript =
   | 'Moves'
   /** Nothing comes of it. */
   | 'Drops'

@@ -2,7 +2,7 @@ import { formatUpid } from '../../../src/proxmox/answers/upid.ts';
 import type { MigrationRequest } from '../../../src/proxmox/guests/migration.ts';
 import type { RunningMigration } from '../../../src/proxmox/inventory/running-migration.ts';
 import type { FakeGuest } from './fake-guest.ts';
-import type { FakeTask, HaCourse, TaskCourse } from './fake-task.ts';
+import type { FakeTask, HaScript, TaskScript } from './fake-task.ts';
 
 /** The migrate tasks of a fake cluster, which run in its time and move its guests. */
 export interface FakeTasks {
@@ -15,15 +15,15 @@ export interface FakeTasks {
   /** Tasks that the cluster's list still shows as running after they have ended. */
   readonly lingering: Set<string>;
   /** By VMID: how all later tasks of the guest go. */
-  readonly courses: Map<number, TaskCourse>;
+  readonly courses: Map<number, TaskScript>;
   /** Nodes on which no container starts after its migration. */
   readonly badNodes: Set<string>;
   /** By VMID: what HA makes of all later requests for the guest. */
-  readonly haCourses: Map<number, HaCourse>;
+  readonly haCourses: Map<number, HaScript>;
   start(
     request: MigrationRequest,
     user: string,
-    course: TaskCourse,
+    course: TaskScript,
     lateMs?: number,
     traits?: Partial<Pick<FakeTask, 'taskType' | 'request'>>,
   ): FakeTask;
@@ -45,8 +45,8 @@ export function createFakeTasks(now: () => number, guests: ReadonlyMap<number, F
   const pruned = new Set<string>();
   const withoutLog = new Set<string>();
   const lingering = new Set<string>();
-  const courses = new Map<number, TaskCourse>();
-  const haCourses = new Map<number, HaCourse>();
+  const courses = new Map<number, TaskScript>();
+  const haCourses = new Map<number, HaScript>();
   const badNodes = new Set<string>();
   const settled = new Set<FakeTask>();
   let processes = 100;
@@ -79,11 +79,11 @@ export function createFakeTasks(now: () => number, guests: ReadonlyMap<number, F
   function start(
     request: MigrationRequest,
     user: string,
-    course: TaskCourse,
+    course: TaskScript,
     lateMs = 0,
     traits: Partial<Pick<FakeTask, 'taskType' | 'request'>> = {},
   ): FakeTask {
-    const usual: TaskCourse = isDownThere(request) ? { exitStatus: 'migration problems', moves: true } : {};
+    const usual: TaskScript = isDownThere(request) ? { exitStatus: 'migration problems', moves: true } : {};
     const { milliseconds = 20_000, exitStatus = 'OK', errorText, moves } = { ...usual, ...course };
     const startTime = Math.floor((now() + lateMs) / 1_000) * 1_000;
     const { taskType = request.type === 'qemu' ? 'qmigrate' : 'vzmigrate' } = traits;

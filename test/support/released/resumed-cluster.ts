@@ -16,7 +16,7 @@ export function quickCluster({ migrationBandwidth: _, ...cluster }: ScenarioDocu
  * Begins recorded migrations again on a simulated cluster.
  * @returns the UPID of each in place of the recorded one
  */
-export async function beginMigrations(
+export async function startMigrations(
   migrations: readonly Migration[],
   simulator: Simulator,
   token: Token,

@@ -13,7 +13,7 @@ import { passTime } from '../virtual-time/pass-time.ts';
 import { createTraffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import type { Release, Situation } from './release-folder.ts';
-import { beginMigrations, fingerprintOf, quickCluster, renamed } from './resumed-cluster.ts';
+import { fingerprintOf, quickCluster, renamed, startMigrations } from './resumed-cluster.ts';
 
 /** What a release left behind in one situation: its objects in a namespace, and its cluster. */
 export interface StoredWorld {
@@ -93,7 +93,7 @@ async function onCluster(
     [pveCluster?.spec.endpoints[0] ?? '', simulator.url],
     [oldAuthority, simulator.caCertificate],
     [fingerprintOf(oldAuthority), fingerprintOf(simulator.caCertificate)],
-    ...(await beginMigrations(migrations, simulator, { id, secret: tokenSecret })),
+    ...(await startMigrations(migrations, simulator, { id, secret: tokenSecret })),
   ]);
   return renamed(readable, names);
 }

@@ -5,7 +5,7 @@ import type { BlockReason } from '../../../src/api/block-reasons.ts';
 import type { PolicySpec } from '../lab/lab-objects.ts';
 
 /** What happens. Times are durations (`90s`), on the one clock of operator and cluster. */
-export interface ScenarioCourse {
+export interface ScenarioScript {
   /** What is tried, as a sentence. */
   readonly title: string;
   /** When it begins; Monday, 5 January 2026, at noon UTC when absent. */
@@ -28,7 +28,7 @@ export interface ScenarioCourse {
 }
 
 /** A file of test/scenarios. */
-export interface ScenarioFile extends ScenarioCourse {
+export interface ScenarioFile extends ScenarioScript {
   /** What happened in the end. */
   readonly expect: {
     /** Every migration, in the order they began: `101 pve1 pve3 OK`, with `running` while it runs. */

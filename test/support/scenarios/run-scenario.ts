@@ -14,10 +14,10 @@ import {
 } from '../../../src/controllers/resources.ts';
 import { parseDuration } from '../../../src/lib/duration.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
-import { MOST_COOLDOWNS } from '../../../src/migrations/record/cooldowns.ts';
+import { MAX_COOLDOWNS } from '../../../src/migrations/record/cooldowns.ts';
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 import { stateOf } from '../lab/lab-objects.ts';
-import type { ScenarioCourse, ScenarioFile, Step, StepKinds, Wait } from './document.ts';
+import type { ScenarioFile, ScenarioScript, Step, StepKinds, Wait } from './document.ts';
 import type { ScenarioWorld, StoredState } from './scenario-world.ts';
 
 // What was found is shown whole.
@@ -28,12 +28,12 @@ const never = new AbortController().signal;
 
 /** Runs a scenario to its end. Throws where anything is not as the file says, with what there was instead. */
 export async function runScenario(file: ScenarioFile, world: ScenarioWorld): Promise<void> {
-  await runCourse(file, world);
+  await runScript(file, world);
   await compare(file, world);
 }
 
 /** Takes its steps. Throws where a state does not come. */
-export async function runCourse({ steps }: ScenarioCourse, world: ScenarioWorld): Promise<void> {
+export async function runScript({ steps }: ScenarioScript, world: ScenarioWorld): Promise<void> {
   world.startOperator();
   let seen = 0;
   for (const [index, step] of steps.entries()) {
@@ -105,7 +105,7 @@ const ACTIONS: {
   fillCooldowns: (name, world) =>
     writeStatus(world, name, (status) => ({
       ...status,
-      cooldowns: Array.from({ length: MOST_COOLDOWNS }, (_, index) => ({
+      cooldowns: Array.from({ length: MAX_COOLDOWNS }, (_, index) => ({
         vmid: 10_000 + index,
         until: new Date(world.clock.now() + 3_600_000).toISOString().replace(/\.\d+Z/, 'Z'),
         failures: 0,

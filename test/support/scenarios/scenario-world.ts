@@ -31,7 +31,7 @@ import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run
 import { passTime } from '../virtual-time/pass-time.ts';
 import { createTraffic, type Traffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
-import type { ScenarioCourse } from './document.ts';
+import type { ScenarioScript } from './document.ts';
 import { proxmoxDocument } from './proxmox-document.ts';
 
 /** A state of an object of one of our kinds as it was stored. */
@@ -77,7 +77,7 @@ const STOP_MS = 60_000;
 const never = new AbortController().signal;
 
 export async function openScenarioWorld(
-  file: ScenarioCourse,
+  file: ScenarioScript,
   {
     controlPlane,
     client: admin,
@@ -236,7 +236,7 @@ function refusing(client: ApiClient, refusals: ReadonlyMap<string, number>): Api
 }
 
 /** The same API server with nodes, which would else be those of all scenarios. */
-function withNodes(client: ApiClient, nodes: ScenarioCourse['kubernetesNodes'] = {}): ApiClient {
+function withNodes(client: ApiClient, nodes: ScenarioScript['kubernetesNodes'] = {}): ApiClient {
   const items = Object.entries(nodes).map(([name, { vmid, ready }]) => ({
     apiVersion: 'v1',
     kind: 'Node',
@@ -260,7 +260,7 @@ const TOKENS = { operator: OPERATOR_TOKEN, auditor: AUDITOR_TOKEN, maintainer: M
 type Named = (name: string) => { readonly name: string; readonly namespace: string };
 
 async function createObjects(
-  file: ScenarioCourse,
+  file: ScenarioScript,
   simulator: Simulator,
   client: ApiClient,
   named: Named,

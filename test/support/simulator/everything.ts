@@ -120,7 +120,7 @@ export function everythingScenario(
   });
 }
 
-export interface Answered {
+export interface AnsweredRequest {
   readonly endpoint: string;
   readonly path: string;
   readonly status: number;
@@ -145,8 +145,8 @@ export async function askEverything(
   simulator: Simulator,
   agent: Agent,
   token: Token = ROOT_TOKEN,
-): Promise<Answered[]> {
-  const answers: Answered[] = [];
+): Promise<AnsweredRequest[]> {
+  const answers: AnsweredRequest[] = [];
   for (const route of routes.filter(({ method }) => method === 'GET')) {
     for (const path of pathsOf(simulator, route.path)) {
       for (const query of QUERIES[route.path] ?? ['']) {
@@ -192,7 +192,7 @@ function pathsOf(simulator: Simulator, path: string): string[] {
 }
 
 /** Everything in the answers that PVE would not send. */
-export function problemsOf(answers: readonly Answered[]): string[] {
+export function problemsOf(answers: readonly AnsweredRequest[]): string[] {
   return answers.flatMap(({ endpoint, path, status, body }) => {
     if (status === 595) return body === '' ? [] : [`${path}: a 595 has no body`];
     const shape = status === 200 ? endpoint : 'error';

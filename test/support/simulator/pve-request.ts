@@ -3,7 +3,7 @@ import { type Agent, request } from 'node:https';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { OPERATOR_TOKEN, type Token } from './scenarios.ts';
 
-export interface RawAnswer {
+export interface RawResponse {
   readonly status: number;
   readonly reason: string;
   /** As sent, in order. */
@@ -28,7 +28,7 @@ export function pveRequest(
   simulator: Simulator,
   path: string,
   options: RequestOptions = {},
-): Promise<RawAnswer> {
+): Promise<RawResponse> {
   const token = 'token' in options ? options.token : OPERATOR_TOKEN;
   const body = options.form ? new URLSearchParams(options.form).toString() : options.body;
   const headers = {

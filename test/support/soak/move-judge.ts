@@ -5,7 +5,7 @@ import type { BalancePolicySpec } from '../../../src/api/generated/balance-polic
 import { matchesAny } from './globs.ts';
 import { blockedByHa, movedWith } from './ha-judge.ts';
 import type { Moment } from './moment.ts';
-import { blockedByPlacement, type JudgedRule, judgedRules } from './placement-judge.ts';
+import { blockedByPlacement, type OracleRule, oracleRules } from './placement-judge.ts';
 
 /** A migration that the operator has just had Proxmox begin. */
 export interface Move {
@@ -31,7 +31,7 @@ interface Facts extends MoveCase {
   readonly made: GuestDocument;
   /** The guest, and all that HA moves along with it. */
   readonly group: readonly GuestView[];
-  readonly rules: readonly JudgedRule[];
+  readonly rules: readonly OracleRule[];
   readonly source: NodeView;
   readonly target: NodeView;
 }
@@ -113,7 +113,7 @@ export function brokenRules(each: MoveCase): readonly { readonly rule: RuleName;
   const { move, moment, document, spec } = each;
   const [source, target] = [move.source, move.target].map((name) => moment.nodes.get(name));
   const group = groupOf(each);
-  const rules = judgedRules(spec, document);
+  const rules = oracleRules(spec, document);
   const broken = new Map<RuleName, string>();
   for (const guest of group) {
     const made = document.guests?.find(({ vmid }) => vmid === guest.vmid);

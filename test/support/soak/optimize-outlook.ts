@@ -5,7 +5,7 @@ import { matchesAny } from './globs.ts';
 import { movedWith } from './ha-judge.ts';
 import type { Moment } from './moment.ts';
 import { brokenRules } from './move-judge.ts';
-import { breachesOf, type JudgedRule, judgedRules } from './placement-judge.ts';
+import { breachesOf, type OracleRule, oracleRules } from './placement-judge.ts';
 import type { LookAhead } from './tolerance-judge.ts';
 
 /**
@@ -15,7 +15,7 @@ import type { LookAhead } from './tolerance-judge.ts';
 export function lookAheadOfOptimize(document: ScenarioDocument): LookAhead {
   return ({ policy, moment, tasks, now: time }, rests) => {
     const { spec } = policy;
-    const task = { document, spec, rules: judgedRules(spec, document), rests, left: new Set<string>() };
+    const task = { document, spec, rules: oracleRules(spec, document), rests, left: new Set<string>() };
     const now = worthOf(moment, task);
     const tolerance = share(spec.tolerance);
     const isWide = now.spread > tolerance + SLACK;
@@ -43,7 +43,7 @@ const SLACK = 0.005;
 interface Task {
   readonly document: ScenarioDocument;
   readonly spec: BalancePolicySpec;
-  readonly rules: readonly JudgedRule[];
+  readonly rules: readonly OracleRule[];
   readonly rests: ReadonlyMap<number, string>;
   /** `vmid node`: where guests do not return to for the sake of balance. */
   readonly left: ReadonlySet<string>;
@@ -76,7 +76,7 @@ function worthOf({ guests, nodes }: Moment, { document, spec, rules }: Task): Wo
   const undrained = (document.guests ?? []).filter(
     ({ vmid, template }) => !template && matchesAny(drainNodes, nodeOf(vmid)),
   );
-  const breaches = (enforcement: JudgedRule['enforcement']) =>
+  const breaches = (enforcement: OracleRule['enforcement']) =>
     rules
       .filter((rule) => rule.enforcement === enforcement)
       .reduce((sum, rule) => sum + breachesOf(rule, nodeOf), 0);

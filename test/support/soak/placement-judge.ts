@@ -7,7 +7,7 @@ import type { Moment } from './moment.ts';
 type SpecRule = BalancePolicySpec['placement']['rules'][number];
 
 /** A rule of the policy with those of the scenario that it means. */
-export interface JudgedRule extends Pick<SpecRule, 'name' | 'type'> {
+export interface OracleRule extends Pick<SpecRule, 'name' | 'type'> {
   readonly enforcement: 'Required' | 'Preferred';
   readonly vmids: readonly number[];
   /** Of a `Pin`, and of a `Spread` those that are to have about as many of the guests. */
@@ -15,10 +15,10 @@ export interface JudgedRule extends Pick<SpecRule, 'name' | 'type'> {
   readonly maxSkew: number;
 }
 
-export function judgedRules(
+export function oracleRules(
   { placement, exclusions }: Pick<BalancePolicySpec, 'placement' | 'exclusions'>,
   { guests = [], nodes }: ScenarioDocument,
-): readonly JudgedRule[] {
+): readonly OracleRule[] {
   const isShared = (node: string) => !matchesAny([...placement.drainNodes, ...exclusions.nodes], node);
   return placement.rules.map(
     ({ name, type, enforcement = 'Required', guests: meant = {}, nodes: listed = [], maxSkew = 1 }) => ({
@@ -47,7 +47,7 @@ function isMeant(
 
 /** How many of the guests are where the rule does not want them. */
 export function breachesOf(
-  { type, vmids, nodes, maxSkew }: JudgedRule,
+  { type, vmids, nodes, maxSkew }: OracleRule,
   nodeOf: (vmid: number) => string,
 ): number {
   const places = vmids.map(nodeOf);
@@ -74,7 +74,7 @@ interface PlacementFacts {
   /** All that move by it. */
   readonly group: readonly { readonly vmid: number }[];
   readonly moment: Moment;
-  readonly rules: readonly JudgedRule[];
+  readonly rules: readonly OracleRule[];
   readonly spec: Pick<BalancePolicySpec, 'placement'>;
 }
 
@@ -94,8 +94,8 @@ export const blockedByPlacement = {
   },
   spread: (facts: PlacementFacts) => {
     const { move, moment } = facts;
-    const underWay = othersOf(facts, 'Spread').find((vmid) => isUnderWay(vmid, moment));
-    if (underWay !== undefined) return `${underWay} is under way`;
+    const inFlight = othersOf(facts, 'Spread').find((vmid) => isUnderWay(vmid, moment));
+    if (inFlight !== undefined) return `${inFlight} is under way`;
     return requiredOf(facts, 'Spread').find(({ vmids, nodes, maxSkew }) => {
       const places = vmids.map((vmid) => (vmid === move.vmid ? move.target : moment.guests.get(vmid)?.node));
       const more = countOf(places, move.target) - countOf(places, move.source);
@@ -116,13 +116,13 @@ function isUnderWay(vmid: number, { running, asked }: Moment): boolean {
   return [...running, ...asked].some((passage) => passage.vmid === vmid);
 }
 
-function requiredOf({ move, rules }: PlacementFacts, type: JudgedRule['type']) {
+function requiredOf({ move, rules }: PlacementFacts, type: OracleRule['type']) {
   return rules.filter(
     (rule) => rule.type === type && rule.enforcement === 'Required' && rule.vmids.includes(move.vmid),
   );
 }
 
-function othersOf(facts: PlacementFacts, type: JudgedRule['type']): readonly number[] {
+function othersOf(facts: PlacementFacts, type: OracleRule['type']): readonly number[] {
   const moving = facts.group.map(({ vmid }) => vmid);
   return requiredOf(facts, type)
     .flatMap(({ vmids }) => vmids)

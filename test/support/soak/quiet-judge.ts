@@ -5,7 +5,7 @@ import type { Situation } from './tolerance-judge.ts';
  * Judges in calm stretches whether the operator keeps quiet: where an evaluation has begun nothing, and nothing has changed
  * until the next one, that one begins nothing either.
  */
-export interface QuietJudge {
+export interface IdleOracle {
   /** To be called after everything that happened, while the stretch lasts. */
   look(situation: Situation): void;
   /** Ends a stretch. */
@@ -23,7 +23,7 @@ interface Evaluation {
   readonly quiet: boolean;
 }
 
-export function createQuietJudge(): QuietJudge {
+export function createIdleOracle(): IdleOracle {
   const broken: string[] = [];
   let judged = 0;
   let changeTime = 0;

@@ -21,7 +21,7 @@ export const SOAK_EXCLUSIONS = {
 const PRIVILEGES = ['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit'];
 const GUESTS = 25;
 /** Memory that these guests may use on a node at the start. */
-const MOST_GIB = 32;
+const MAX_GIB = 32;
 
 /** Where the policy plans with Optimize; of guests that HA does not manage, since HA moves its own by its rules alone. */
 export const SOAK_RULES = [
@@ -93,7 +93,7 @@ function loadedGuests(random: () => number): readonly GuestDocument[] {
     const cpu = random() * 2;
     const memoryGib = 1 + Math.floor(random() * 6);
     const least = usedGib.indexOf(Math.min(...usedGib));
-    const place = (usedGib[wanted] ?? 0) + memoryGib > MOST_GIB ? least : wanted;
+    const place = (usedGib[wanted] ?? 0) + memoryGib > MAX_GIB ? least : wanted;
     usedGib[place] = (usedGib[place] ?? 0) + memoryGib;
     return {
       vmid,

@@ -78,7 +78,7 @@ const SOAK_EVENTS: Readonly<Record<string, SoakEvent>> = {
   'lost answer': {
     weight: 6,
     happen: ({ control, random }) =>
-      control.loseNextAnswer({ method: 'POST', path: /migrate$/ }, { afterActing: random() < 0.5 }),
+      control.loseNextResponse({ method: 'POST', path: /migrate$/ }, { afterActing: random() < 0.5 }),
   },
   'moved by hand': {
     weight: 2,

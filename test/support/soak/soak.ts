@@ -13,12 +13,12 @@ import { brokenInvariants } from './invariants.ts';
 import { type Asked, momentOf, runningMigrations } from './moment.ts';
 import { brokenRules, type RuleName } from './move-judge.ts';
 import { lookAheadOfOptimize } from './optimize-outlook.ts';
-import { createQuietJudge } from './quiet-judge.ts';
+import { createIdleOracle } from './quiet-judge.ts';
 import { isLoaded, SOAK_NODES, type SoakRelease, type SoakStrategy, soakCluster } from './soak-cluster.ts';
 import { happen, type SoakWorld } from './soak-events.ts';
 import { COOLDOWN_MS, createSoakObjects, POLICY_NAMES } from './soak-objects.ts';
 import { createSoakOperators } from './soak-operators.ts';
-import { createToleranceJudge, type Situation } from './tolerance-judge.ts';
+import { createToleranceOracle, type Situation } from './tolerance-judge.ts';
 
 export interface SoakOptions {
   readonly seed: number;
@@ -55,7 +55,7 @@ const CALM_MS = 2 * HOUR_MS;
 const SETTLING_MS = 15 * MINUTE_MS;
 /** After a calm stretch, until nothing is left to do: each guest rests for an hour. */
 const COMES_TO_REST_WITHIN_MS = 6 * HOUR_MS;
-const LEAST_EVALUATIONS = 7;
+const MIN_EVALUATIONS = 7;
 const MEAN_PAUSE_MS = 10 * MINUTE_MS;
 /** Two rounds of statistics. */
 const STEADY_AFTER_MS = 20_000;
@@ -84,8 +84,8 @@ export async function soak({
   });
   const operators = createSoakOperators({ client: telling(api, look), clock, traffic, seed });
   const lookAhead = strategy === 'Cslb' ? lookAheadOfCslb(document) : lookAheadOfOptimize(document);
-  const tolerance = createToleranceJudge(lookAhead, COOLDOWN_MS);
-  const quiet = createQuietJudge();
+  const tolerance = createToleranceOracle(lookAhead, COOLDOWN_MS);
+  const quiet = createIdleOracle();
   const wipes: number[] = [];
   const onward = new Set<string>();
   const ends: { readonly at: number; readonly end: () => void }[] = [];
@@ -112,12 +112,12 @@ export async function soak({
     const moment = momentOf(cluster, true, asked());
     const statuses = POLICY_NAMES.flatMap((name) => objects.policy(name).status ?? []);
     const cooldowns = statuses.flatMap((status) => status.cooldowns ?? []);
-    const underWay = statuses.flatMap(({ migrations = [] }) => migrations).length;
+    const inFlight = statuses.flatMap(({ migrations = [] }) => migrations).length;
     return {
       now: clock.now(),
       policy,
       cooldowns,
-      underWay,
+      inFlight,
       moment,
       tasks: migrateTasks(cluster),
       user: OPERATOR_TOKEN.id,
@@ -233,7 +233,7 @@ export async function soak({
       endWhatIsDue(clock.now());
     }
     endWhatIsDue(Number.POSITIVE_INFINITY);
-    control.forgetFaults();
+    control.clearFaults();
   }
 
   async function calm(): Promise<void> {
@@ -252,7 +252,7 @@ export async function soak({
     // lightest guests change nothing, it moves them to and fro, as pve-cslb does.
     const rested = await pass(COMES_TO_REST_WITHIN_MS, () => tend() || tolerance.isAtRest(situation()));
     judging = false;
-    tolerance.end(situation(), LEAST_EVALUATIONS);
+    tolerance.end(situation(), MIN_EVALUATIONS);
     quiet.end();
     if (!rested && strategy === 'Optimize') {
       broken.add(`something is still to be moved ${describeHour()}, after a calm stretch`);

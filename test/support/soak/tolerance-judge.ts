@@ -11,7 +11,7 @@ export interface Situation {
   readonly cooldowns: readonly CooldownEntry[];
   readonly moment: Moment;
   /** Migrations that policies have recorded and not seen the end of; HA may not have begun them. */
-  readonly underWay: number;
+  readonly inFlight: number;
   /** Migrate tasks so far, whoever's. */
   readonly tasks: readonly TaskView[];
   /** Whose tasks are the operator's. */
@@ -33,7 +33,7 @@ export type LookAhead = (situation: Situation, rests: ReadonlyMap<number, string
  * Judges in calm stretches whether the operator keeps the cluster within tolerance: at each of its evaluations somebody else
  * looks at what is true of the cluster, and what is due then the operator must find too, and begin.
  */
-export interface ToleranceJudge {
+export interface ToleranceOracle {
   /** To be called after everything that happened, while the stretch lasts. */
   look(situation: Situation): void;
   /** Whether nothing is due or under way. */
@@ -58,9 +58,9 @@ interface Debt {
 const BEGINS_WITHIN_MS = 60_000;
 /** A rest begins when the end of its migration was noticed. */
 const NOTICED_WITHIN_MS = 1_800_000;
-const LONGEST_REST_MS = 86_400_000;
+const MAX_COOLDOWN_MS = 86_400_000;
 
-export function createToleranceJudge(lookAhead: LookAhead, cooldownMs: number): ToleranceJudge {
+export function createToleranceOracle(lookAhead: LookAhead, cooldownMs: number): ToleranceOracle {
   const broken: string[] = [];
   let seen: string | undefined;
   let inStretch = 0;
@@ -76,7 +76,7 @@ export function createToleranceJudge(lookAhead: LookAhead, cooldownMs: number): 
 
   /** Nobody rests for nothing, or for longer than is written. */
   function isDeserved({ vmid, until, failures }: CooldownEntry, tasks: readonly TaskView[]): boolean {
-    const restMs = failures > 0 ? LONGEST_REST_MS : cooldownMs;
+    const restMs = failures > 0 ? MAX_COOLDOWN_MS : cooldownMs;
     return tasks.some(
       (task) =>
         task.vmid === vmid &&
@@ -131,7 +131,7 @@ export function createToleranceJudge(lookAhead: LookAhead, cooldownMs: number): 
       if (!first && situation.moment.running.length === 0) judge(situation, evaluation);
     },
     isAtRest: (situation) =>
-      situation.underWay === 0 &&
+      situation.inFlight === 0 &&
       situation.moment.running.length === 0 &&
       outlook(situation).due === undefined,
     end(situation, leastEvaluations) {

@@ -57,7 +57,7 @@ function nodeOf(made: NodeDocument, view: NodeView | undefined): ClusterNode {
     name,
     availability: 'Online',
     uptimeSeconds,
-    figures: {
+    stats: {
       cpuMhz: mhz,
       cpuCores: cores,
       cpuSockets: sockets,
@@ -84,7 +84,7 @@ function hundredths(value: number): number {
 function guestOf(
   view: GuestView,
   document: ScenarioDocument,
-  restsUntil: string | undefined,
+  cooldownUntil: string | undefined,
   rules: readonly HaRule[],
 ): Guest {
   const { vmid, type, name, node, status, lock, haState } = view;
@@ -113,7 +113,7 @@ function guestOf(
     memoryMaxBytes: bytesOf(made.memory),
     uptimeSeconds: 3_600,
     settling: false,
-    ...(restsUntil === undefined ? {} : { restsUntil }),
+    ...(cooldownUntil === undefined ? {} : { cooldownUntil }),
     examination: examinationOf(made, document, rules),
   };
 }

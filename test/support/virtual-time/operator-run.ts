@@ -3,7 +3,7 @@ import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
 import type { NamespacedName } from '../../../src/kubernetes/kubernetes-object.ts';
 import { createLeaderElector } from '../../../src/kubernetes/leader-elector.ts';
 import { DEFAULT_LEASE_TIMING, type LeaseTiming } from '../../../src/kubernetes/lease-timing.ts';
-import { plannerInThisThread } from '../../../src/planning/planner.ts';
+import { blockingPlanner } from '../../../src/planning/planner.ts';
 import { createProxmoxClient, type ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
@@ -76,7 +76,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     },
     openKubernetes: noOtherCluster,
     ...(elector ? { elector } : {}),
-    planner: plannerInThisThread,
+    planner: blockingPlanner,
     instance: 'operator',
     namespaces: [namespace],
     ...(options.looksForNodes && { nodeLabels: { namespaces: [namespace], zone: undefined } }),

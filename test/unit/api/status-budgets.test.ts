@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
-import { LARGEST_STATUS_BYTES } from '../../../src/controllers/status-record.ts';
+import { MAX_STATUS_BYTES } from '../../../src/controllers/status-record.ts';
 import { CRD_FILES } from '../../support/crds/crd-files.ts';
 import { fullest, withinSums } from '../../support/crds/fullest.ts';
 
@@ -12,7 +12,7 @@ describe('the largest possible status', () => {
     if (!status) throw new Error(`${kind} has no status`);
 
     const { history: _, ...largest } = Object(withinSums(status, fullest(status)));
-    const bytesLeft = LARGEST_STATUS_BYTES - Buffer.byteLength(JSON.stringify(largest));
+    const bytesLeft = MAX_STATUS_BYTES - Buffer.byteLength(JSON.stringify(largest));
     const conditionsLeft = (status.properties?.conditions?.maxItems ?? 0) - Object.keys(conditions).length;
 
     it(`of a ${kind} fits, with ${Math.floor(bytesLeft / KIB)} KiB left for the history`, () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { withAverageLoads } from '../../../src/balancing/average-load.ts';
 import type { Cluster, Guest } from '../../../src/balancing/cluster.ts';
-import { type LoadParty, type LoadSample, packLoads } from '../../../src/balancing/load-history.ts';
+import { type LoadKey, type LoadSample, packLoads } from '../../../src/balancing/load-history.ts';
 import type { Plan } from '../../../src/balancing/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { gib } from '../../support/balancing/cluster-model.ts';
@@ -15,7 +15,7 @@ const WINDOW = { now: NOW, milliseconds: 15 * MINUTE };
 
 /** So many minutes ago guests and nodes used these busy CPUs and GiB. */
 function sample(minutesAgo: number, loads: Readonly<Record<string, readonly [number, number]>>): LoadSample {
-  const parties = Object.entries(loads).map(([party, [busyCpus, memoryGib]]): [LoadParty, object] => [
+  const parties = Object.entries(loads).map(([party, [busyCpus, memoryGib]]): [LoadKey, object] => [
     Number(party) || party,
     { busyCpus, memoryBytes: gib(memoryGib) },
   ]);

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { withAverageLoads } from '../../../src/balancing/average-load.ts';
 import type { Cluster } from '../../../src/balancing/cluster.ts';
-import { presentLoad, presentNodeLoad } from '../../../src/balancing/load.ts';
-import { type LoadSample, packLoads, partLoads } from '../../../src/balancing/load-history.ts';
+import { currentLoad, currentNodeLoad } from '../../../src/balancing/load.ts';
+import { type LoadSample, packLoads, splitLoads } from '../../../src/balancing/load-history.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
@@ -28,7 +28,7 @@ function migrationsWith(windowMinutes: number, hours: number, seed: number): num
     const guests = places.map((place, index) => {
       const isIdle = minute >= (busyUntil[index] ?? 0);
       if (isIdle && random() < 1 / (9 * BURST)) busyUntil[index] = minute + BURST;
-      const resting = minute < (restsUntil[index] ?? 0) ? { restsUntil: 'later' } : {};
+      const resting = minute < (restsUntil[index] ?? 0) ? { cooldownUntil: 'later' } : {};
       const left = { leftNodes: leftNodes[index] ?? [] };
       return vm(100 + index, place, 2, minute < (busyUntil[index] ?? 0) ? 3.8 : 0.1, { ...resting, ...left });
     });
@@ -51,9 +51,9 @@ function migrationsWith(windowMinutes: number, hours: number, seed: number): num
 
 function sampleOf({ nodes, guests }: Cluster, now: number, before: LoadSample | undefined): LoadSample {
   const online = nodes.filter((node) => node.availability === 'Online');
-  const loads = partLoads(
-    new Map(online.map((node) => [node.name, presentNodeLoad(node)])),
-    guests.map((guest) => ({ ...guest, load: presentLoad(guest) })),
+  const loads = splitLoads(
+    new Map(online.map((node) => [node.name, currentNodeLoad(node)])),
+    guests.map((guest) => ({ ...guest, load: currentLoad(guest) })),
   );
   return packLoads(now, loads, before);
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { cloneRefusals } from '../../../src/balancing/clone.ts';
+import { cloneRejections } from '../../../src/balancing/clone.ts';
 import type { GuestVolume } from '../../../src/balancing/guest-examination.ts';
 import { cluster, examined, guest, node, volume } from '../../support/balancing/cluster-model.ts';
 
@@ -16,7 +16,7 @@ const CLUSTER = cluster({
 /** The nodes where a clone of a guest on pve1 can be created. */
 function nodesFor(type: 'qemu' | 'lxc', volumes: readonly GuestVolume[], storage?: string): string {
   const source = guest(900, 'pve1', { type, template: true, examination: examined({ volumes }) });
-  const refused = cloneRefusals(CLUSTER, source, storage).map((each) => each.node);
+  const refused = cloneRejections(CLUSTER, source, storage).map((each) => each.node);
   return THREE.filter((name) => !refused.includes(name)).join(' ');
 }
 

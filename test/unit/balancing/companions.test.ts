@@ -82,7 +82,7 @@ describe('guests that HA keeps together', () => {
     ],
     [
       'one may not move',
-      { 103: { restsUntil: '2026-01-01T00:00:00Z' } },
+      { 103: { cooldownUntil: '2026-01-01T00:00:00Z' } },
       '103 CoolingDown: in cooldown until 2026-01-01T00:00:00Z',
     ],
     [

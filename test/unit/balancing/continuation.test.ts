@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { continuesAfter, isNecessary } from '../../../src/balancing/continuation.ts';
+import { continuesAfter, isUrgentPlan } from '../../../src/balancing/continuation.ts';
 
-const ACTS = { acts: true, resting: false };
-const WAITS = { acts: false, resting: false };
+const ACTS = { acts: true, isInCooldown: false };
+const WAITS = { acts: false, isInCooldown: false };
 
 describe('a run that evens out the load', () => {
   const part = { balanced: false, evensOut: 'InPart' } as const;
@@ -28,7 +28,7 @@ describe('a run that evens out the load', () => {
 
   it('ends when nothing is left to do, but not because of cooldowns or missing data', () => {
     expect(continuesAfter({ ...none, balanced: true }, true, WAITS)).to.equal(false);
-    expect(continuesAfter(none, true, { acts: false, resting: true })).to.equal(true);
+    expect(continuesAfter(none, true, { acts: false, isInCooldown: true })).to.equal(true);
     expect(continuesAfter({ ...none, balanced: undefined }, true, WAITS)).to.equal(true);
   });
 });
@@ -37,8 +37,8 @@ describe('a plan', () => {
   const full = { name: 'pve1', resource: 'memory', usedShare: 0.95, relieveAbove: 0.92 } as const;
 
   it('is necessary if it does more than to even out the load', () => {
-    expect(isNecessary({ fullNodes: [], unmet: { before: 1, after: 1 } })).to.equal(false);
-    expect(isNecessary({ fullNodes: [], unmet: { before: 1, after: 0 } })).to.equal(true);
-    expect(isNecessary({ fullNodes: [full], unmet: { before: 0, after: 0 } })).to.equal(true);
+    expect(isUrgentPlan({ fullNodes: [], unmet: { before: 1, after: 1 } })).to.equal(false);
+    expect(isUrgentPlan({ fullNodes: [], unmet: { before: 1, after: 0 } })).to.equal(true);
+    expect(isUrgentPlan({ fullNodes: [full], unmet: { before: 0, after: 0 } })).to.equal(true);
   });
 });

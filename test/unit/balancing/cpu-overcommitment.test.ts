@@ -17,7 +17,7 @@ function idleCluster(guests: Readonly<Record<string, number>>, memoryGib: number
     ...cluster,
     nodes: nodes.map((node) =>
       node.availability === 'Online' && node.name === 'small'
-        ? { ...node, figures: { ...node.figures, cpuThreads: 4 } }
+        ? { ...node, stats: { ...node.stats, cpuThreads: 4 } }
         : node,
     ),
   };
@@ -28,7 +28,7 @@ describe('the CPUs that guests are configured with', () => {
 
   it('limit what a plan for balance gives a node', () => {
     const comingWith = (cpuOvercommitShare?: number) => {
-      const placement = cpuOvercommitShare === undefined ? {} : { cpuOvercommitShare };
+      const placement = cpuOvercommitShare === undefined ? {} : { cpuOvercommitRatio: cpuOvercommitShare };
       const { migrations } = makePlan(uneven, optimize({ placement }));
       return migrations.filter(({ target }) => target === 'small').length;
     };
@@ -37,11 +37,11 @@ describe('the CPUs that guests are configured with', () => {
     expect(comingWith(3)).to.equal(1);
     // It has more already, and keeps what it has.
     expect(comingWith(1)).to.equal(0);
-    expect(makePlan(uneven, optimize({ placement: { cpuOvercommitShare: 1 } })).migrations).to.deep.equal([]);
+    expect(makePlan(uneven, optimize({ placement: { cpuOvercommitRatio: 1 } })).migrations).to.deep.equal([]);
   });
 
   it('limit what Cslb gives a node', () => {
-    const placement = { rules: [], drainNodes: [], memoryReserveShare: 0, cpuOvercommitShare: 1 };
+    const placement = { rules: [], drainNodes: [], memoryReserveFraction: 0, cpuOvercommitRatio: 1 };
     const { migrations } = makePlan(uneven, settings({ placement }));
 
     expect(migrations.filter(({ target }) => target === 'small')).to.deep.equal([]);
@@ -54,7 +54,7 @@ describe('the CPUs that guests are configured with', () => {
       like: undefined,
     };
     const chosen = (cpuOvercommitShare?: number) => {
-      const placement = cpuOvercommitShare === undefined ? {} : { cpuOvercommitShare };
+      const placement = cpuOvercommitShare === undefined ? {} : { cpuOvercommitRatio: cpuOvercommitShare };
       const given = optimize({ tolerance: 0.5, placement });
       const choices = chooseNodes(expectGuest(cluster, request, given), 4, given);
       return choices.filter(({ best }) => best?.name === 'small').length;

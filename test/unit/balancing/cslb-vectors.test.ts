@@ -3,7 +3,7 @@ import { validatePolicy } from '../../../src/api/validation/validate-manifest.ts
 import type { Cluster } from '../../../src/balancing/cluster.ts';
 import { planCslb } from '../../../src/balancing/cslb.ts';
 import type { BalanceSettings } from '../../../src/balancing/plan.ts';
-import { cpuMhz, guestWeight, weightShares } from '../../../src/balancing/weight.ts';
+import { cpuMhz, guestWeight, normalizeWeights } from '../../../src/balancing/weight.ts';
 import { balanceSettings } from '../../../src/controllers/balance-policy/settings.ts';
 import { readInventory } from '../../../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../../../src/proxmox/snapshots/snapshot.ts';
@@ -53,10 +53,10 @@ function weightsOf(nodes: ReturnType<typeof planCslb>['nodes']): Record<string, 
 function guestWeights(cluster: Cluster, settings: BalanceSettings): Record<string, number> {
   const clocks = new Map(
     cluster.nodes.flatMap((node) =>
-      node.availability === 'Online' ? [[node.name, cpuMhz(node.figures)] as const] : [],
+      node.availability === 'Online' ? [[node.name, cpuMhz(node.stats)] as const] : [],
     ),
   );
-  const shares = weightShares(settings.weights);
+  const shares = normalizeWeights(settings.weights);
   return Object.fromEntries(
     cluster.guests
       .filter(({ status }) => status === 'running')

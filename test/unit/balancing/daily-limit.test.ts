@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { explainGuests } from '../../../src/balancing/explained-guests.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
-import { answerFor } from '../../../src/presentation/guest-reasons.ts';
+import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../support/balancing/placement-settings.ts';
 
@@ -36,7 +36,7 @@ describe('the explanation of guests under a daily limit', () => {
 
   it('names the setting that holds a guest back', () => {
     const { guests, nodes } = explain({ remainingDailyMigrations: 0 });
-    expect(guests.map((guest) => answerFor(guest, nodes).why).join()).to.include(
+    expect(guests.map((guest) => explainGuest(guest, nodes).why).join()).to.include(
       'stays on pve1: its migration has to wait for the daily limit (maxMigrationsPerDay).',
     );
   });

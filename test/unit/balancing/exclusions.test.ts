@@ -39,7 +39,7 @@ describe('exclusions and rules by tag', () => {
       expect(excluded(skewed({ tags: [tag] }, sensitive), { tags: [wanted] })).to.deep.equal([]);
 
       const rules = [rule('AntiAffinity', [], { tags: [wanted] })];
-      const placement = { rules, drainNodes: [], memoryReserveShare: 0 };
+      const placement = { rules, drainNodes: [], memoryReserveFraction: 0 };
       const planOf = (model: Cluster) => makePlan(model, settings({ placement }));
       expect(planOf(skewed({ tags: [tag] })).problems).to.deep.equal([]);
       expect(planOf(skewed({ tags: [tag] }, sensitive)).problems).to.have.length(1);

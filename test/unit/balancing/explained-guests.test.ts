@@ -85,7 +85,7 @@ describe('the explanation of each guest', () => {
         placement: {
           rules: [rule('AntiAffinity', [101, 102], { name: 'db' })],
           drainNodes: [],
-          memoryReserveShare: 0,
+          memoryReserveFraction: 0,
         },
       }),
       { ha: { hold: undefined, nativeRebalancing: false, rules: [apart], services: [] } },

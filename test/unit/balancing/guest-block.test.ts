@@ -130,7 +130,7 @@ const BLOCKED: readonly (readonly [BlockKind, ...Case])[] = [
     { localDisks: true },
   ],
   ['BusyWithTask', 'busy with a task (vzdump)', { activeTask: 'vzdump' }],
-  ['CoolingDown', 'in cooldown until 2026-01-01T00:00:00Z', { restsUntil: '2026-01-01T00:00:00Z' }],
+  ['CoolingDown', 'in cooldown until 2026-01-01T00:00:00Z', { cooldownUntil: '2026-01-01T00:00:00Z' }],
   ['Settling', 'just migrated or started, and its statistics do not show it yet', { settling: true }],
   [
     'ContainerNeedsRestart',

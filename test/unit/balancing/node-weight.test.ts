@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { nodeLoad, weighNodes, weightShares } from '../../../src/balancing/weight.ts';
+import { nodeLoad, normalizeWeights, weighNodes } from '../../../src/balancing/weight.ts';
 import { gib, type NodeTraits, node } from '../../support/balancing/cluster-model.ts';
 
-const SHARES = weightShares({ cpu: 40, memory: 60 });
+const SHARES = normalizeWeights({ cpu: 40, memory: 60 });
 
 function weigh(traits: readonly NodeTraits[], shares = SHARES) {
-  const loads = traits.map((each, index) => ({ load: nodeLoad(node(`pve${index}`, each).figures) }));
+  const loads = traits.map((each, index) => ({ load: nodeLoad(node(`pve${index}`, each).stats) }));
   return weighNodes(loads, shares).map(({ weight, overloaded }) => ({ weight, overloaded }));
 }
 
@@ -54,12 +54,12 @@ describe('the weight of a node', () => {
     });
 
     it('ignores a resource with no weight', () => {
-      expect(weigh([{ load: 40, memoryUsedGib: 50 }], weightShares({ cpu: 0, memory: 1 }))).to.deep.equal([
-        { weight: 200, overloaded: false },
-      ]);
-      expect(weigh([{ load: 8, memoryUsedGib: 100 }], weightShares({ cpu: 1, memory: 0 }))).to.deep.equal([
-        { weight: 200, overloaded: false },
-      ]);
+      expect(weigh([{ load: 40, memoryUsedGib: 50 }], normalizeWeights({ cpu: 0, memory: 1 }))).to.deep.equal(
+        [{ weight: 200, overloaded: false }],
+      );
+      expect(weigh([{ load: 8, memoryUsedGib: 100 }], normalizeWeights({ cpu: 1, memory: 0 }))).to.deep.equal(
+        [{ weight: 200, overloaded: false }],
+      );
     });
   });
 });

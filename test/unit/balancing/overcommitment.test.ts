@@ -35,14 +35,19 @@ function targetsOf(
 
 describe('the memory that guests are configured with', () => {
   it('limits what Optimize gives a node for the sake of balance', () => {
-    expect(targetsOf(AFTER_A_START, { memoryOvercommitShare: 1 })).to.deep.equal([]);
-    expect(targetsOf(AFTER_A_START, { memoryOvercommitShare: 1.1 })).to.have.length.above(0);
+    expect(targetsOf(AFTER_A_START, { memoryOvercommitRatio: 1 })).to.deep.equal([]);
+    expect(targetsOf(AFTER_A_START, { memoryOvercommitRatio: 1.1 })).to.have.length.above(0);
     expect(targetsOf(AFTER_A_START, {})).to.have.length.above(0);
   });
 
   it('limits what Cslb gives a node', () => {
     const planned = (memoryOvercommitShare: number) => {
-      const placement = { rules: [], drainNodes: [], memoryReserveShare: 0, memoryOvercommitShare };
+      const placement = {
+        rules: [],
+        drainNodes: [],
+        memoryReserveFraction: 0,
+        memoryOvercommitRatio: memoryOvercommitShare,
+      };
       return makePlan(loaded(THREE, AFTER_A_START), settings({ placement }));
     };
 
@@ -62,7 +67,7 @@ describe('the memory that guests are configured with', () => {
   it('may reach the overcommit ratio of the most overcommitted node on every node', () => {
     const guests = [...AFTER_A_START, grown(305, 'pve3', 1, 30, { lock: 'backup' })];
 
-    expect(targetsOf(guests, { memoryOvercommitShare: 1 })).to.satisfy((targets: readonly string[]) =>
+    expect(targetsOf(guests, { memoryOvercommitRatio: 1 })).to.satisfy((targets: readonly string[]) =>
       targets.some((each) => /^10. pve2$/.test(each)),
     );
   });
@@ -73,7 +78,7 @@ describe('the memory that guests are configured with', () => {
       [...Array(24).keys()].map((at) =>
         grown(101 + at, `pve${1 + Math.floor(at / 8)}`, at < 8 ? 10 : 3, 20, { uptimeSeconds }),
       );
-    const placement = { rules: [], drainNodes: [], memoryReserveShare: 0, memoryOvercommitShare: 1 };
+    const placement = { rules: [], drainNodes: [], memoryReserveFraction: 0, memoryOvercommitRatio: 1 };
 
     for (const [strategy, wanted] of [
       ['Cslb', settings({ placement })],
@@ -102,7 +107,7 @@ describe('the memory that guests are configured with', () => {
   it('is given as the reason why guests stay on a hot node', () => {
     const { skipped } = makePlan(
       loaded(THREE, AFTER_A_START),
-      optimize({ placement: { memoryOvercommitShare: 1 } }),
+      optimize({ placement: { memoryOvercommitRatio: 1 } }),
     );
 
     expect(skipped.map(({ vmid, block }) => `${vmid} ${block}`)).to.deep.equal([
@@ -114,7 +119,7 @@ describe('the memory that guests are configured with', () => {
   });
 
   it('is exceeded to drain a node, but only if no other has capacity', () => {
-    const drained = { memoryOvercommitShare: 1, drainNodes: ['pve1'] };
+    const drained = { memoryOvercommitRatio: 1, drainNodes: ['pve1'] };
     const guests = [
       grown(101, 'pve1', 5, 40),
       grown(201, 'pve2', 5, 80, { lock: 'backup' }),
@@ -135,7 +140,7 @@ describe('the memory that guests are configured with', () => {
       grown(301, 'pve3', 5, 90, { lock: 'backup' }),
     ];
 
-    expect(targetsOf(guests, { memoryOvercommitShare: 1, rules })).to.have.length(1);
+    expect(targetsOf(guests, { memoryOvercommitRatio: 1, rules })).to.have.length(1);
   });
 
   it('is exceeded to relieve a full node, but only if no other has capacity', () => {
@@ -145,7 +150,7 @@ describe('the memory that guests are configured with', () => {
         optimize({
           relieveAbove: { memory: 0.75, cpu: 1 },
           tolerance: 0.9,
-          placement: { memoryOvercommitShare: 1 },
+          placement: { memoryOvercommitRatio: 1 },
         }),
       ).migrations.map(({ vmid, target }) => `${vmid} ${target}`);
 
@@ -161,6 +166,6 @@ describe('the memory that guests are configured with', () => {
     );
     const guests = [grown(101, 'pve1', 40, 50), grown(102, 'pve1', 40, 50), ...stopped];
 
-    expect(targetsOf(guests, { memoryOvercommitShare: 1 })).to.have.length(1);
+    expect(targetsOf(guests, { memoryOvercommitRatio: 1 })).to.have.length(1);
   });
 });

@@ -15,9 +15,9 @@ function blocksOf(
   vmid: number,
   rules: readonly PlacementRule[],
   guests = [vm(101, 'pve1', 1), vm(102, 'pve1', 1), vm(103, 'pve2', 1)],
-  more: { readonly drainNodes?: readonly string[]; readonly memoryReserveShare?: number } = {},
+  more: { readonly drainNodes?: readonly string[]; readonly memoryReserveFraction?: number } = {},
 ) {
-  const wanted = settings({ placement: { rules, drainNodes: [], memoryReserveShare: 0, ...more } });
+  const wanted = settings({ placement: { rules, drainNodes: [], memoryReserveFraction: 0, ...more } });
   const model = loaded(NODES, guests);
   const index = indexCluster(model, wanted);
   const guest = model.guests.find((each) => each.vmid === vmid);
@@ -76,7 +76,7 @@ describe('a required rule of the policy', () => {
     const rules = [rule('Affinity', [101, 102, 103, 104])];
     const free = makePlan(loaded(NODES, guests), settings());
     expect(free.migrations).to.have.length(1);
-    const held = settings({ placement: { rules, drainNodes: [], memoryReserveShare: 0 } });
+    const held = settings({ placement: { rules, drainNodes: [], memoryReserveFraction: 0 } });
     expect(makePlan(loaded(NODES, guests), held).migrations).to.deep.equal([]);
   });
 });
@@ -95,7 +95,7 @@ describe('a broken Affinity', () => {
     const migrationsWith = (rules: readonly PlacementRule[]) =>
       makePlan(
         model,
-        settings({ placement: { rules, drainNodes: [], memoryReserveShare: 0 } }),
+        settings({ placement: { rules, drainNodes: [], memoryReserveFraction: 0 } }),
       ).migrations.map(({ vmid }) => vmid);
 
     expect(migrationsWith([])).to.deep.equal([101, 111]);
@@ -114,8 +114,8 @@ describe('a placement', () => {
 
   it('keeps the reserve free', () => {
     const guests = [vm(101, 'pve1', 10), vm(103, 'pve2', 70)];
-    expect(blocksOf(101, [], guests, { memoryReserveShare: 0.2 }).pve2).to.equal(undefined);
-    expect(blocksOf(101, [], guests, { memoryReserveShare: 0.21 }).pve2).to.equal('NoRoom');
+    expect(blocksOf(101, [], guests, { memoryReserveFraction: 0.2 }).pve2).to.equal(undefined);
+    expect(blocksOf(101, [], guests, { memoryReserveFraction: 0.21 }).pve2).to.equal('NoRoom');
   });
 
   it('selects guests by VMID, tags or pools, but no templates', () => {

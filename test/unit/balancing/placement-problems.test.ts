@@ -22,7 +22,7 @@ function problemsOf(placement: Partial<Placement>, rules: readonly HaRule[] = []
   const exclusions = { nodes: ['pve4'], vmids: [], types: [], tags: [], pools: [] };
   const wanted = settings({
     exclusions,
-    placement: { rules: [], drainNodes: [], memoryReserveShare: 0, ...placement },
+    placement: { rules: [], drainNodes: [], memoryReserveFraction: 0, ...placement },
   });
   return makePlan(model, wanted).problems.map(({ subject, kind, reason }) => `${kind}: ${subject} ${reason}`);
 }

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Cluster } from '../../../src/balancing/cluster.ts';
 import { expectGuest } from '../../../src/balancing/new-guest.ts';
-import { findRoomForGuest } from '../../../src/balancing/room-for-guest.ts';
+import { findCapacityForGuest } from '../../../src/balancing/room-for-guest.ts';
 import { gib } from '../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../support/balancing/placement-settings.ts';
@@ -15,7 +15,7 @@ function roomFor(memoryGib: number, cluster: Cluster, traits: OptimizeTraits = {
     ...{ memoryBytes: gib(memoryGib), cpuCount: 4, tags: ['new'] },
     ...{ disk: undefined, pool: undefined, like: undefined },
   };
-  const room = findRoomForGuest(expectGuest(cluster, request, settings), settings);
+  const room = findCapacityForGuest(expectGuest(cluster, request, settings), settings);
   return room && [...room.migrations.map(({ guest, target }) => `${guest.vmid} to ${target}`), room.node];
 }
 
@@ -62,7 +62,7 @@ describe('capacity for a new guest that fits nowhere', () => {
 
   it('exceeds the limit for configured memory only if it must', () => {
     const guests = full.guests.map((guest) => ({ ...guest, memoryMaxBytes: gib(50), uptimeSeconds: 10 }));
-    const placement = { memoryOvercommitShare: 1 };
+    const placement = { memoryOvercommitRatio: 1 };
 
     expect(roomFor(50, { ...full, guests }, { placement })).to.deep.equal(['101 to pve2', 'pve1']);
   });

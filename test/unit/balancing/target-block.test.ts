@@ -3,7 +3,11 @@ import type { BlockKind } from '../../../src/balancing/block.ts';
 import { describeTargetBlock } from '../../../src/balancing/block.ts';
 import type { Cluster, ClusterNode, Guest } from '../../../src/balancing/cluster.ts';
 import { indexCluster } from '../../../src/balancing/cluster-index.ts';
-import type { GuestCpu, GuestVolume, HardwareNeeds } from '../../../src/balancing/guest-examination.ts';
+import type {
+  GuestCpu,
+  GuestVolume,
+  HardwareRequirements,
+} from '../../../src/balancing/guest-examination.ts';
 import { NO_PLACEMENT } from '../../../src/balancing/placement.ts';
 import { targetBlock } from '../../../src/balancing/target-block.ts';
 import {
@@ -99,7 +103,7 @@ function ofCpuType(type: string, traits: Partial<GuestCpu> = {}): Partial<Guest>
   return { examination: examined({ cpu: { kind: 'Named', type, ...traits } }) };
 }
 
-function needing(needs: Partial<HardwareNeeds>): Partial<Guest> {
+function needing(needs: Partial<HardwareRequirements>): Partial<Guest> {
   return { examination: examined({ needs: { ...NO_HARDWARE_NEEDS, ...needs } }) };
 }
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { FAMILIES, findFamily } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';
-import { judge } from '../../../bench/planner/judge/verdict.ts';
+import { evaluatePlan } from '../../../bench/planner/judge/verdict.ts';
 import { planGreedily } from '../../../bench/planner/reference/greedy.ts';
 
 const SIZE = { nodes: 8, guests: 120 };
@@ -15,7 +15,7 @@ describe('the generator of planner cases', () => {
       expect(made.reachable).to.equal(true);
       expect(made.cluster.nodes).to.have.lengthOf(SIZE.nodes);
       expect(made.cluster.guests).to.have.lengthOf(SIZE.guests);
-      const { spreads, undrained } = judge(made.cluster, made.settings, []);
+      const { spreads, undrained } = evaluatePlan(made.cluster, made.settings, []);
       const isBusy = Math.max(spreads.before.cpu, spreads.before.memory) > made.settings.tolerance;
       expect(isBusy || undrained.before > 0).to.equal(true);
     });
@@ -27,9 +27,9 @@ describe('the generator of planner cases', () => {
         const guests = cluster.guests.filter((guest) => guest.node === node.name);
         const memory = guests.reduce((sum, guest) => sum + guest.memoryBytes, 2 * 2 ** 30);
         const busy = guests.reduce((sum, guest) => sum + guest.cpuUsedShare * guest.cpuCount, 0.5);
-        expect(node.figures.memoryUsedBytes).to.be.closeTo(memory, 2 ** 20);
-        expect(node.figures.cpuUsedShare * node.figures.cpuThreads).to.be.closeTo(busy, 1e-6);
-        expect(node.figures.memoryUsedBytes).to.be.below(node.figures.memoryTotalBytes);
+        expect(node.stats.memoryUsedBytes).to.be.closeTo(memory, 2 ** 20);
+        expect(node.stats.cpuUsedShare * node.stats.cpuThreads).to.be.closeTo(busy, 1e-6);
+        expect(node.stats.memoryUsedBytes).to.be.below(node.stats.memoryTotalBytes);
       }
     });
   }
@@ -37,14 +37,14 @@ describe('the generator of planner cases', () => {
   it('keeps rules or breaks them, drains a node or fills it, as the family says', () => {
     const violations = (name: string) => {
       const { cluster, settings } = generateCase(findFamily(name), SIZE, 1);
-      return judge(cluster, settings, []).violations.before;
+      return evaluatePlan(cluster, settings, []).violations.before;
     };
     expect(violations('rules-kept')).to.equal(0);
     expect(violations('rules-broken')).to.be.above(2);
     const newNode = generateCase(findFamily('new-node'), SIZE, 1).cluster;
     expect(newNode.guests.filter(({ node }) => node === newNode.nodes.at(-1)?.name)).to.deep.equal([]);
     const drain = generateCase(findFamily('tight-drain'), SIZE, 1);
-    expect(judge(drain.cluster, drain.settings, []).undrained.before).to.be.above(2);
+    expect(evaluatePlan(drain.cluster, drain.settings, []).undrained.before).to.be.above(2);
   });
 
   it('makes cases of 2 to 100 nodes and of 10 to 10,000 guests', () => {
@@ -59,7 +59,7 @@ describe('the generator of planner cases', () => {
 
   it('has a greedy baseline that moves each guest once, to an allowed node', () => {
     const made = generateCase(findFamily('rules-broken'), SIZE, 1);
-    const { forbidden, violations, again } = judge(made.cluster, made.settings, planGreedily(made));
+    const { forbidden, violations, again } = evaluatePlan(made.cluster, made.settings, planGreedily(made));
     expect(again).to.equal(0);
     expect(forbidden.filter(({ what }) => !what.includes('keeps it apart'))).to.deep.equal([]);
     expect(violations.after).to.be.below(violations.before);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { type JudgedMigration, judge, type Verdict } from '../../../bench/planner/judge/verdict.ts';
+import { evaluatePlan, type OracleMigration, type Verdict } from '../../../bench/planner/judge/verdict.ts';
 import type { Cluster, Guest } from '../../../src/balancing/cluster.ts';
 import type { HaRule } from '../../../src/balancing/high-availability.ts';
 import { NO_HA } from '../../../src/balancing/high-availability.ts';
@@ -17,7 +17,7 @@ import {
   volume,
 } from '../../support/balancing/cluster-model.ts';
 
-const MIGRATION: JudgedMigration = { vmid: 101, source: 'a', target: 'b' };
+const MIGRATION: OracleMigration = { vmid: 101, source: 'a', target: 'b' };
 
 /** Nodes a, b and c of 100 GiB; guests 101 and 102 of 10 GiB and two busy CPUs on a, 103 on b. */
 function world(traits: Partial<Guest> = {}, others: Partial<Cluster> = {}): Cluster {
@@ -39,10 +39,14 @@ function world(traits: Partial<Guest> = {}, others: Partial<Cluster> = {}): Clus
 
 function judged(
   state: Cluster,
-  migrations: readonly JudgedMigration[] = [MIGRATION],
+  migrations: readonly OracleMigration[] = [MIGRATION],
   traits: SettingsTraits = {},
 ): Verdict {
-  return judge(state, settings({ strategy: 'Optimize', containers: 'Restart', ...traits }), migrations);
+  return evaluatePlan(
+    state,
+    settings({ strategy: 'Optimize', containers: 'Restart', ...traits }),
+    migrations,
+  );
 }
 
 function ruled(rule: Partial<PlacementRule>): SettingsTraits {
@@ -151,7 +155,7 @@ describe('the plan oracle', () => {
     const nodes = [node('a', { memoryUsedGib: 40 }), node('b', { memoryUsedGib: 85 })];
     const state = world({}, { nodes });
     expect(judged(state).overRoom).to.deep.equal([]);
-    const reserve = { ...NO_PLACEMENT, memoryReserveShare: 0.1 };
+    const reserve = { ...NO_PLACEMENT, memoryReserveFraction: 0.1 };
     expect(judged(state, [MIGRATION], { placement: reserve }).overRoom).to.have.lengthOf(1);
     const incoming = [{ node: 'b', vmid: 900, bytes: gib(6) }];
     expect(judged(world({}, { nodes, incoming })).overRoom).to.have.lengthOf(1);
@@ -214,7 +218,7 @@ describe('the plan oracle', () => {
     'that is locked': { lock: 'backup' },
     'with a task': { activeTask: 'vzdump' },
     'that settles': { settling: true },
-    'that rests': { restsUntil: '2026-01-01T00:00:00Z' },
+    'that rests': { cooldownUntil: '2026-01-01T00:00:00Z' },
     'that is a template': { template: true },
     'that is paused': { status: 'paused' },
     'that is stopped': { status: 'stopped' },

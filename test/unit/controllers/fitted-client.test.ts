@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { kindSchema } from '../../../src/api/validation/crd-schema.ts';
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 import { findCondition } from '../../../src/controllers/conditions.ts';
-import { createFittedClient } from '../../../src/controllers/fitted-client.ts';
+import { createSchemaAwareClient } from '../../../src/controllers/fitted-client.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../../src/controllers/resources.ts';
 import { createServedSchemas } from '../../../src/controllers/served-schemas.ts';
 import { createRecordingLogger } from '../../support/commands/recording-logger.ts';
@@ -49,7 +49,7 @@ describe('an API server whose CRDs are older than the operator', () => {
     };
     const schemas = createServedSchemas({ client, clock: createVirtualClock(), logger });
     await schemas.refresh(signal);
-    const fitting = createFittedClient(client, schemas);
+    const fitting = createSchemaAwareClient(client, schemas);
     const read = async () => {
       const policy = await fitting.get<StoredPolicy>(BALANCE_POLICIES, 'lab', 'lab', signal);
       return policy ?? expect.fail('There is no policy.');

@@ -6,7 +6,7 @@ import {
   type StoredCluster,
   type StoredPolicy,
 } from '../../../src/controllers/resources.ts';
-import { plannerInThisThread } from '../../../src/planning/planner.ts';
+import { blockingPlanner } from '../../../src/planning/planner.ts';
 import { createRecordingLogger } from '../../support/commands/recording-logger.ts';
 import {
   apiError,
@@ -43,7 +43,7 @@ describe('a change to objects', () => {
       client,
       openProxmox: () => proxmox,
       openKubernetes: noOtherCluster,
-      planner: plannerInThisThread,
+      planner: blockingPlanner,
       instance: 'test',
       namespaces: [],
       clock,

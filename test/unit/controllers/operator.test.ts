@@ -5,7 +5,7 @@ import { createLeaderElector, type LeaderElector } from '../../../src/kubernetes
 import type { Lease } from '../../../src/kubernetes/lease.ts';
 import { DEFAULT_LEASE_TIMING } from '../../../src/kubernetes/lease-timing.ts';
 import { isOperatorError } from '../../../src/lib/errors.ts';
-import { plannerInThisThread } from '../../../src/planning/planner.ts';
+import { blockingPlanner } from '../../../src/planning/planner.ts';
 import { createRecordingLogger, type RecordingLogger } from '../../support/commands/recording-logger.ts';
 import {
   apiError,
@@ -55,7 +55,7 @@ describe('the operator', () => {
       ...common,
       elector,
       openKubernetes: noOtherCluster,
-      planner: plannerInThisThread,
+      planner: blockingPlanner,
       instance: identity,
       evictsPodsFor,
       namespaces: [],

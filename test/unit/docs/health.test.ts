@@ -4,12 +4,8 @@ import { isRecord } from '../../../src/lib/is-record.ts';
 import { CLUSTER_SITUATIONS } from '../../support/documentation/cluster-situations.ts';
 import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';
 import { POLICY_SITUATIONS } from '../../support/documentation/policy-situations.ts';
-import {
-  type ArgoCdHealth,
-  argoCdJudgement,
-  HEALTH_SCRIPT,
-} from '../../support/third-party/argo-cd-health.ts';
-import { documentedExpressions, fluxJudgement } from '../../support/third-party/flux-health.ts';
+import { type ArgoCdHealth, argoCdVerdict, HEALTH_SCRIPT } from '../../support/third-party/argo-cd-health.ts';
+import { documentedExpressions, fluxVerdict } from '../../support/third-party/flux-health.ts';
 import { type KStatus, kstatus } from '../../support/third-party/kstatus.ts';
 
 const NOW = Date.UTC(2026, 0, 1);
@@ -43,11 +39,11 @@ describe('the documented health checks', () => {
     for (const [name, updates, expected] of situations) {
       it(`evaluate a ${kind} that is ${name}: ${expected.argoCd}, with kstatus ${expected.kstatus}`, async () => {
         const object = objectWith(updates, name === 'suspended');
-        const judgement = await argoCdJudgement(object);
+        const judgement = await argoCdVerdict(object);
         expect(judgement.status).to.equal(expected.argoCd);
         expect(judgement.message).to.match(/(\.|: kubectl .*[^.])$/);
         expect(kstatus(object)).to.equal(expected.kstatus);
-        expect(fluxJudgement(object, expressions)).to.equal(FLUX[expected.argoCd]);
+        expect(fluxVerdict(object, expressions)).to.equal(FLUX[expected.argoCd]);
       });
     }
 
@@ -58,9 +54,9 @@ describe('the documented health checks', () => {
       it(`call a ${kind} that ${name} in progress, whatever its conditions`, async () => {
         for (const [, updates] of situations) {
           const object = { ...objectWith(updates, false), ...changes };
-          expect(await argoCdJudgement(object)).to.have.property('status', 'Progressing');
+          expect(await argoCdVerdict(object)).to.have.property('status', 'Progressing');
           expect(kstatus(object)).to.equal('InProgress');
-          expect(fluxJudgement(object, expressions)).to.equal('InProgress');
+          expect(fluxVerdict(object, expressions)).to.equal('InProgress');
         }
       });
     }
@@ -68,7 +64,7 @@ describe('the documented health checks', () => {
     it(`say that a ${kind} is being deleted`, async () => {
       const object = objectWith(situations[1]?.[1] ?? [], false);
       const metadata = { ...object.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' };
-      expect(await argoCdJudgement({ ...object, metadata })).to.deep.equal({
+      expect(await argoCdVerdict({ ...object, metadata })).to.deep.equal({
         status: 'Progressing',
         message: 'It is being deleted.',
       });
@@ -91,6 +87,6 @@ describe('the documented health checks', () => {
 
   it('handle objects without a status, as with CRDs of an earlier release', async () => {
     const object = { metadata: { name: 'lab', generation: 1 }, spec: {} };
-    expect(await argoCdJudgement(object)).to.have.property('status', 'Progressing');
+    expect(await argoCdVerdict(object)).to.have.property('status', 'Progressing');
   });
 });

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { FLAGS } from '../../../src/commands/operator/flags.ts';
-import { healthPages } from '../../../src/commands/operator/health.ts';
+import { healthRoutes } from '../../../src/commands/operator/health.ts';
 import { DEFAULT_LEASE_TIMING } from '../../../src/kubernetes/lease-timing.ts';
 import { parseDuration } from '../../../src/lib/duration.ts';
 import { PLANNING_CPU_MS } from '../../../src/planning/planning-time.ts';
-import { WHOLE_CLUSTER_BYTES } from '../../../src/proxmox/answers/answer-memory.ts';
+import { MAX_CLUSTER_BYTES } from '../../../src/proxmox/answers/answer-memory.ts';
 
 const PAGE = readFileSync(
   new URL('../../../docs/operations/operator.md', import.meta.url),
@@ -20,7 +20,7 @@ function said(pattern: RegExp): string {
 }
 
 async function healthStatus(lagMs: number, renewalAgeMs: number): Promise<number | undefined> {
-  const pages = healthPages({
+  const pages = healthRoutes({
     eventLoop: { lagMs: () => lagMs },
     operator: { readiness: () => [] },
     lease: {
@@ -60,6 +60,6 @@ describe('docs/operations/operator.md', () => {
 
   it('has the limits of a plan and of what is read at the same time', () => {
     expect(1_000 * Number(said(/CPU time for one plan \| (\d+) seconds/))).to.equal(PLANNING_CPU_MS);
-    expect(2 ** 20 * Number(said(/of one cluster in memory \| (\d+) MiB/))).to.equal(WHOLE_CLUSTER_BYTES);
+    expect(2 ** 20 * Number(said(/of one cluster in memory \| (\d+) MiB/))).to.equal(MAX_CLUSTER_BYTES);
   });
 });

@@ -242,7 +242,7 @@ describe('runController', () => {
         reasons.push(signal.reason, stopSignal.aborted);
         return { kind: 'RequeueAfter', milliseconds: 5_000, failure: 'Failed' };
       },
-      { observer: ({ isLate }) => late.push(isLate) },
+      { observer: ({ timedOut }) => late.push(timedOut) },
     );
     queue.add('lab/a');
     queue.add('lab/b');

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { orAborted, whenAborted, withTimeLimit } from '../../../src/lib/abort.ts';
+import { orAborted, whenAborted, withTimeout } from '../../../src/lib/abort.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 const REASON = new Error('stopped');
@@ -43,12 +43,12 @@ describe('orAborted', () => {
   });
 });
 
-describe('withTimeLimit', () => {
+describe('withTimeout', () => {
   function setUp(parent: AbortSignal) {
     const clock = createVirtualClock();
     const work = Promise.withResolvers<void>();
     const { promise, resolve } = Promise.withResolvers<AbortSignal>();
-    const ended = withTimeLimit({ clock, milliseconds: 90_000 }, parent, async (signal) => {
+    const ended = withTimeout({ clock, milliseconds: 90_000 }, parent, async (signal) => {
       resolve(signal);
       await work.promise;
     });

@@ -288,8 +288,8 @@ describe('the metrics', () => {
     const end = (
       kind: 'Done' | 'RequeueAfter' | 'Retry',
       failure?: 'Failed' | 'Stalled' | 'Conflict' | 'CutShort' | 'Unforeseen',
-      isLate = false,
-    ) => controllers.reconcileEnded({ ...reconcile, result: kind, failure, milliseconds: 500, isLate });
+      timedOut = false,
+    ) => controllers.reconcileEnded({ ...reconcile, result: kind, failure, milliseconds: 500, timedOut });
     end('Done');
     expect(await sampleOf(`controller_runtime_active_workers${C}`)).to.equal(0);
     end('RequeueAfter');

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { answersFrom } from '../../support/prometheus/evaluate.ts';
+import { queryResultsFrom } from '../../support/prometheus/evaluate.ts';
 import {
   type MetricsPage,
   presentPages,
@@ -12,7 +12,7 @@ const COMMON = /process_|workqueue_|controller_runtime_|rest_client_/;
 
 /** The expressions of a release that give another answer now. */
 function changed({ expressions, page }: ReleasedMetrics, now: MetricsPage): readonly string[] {
-  const [answerThen, answerNow] = [answersFrom(page), answersFrom(now)];
+  const [answerThen, answerNow] = [queryResultsFrom(page), queryResultsFrom(now)];
   return Object.values(expressions).filter(
     (expression) =>
       !COMMON.test(expression) &&
@@ -66,6 +66,6 @@ describe('alerts and dashboards of a release', () => {
 
   it('find how many guests run on a node at /metrics', () => {
     const guests = 'pve_cslb_node_guests{policy="balanced"}';
-    expect(answersFrom(small)(guests)).to.deep.equal(answersFrom(first.page)(guests));
+    expect(queryResultsFrom(small)(guests)).to.deep.equal(queryResultsFrom(first.page)(guests));
   });
 });

@@ -1,22 +1,22 @@
 import { expect } from 'chai';
-import { createTurns, type Turns } from '../../../src/planning/turns.ts';
+import { createRoundRobinQueue, type RoundRobinQueue } from '../../../src/planning/turns.ts';
 
 const never = new AbortController().signal;
 const letOthersRun = () => new Promise((resolve) => setImmediate(resolve));
 
 describe('turns', () => {
-  let turns: Turns;
+  let turns: RoundRobinQueue;
   let begun: string[];
   let end: () => void;
 
   beforeEach(() => {
-    turns = createTurns();
+    turns = createRoundRobinQueue();
     begun = [];
   });
 
   /** Work that lasts until `end` is called. */
   function take(owner: string, name: string, signal = never): Promise<string> {
-    return turns.take(owner, signal, async () => {
+    return turns.enqueue(owner, signal, async () => {
       begun.push(name);
       await new Promise<void>((resolve) => {
         end = resolve;
@@ -41,7 +41,7 @@ describe('turns', () => {
   });
 
   it('continue after failed work, and after an aborted waiter', async () => {
-    const failing = turns.take('a', never, async () => {
+    const failing = turns.enqueue('a', never, async () => {
       throw new Error('a fault');
     });
     const gone = new AbortController();

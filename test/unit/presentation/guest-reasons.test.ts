@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { ExplainedGuest } from '../../../src/balancing/explained-guests.ts';
-import { answerFor } from '../../../src/presentation/guest-reasons.ts';
+import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 
 const GUEST: ExplainedGuest = {
   ...{ vmid: 104, type: 'qemu', name: 'db', node: 'pve1', tags: [], reason: 'NotNeeded' },
@@ -26,7 +26,7 @@ describe('the explanation of why a guest stays', () => {
     [{ reason: 'NotReplicated' }, 'db (104) stays on pve1. It is replicated, but to none of the targets.'],
   ] as const) {
     it(`is: ${why}`, () => {
-      expect(answerFor({ ...GUEST, ...guest }, []).why).to.equal(why);
+      expect(explainGuest({ ...GUEST, ...guest }, []).why).to.equal(why);
     });
   }
 
@@ -39,7 +39,7 @@ describe('the explanation of why a guest stays', () => {
       { name: 'pve4', closed: 'is offline' },
     ];
     const guest = { ...GUEST, rules: ['db'], haRules: ['apart'], obstacles };
-    expect(answerFor(guest, nodes)).to.deep.include({
+    expect(explainGuest(guest, nodes)).to.deep.include({
       rules: ["rule 'db'", "HA rule 'apart'"],
       possible: ['pve2'],
       obstacles: [
@@ -53,10 +53,10 @@ describe('the explanation of why a guest stays', () => {
     const detail = "rule 'm' of the policy keeps it together with guests that are not on this node";
     const away = ['pve2', 'pve3', 'pve5'];
     const nodes = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'].map((name) => ({ name }));
-    const { possible, obstacles } = answerFor({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes);
+    const { possible, obstacles } = explainGuest({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes);
     expect(possible).to.deep.equal(['pve4']);
     expect(obstacles).to.deep.equal([{ nodes: away, why: `${detail} (pve2, pve3, pve5)` }]);
-    const [short] = answerFor({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes, 2).obstacles;
+    const [short] = explainGuest({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes, 2).obstacles;
     expect(short?.why).to.equal(`${detail} (pve2, pve3 and 1 more)`);
   });
 });

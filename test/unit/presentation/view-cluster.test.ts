@@ -48,7 +48,7 @@ const plan = {
 } as const;
 
 describe('what the web UI reports about a cluster', () => {
-  const situations: readonly (readonly [ClusterView['sign'], string, BalancePolicyStatus, object?])[] = [
+  const situations: readonly (readonly [ClusterView['indicator'], string, BalancePolicyStatus, object?])[] = [
     ['Good', 'lab is balanced.', { conditions: BALANCED }],
     ['Paused', 'lab is balanced, and suspended.', { conditions: BALANCED }, { suspend: true }],
     ['Paused', 'lab is not balanced.', { conditions: UNEVEN, activity: 'OutsideWindow' }],
@@ -78,15 +78,15 @@ describe('what the web UI reports about a cluster', () => {
       { conditions: BALANCED, observedGeneration: 0 },
     ],
   ];
-  for (const [sign, headline, status, spec] of situations) {
-    it(`${headline} (${sign})`, () => {
-      expect(view(status, spec)).to.include({ sign, headline, why: 'Found.' });
+  for (const [indicator, headline, status, spec] of situations) {
+    it(`${headline} (${indicator})`, () => {
+      expect(view(status, spec)).to.include({ indicator, headline, why: 'Found.' });
     });
   }
 
   it('that it cannot be reached, whatever the policy says', () => {
     const clusters = [pveCluster('lab', [{ ...condition('Ready', 'False'), reason: 'Unreachable' }])];
-    const away = { sign: 'Wrong', headline: 'lab: Proxmox VE is unreachable.', why: '' };
+    const away = { indicator: 'Wrong', headline: 'lab: Proxmox VE is unreachable.', why: '' };
     expect(view({ conditions: BALANCED }, {}, { clusters })).to.include(away);
   });
 
@@ -103,7 +103,7 @@ describe('what the web UI reports about a cluster', () => {
     });
     const found = view({ conditions: BALANCED }, {}, { maintenances: [maintenance] });
     expect(found).to.include({
-      sign: 'Working',
+      indicator: 'Working',
       headline: 'pve2 of lab is in maintenance.',
       why: 'pve2 reboots.',
     });
@@ -125,7 +125,7 @@ describe('what the web UI reports about a cluster', () => {
     const maintenance = demoMaintenance({
       conditions: [condition('Ready', 'False', 'pve2 did not return.'), condition('Stalled', 'True')],
     });
-    const needed = { sign: 'Wrong', headline: 'lab: Maintenance kernel is stalled.' };
+    const needed = { indicator: 'Wrong', headline: 'lab: Maintenance kernel is stalled.' };
     expect(view({ conditions: BALANCED }, {}, { maintenances: [maintenance] })).to.include(needed);
     const clusters = [pveCluster('lab', [condition('Ready', 'True')])];
     const [alone] = viewClusters({ policies: [], clusters, maintenances: [maintenance] }, NOW);
@@ -217,7 +217,7 @@ describe('what the web UI draws', () => {
       [101, 'Failed', undefined],
       [102, 'Running', '63%'],
     ]);
-    expect(found.history?.forgotten).to.equal(7);
+    expect(found.history?.droppedCount).to.equal(7);
     expect(found.history?.entries.map(({ undo }) => undo)).to.deep.equal([
       undefined,
       'qm migrate 103 pve1 --online',

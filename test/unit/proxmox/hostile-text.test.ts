@@ -3,12 +3,12 @@ import { credentialsIn } from '../../../src/controllers/pve-cluster/secret-data.
 import { parseBytes } from '../../../src/lib/bytes.ts';
 import { parseDuration } from '../../../src/lib/duration.ts';
 import { parseUpid } from '../../../src/proxmox/answers/upid.ts';
-import type { HttpAnswer } from '../../../src/proxmox/client/http-answer.ts';
+import type { HttpResponse } from '../../../src/proxmox/client/http-answer.ts';
 import { errorOf } from '../../../src/proxmox/client/proxmox-error.ts';
 import { createRedaction } from '../../../src/proxmox/client/redaction.ts';
 import { checkCaCertificates } from '../../../src/proxmox/client/settings.ts';
 import { machineVersion } from '../../../src/proxmox/guests/node-lacks.ts';
-import { fixedBy, parseVolumeValue } from '../../../src/proxmox/guests/volume-value.ts';
+import { parseVolumeValue, whyNotCopyable } from '../../../src/proxmox/guests/volume-value.ts';
 import { vmidOfSid } from '../../../src/proxmox/inventory/ha-rules.ts';
 import { failureCause } from '../../../src/proxmox/tasks/failure-cause.ts';
 import { impactOf, progressOf } from '../../../src/proxmox/tasks/migration-log.ts';
@@ -34,7 +34,7 @@ const REPEATED = [
   '-',
 ];
 
-const answer: HttpAnswer = {
+const answer: HttpResponse = {
   endpoint: 'https://pve1:8006',
   method: 'GET',
   path: '/version',
@@ -61,7 +61,7 @@ const READERS: Readonly<Record<string, (text: string) => unknown>> = {
   'a word of an answer': (text) => [
     parseUpid(text),
     parseVolumeValue(text),
-    fixedBy(text, 100),
+    whyNotCopyable(text, 100),
     machineVersion(text),
     vmidOfSid(text),
   ],

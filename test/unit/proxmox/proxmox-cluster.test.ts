@@ -31,7 +31,10 @@ function cluster(
         contentType: undefined,
         date: PROXMOX_TIME,
       };
-      return { kind: 'Done', answer: { endpoint: 'https://pve1', method: 'POST', path: '/', body, ...head } };
+      return {
+        kind: 'Done',
+        response: { endpoint: 'https://pve1', method: 'POST', path: '/', body, ...head },
+      };
     },
     delete: async () => ({ kind: 'NotSent', error: new Error('nothing is to be deleted') }),
     put: async () => ({ kind: 'NotSent', error: new Error('nothing is to be changed') }),

@@ -8,10 +8,10 @@ import { type LiveLab, openLiveLab } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { readReleases } from '../../support/released/release-folder.ts';
 import {
-  beginMigrations,
   fingerprintOf,
   quickCluster,
   renamed,
+  startMigrations,
 } from '../../support/released/resumed-cluster.ts';
 import { OPERATOR_TOKEN } from '../../support/simulator/scenarios.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
@@ -36,7 +36,7 @@ describe('cslb balance', () => {
       const [, fingerprint = ''] = runs.identity.split('/');
       const names = new Map([
         [fingerprint, fingerprintOf(simulator.caCertificate)],
-        ...(await beginMigrations(runs.status.migrations, simulator, OPERATOR_TOKEN)),
+        ...(await startMigrations(runs.status.migrations, simulator, OPERATOR_TOKEN)),
       ]);
       const lab = openLiveLab(simulator, folder, clock);
       saveWhereItWas(renamed(runs, names), lab.env);

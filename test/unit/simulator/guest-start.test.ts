@@ -97,7 +97,7 @@ describe('simulated HA, if guests do not start on a node,', () => {
 describe('a simulated VM that', () => {
   it('cannot be resumed on its target stays paused there, unlocked', () => {
     const cluster = createWorld();
-    cluster.plannedFailures.set(100, {
+    cluster.injectedFailures.set(100, {
       exitStatus: 'migration problems',
       reason: 'VM 100 not running',
       leaves: 'paused',
@@ -113,7 +113,7 @@ describe('a simulated VM that', () => {
 
   it('crashes right after its migration is off, though its task went well', () => {
     const cluster = createWorld();
-    cluster.plannedFailures.set(100, { exitStatus: 'OK', reason: '', leaves: 'stopped' });
+    cluster.injectedFailures.set(100, { exitStatus: 'OK', reason: '', leaves: 'stopped' });
     const task = migrate(cluster, 100, 'pve2');
     wait(cluster, 60);
     const guest = guestOf(cluster, 100);

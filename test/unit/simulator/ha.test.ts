@@ -60,7 +60,7 @@ describe('simulated HA moves', () => {
 
   it('bring the guest back as started when the migration fails', () => {
     const cluster = world([]);
-    cluster.plannedFailures.set(100, { exitStatus: 'migration problems', reason: 'x' });
+    cluster.injectedFailures.set(100, { exitStatus: 'migration problems', reason: 'x' });
     migrate(cluster, 100, 'pve3');
     wait(cluster, 60);
     expect([where(cluster)[0], states(cluster)[0]]).to.deep.equal(['pve1', 'started']);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { breaches } from '../../../simulator/judge/breaches.ts';
+import { countViolations } from '../../../simulator/judge/breaches.ts';
 import type { JudgeDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
@@ -158,7 +158,7 @@ describe('the oracle of a simulated cluster', () => {
 
   it('ignores a guest that is gone', () => {
     const rule = { name: 'db', type: 'apart', guests: [101, 102], nodes: [] } as const;
-    expect(breaches(rule, (vmid) => (vmid === 101 ? 'pve1' : undefined), [])).to.equal(0);
+    expect(countViolations(rule, (vmid) => (vmid === 101 ? 'pve1' : undefined), [])).to.equal(0);
   });
 
   it('refuses what names no guest or node of the cluster', () => {

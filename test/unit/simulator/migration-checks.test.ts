@@ -239,7 +239,7 @@ describe('a simulated migration to an unlike node', () => {
 describe('a simulated migration that is told how to end', () => {
   function planned(exitStatus: string, leaves?: 'locked' | 'paused' | 'stopped') {
     const cluster = world({});
-    cluster.plannedFailures.set(100, { exitStatus, reason: 'planned', leaves });
+    cluster.injectedFailures.set(100, { exitStatus, reason: 'planned', leaves });
     return outcome(cluster);
   }
 

@@ -144,7 +144,7 @@ describe('a simulated live migration', () => {
   it('ends as it was told to, once', () => {
     for (const exitStatus of ['migration aborted', 'migration problems', 'received interrupt']) {
       const cluster = createWorld();
-      cluster.plannedFailures.set(100, { exitStatus, reason: 'disk on fire' });
+      cluster.injectedFailures.set(100, { exitStatus, reason: 'disk on fire' });
       const task = migrate(cluster, 100, 'pve2');
       wait(cluster, 60);
       expect(task.exitStatus).to.equal(exitStatus);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { demandAt } from '../../../simulator/scenario/demand.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
-import { nodeLoad, settleLoadAverage } from '../../../simulator/world/load.ts';
+import { nodeLoad, updateLoadAverage } from '../../../simulator/world/load.ts';
 import { createNetwork } from '../../../simulator/world/network.ts';
 import { createTimeline } from '../../../simulator/world/timeline.ts';
 import { createWorld, labScenario } from '../../support/simulator/scenarios.ts';
@@ -131,16 +131,16 @@ describe('the simulated load', () => {
     });
     const node = cluster.node('pve1');
     wait(cluster, 59);
-    settleLoadAverage(cluster, node);
+    updateLoadAverage(cluster, node);
     expect(node.loadAverage).to.deep.equal([1.5, 1.5, 1.5]);
     wait(cluster, 1 + 60);
-    settleLoadAverage(cluster, node);
+    updateLoadAverage(cluster, node);
     const [one, five, fifteen] = node.loadAverage;
     expect(one).to.be.closeTo(8.5 - 7 * Math.exp(-1), 1);
     expect(five).to.be.closeTo(8.5 - 7 * Math.exp(-0.2), 0.5);
     expect(fifteen).to.be.closeTo(8.5 - 7 * Math.exp(-1 / 15), 0.3);
     wait(cluster, 3 * 3600);
-    settleLoadAverage(cluster, node);
+    updateLoadAverage(cluster, node);
     for (const value of node.loadAverage) expect(value).to.be.closeTo(8.5, 0.01);
   });
 

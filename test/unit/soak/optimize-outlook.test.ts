@@ -98,7 +98,7 @@ function outlook({ on, spec = {}, rests = [], guests = {}, together = [] }: Inve
     now: 0,
     policy,
     cooldowns: [],
-    underWay: 0,
+    inFlight: 0,
     moment,
     tasks: [],
     user: 'balancer@pve!operator',

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { TaskView } from '../../../simulator/cluster-view.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
-import { createQuietJudge } from '../../support/soak/quiet-judge.ts';
+import { createIdleOracle } from '../../support/soak/quiet-judge.ts';
 import type { Situation } from '../../support/soak/tolerance-judge.ts';
 
 const NOON = Date.UTC(2026, 0, 1, 12);
@@ -54,14 +54,14 @@ function situationOf({
     },
     cooldowns: resting.map((vmid) => ({ vmid, until: '2026-01-02T00:00:00Z', failures: 0 })),
     moment: { guests: new Map(), nodes: new Map(), running: [], asked: [], steady: true },
-    underWay: 0,
+    inFlight: 0,
     tasks: begun.map(task),
     user: USER,
   };
 }
 
 function judge(...told: readonly Told[]) {
-  const quiet = createQuietJudge();
+  const quiet = createIdleOracle();
   for (const each of told) quiet.look(situationOf(each));
   return quiet;
 }

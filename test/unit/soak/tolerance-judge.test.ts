@@ -7,7 +7,7 @@ import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
 import { lookAheadOfCslb } from '../../support/soak/cslb-outlook.ts';
 import type { Moment } from '../../support/soak/moment.ts';
-import { createToleranceJudge, type Situation } from '../../support/soak/tolerance-judge.ts';
+import { createToleranceOracle, type Situation } from '../../support/soak/tolerance-judge.ts';
 
 const GIB = 1024 ** 3;
 const NOON = Date.UTC(2026, 0, 1, 12);
@@ -101,7 +101,7 @@ interface Told {
   readonly reason?: string;
   readonly tasks?: readonly TaskView[];
   readonly cooldowns?: readonly CooldownEntry[];
-  readonly underWay?: number;
+  readonly inFlight?: number;
 }
 
 function situationOf({
@@ -112,7 +112,7 @@ function situationOf({
   reason = 'Imbalanced',
   tasks = [],
   cooldowns = [],
-  underWay = 0,
+  inFlight = 0,
 }: Told): Situation {
   const at = new Date(time(evaluated)).toISOString().replace('.000', '');
   const common = { message: '', lastTransitionTime: at, observedGeneration: 1 };
@@ -133,7 +133,7 @@ function situationOf({
     now: time(now),
     policy,
     cooldowns,
-    underWay,
+    inFlight,
     moment: momentOf(evenly),
     tasks,
     user: OPERATOR_TOKEN.id,
@@ -141,7 +141,7 @@ function situationOf({
 }
 
 function judge(...told: readonly Told[]) {
-  const tolerance = createToleranceJudge(lookAheadOfCslb(DOCUMENT), COOLDOWN_MS);
+  const tolerance = createToleranceOracle(lookAheadOfCslb(DOCUMENT), COOLDOWN_MS);
   tolerance.look(situationOf({ evaluated: 0 }));
   for (const each of told) tolerance.look(situationOf(each));
   return tolerance;
@@ -200,10 +200,10 @@ describe("the soak's tolerance oracle", () => {
   });
 
   it('reports whether anything is left to do', () => {
-    const tolerance = createToleranceJudge(lookAheadOfCslb(DOCUMENT), COOLDOWN_MS);
+    const tolerance = createToleranceOracle(lookAheadOfCslb(DOCUMENT), COOLDOWN_MS);
     expect(tolerance.isAtRest(situationOf({ evaluated: 0 }))).to.equal(false);
     expect(tolerance.isAtRest(situationOf({ evaluated: 0, evenly: true }))).to.equal(true);
     // What HA has queued runs as no task yet, and is in no history.
-    expect(tolerance.isAtRest(situationOf({ evaluated: 0, evenly: true, underWay: 1 }))).to.equal(false);
+    expect(tolerance.isAtRest(situationOf({ evaluated: 0, evenly: true, inFlight: 1 }))).to.equal(false);
   });
 });

@@ -18,16 +18,16 @@ export interface CpuAssessment {
 
 /** Classifies the CPU spread. Returns undefined if there is no CPU history or the CPU weight is 0. */
 export function assessCpu(cluster: Cluster, settings: BalanceSettings): CpuAssessment | undefined {
-  const { weights, tolerance, aim, continues } = settings;
+  const { weights, tolerance, targetSpread, continues } = settings;
   if (cluster.cpuHistory === undefined || weights.cpu === 0) return undefined;
   const timeline = buildTimeline(cluster, cluster.cpuHistory, settings);
   const loads = countedNodes(cluster, settings)
     .filter((_, position) => timeline.nodes.some(({ node }) => node === position))
-    .map((node) => comparedNodeLoad(node).busyCpus / node.figures.cpuThreads);
+    .map((node) => comparedNodeLoad(node).busyCpus / node.stats.cpuThreads);
   const spread = Math.max(...loads) - Math.min(...loads);
-  const threshold = continues ? aim : tolerance;
+  const threshold = continues ? targetSpread : tolerance;
   const { nodes } = timeline;
-  const hasBursts = nodes.some(({ burst, capacity }) => burst > aim * capacity);
+  const hasBursts = nodes.some(({ burst, capacity }) => burst > targetSpread * capacity);
   const isLasting =
     spread > threshold &&
     (hasBursts ? findLastingGaps(nodes, threshold).length > 0 : hasPersistentGap(nodes, threshold));

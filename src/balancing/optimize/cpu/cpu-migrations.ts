@@ -8,7 +8,7 @@ import type { Migration } from '../migration-order.ts';
 import { isRestarted } from '../needless-restarts.ts';
 import type { Problem } from '../problem.ts';
 import type { TimeCheck } from '../search.ts';
-import { sharesOf, spreadOf } from '../spread.ts';
+import { spreadOf, utilizationOf } from '../spread.ts';
 import { absorbsPeaks, contentionChange, FOLLOW_UP_PRICE, migrationPrice } from './contention.ts';
 import { findLastingGaps, isHot, type LastingGap } from './lasting-gaps.ts';
 import { type CpuUse, latestLoad, type NodeTimeline, type Timeline, withUse } from './timeline.ts';
@@ -76,12 +76,12 @@ interface Relieved {
 
 /** Finds migrations that narrow lasting gaps to the target spread. */
 export function narrowLastingGaps(search: CpuSearch): FoundAssignment | undefined {
-  const { aim, tolerance, continues } = search.settings;
-  const threshold = continues ? aim : tolerance;
+  const { targetSpread, tolerance, continues } = search.settings;
+  const threshold = continues ? targetSpread : tolerance;
   const lasting = findLastingGaps(search.timeline.nodes, threshold);
   const busyNodes = new Set(lasting.map(({ busy }) => busy.node));
   const gapsOf = ({ timeline }: State) =>
-    findLastingGaps(timeline.nodes, aim).filter(({ busy }) => busyNodes.has(busy.node));
+    findLastingGaps(timeline.nodes, targetSpread).filter(({ busy }) => busyNodes.has(busy.node));
   return chooseMoves(search, gapsOf, bestNarrowing);
 }
 
@@ -217,7 +217,7 @@ function surcharge(assignment: Assignment, unit: number, target: number): number
   const memory = problem.resources.findIndex(({ name }) => name === 'memory');
   if (memory === -1) return 0;
   const measure = (node: number) => ({
-    used: sharesOf(assignment, node)[memory] ?? 0,
+    used: utilizationOf(assignment, node)[memory] ?? 0,
     spread: spreadOf(assignment, memory),
   });
   const source = at(place, unit);

@@ -81,13 +81,13 @@ export function buildTimeline(cluster: Cluster, history: CpuHistory, settings: B
   };
   const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
   const nodes = countedNodes(cluster, settings).flatMap((online, node) => {
-    const { name, figures } = online;
+    const { name, stats } = online;
     if (isDrained(name, settings.placement)) return [];
     const guests = byNode.get(name) ?? [];
     const averageCpus = comparedNodeLoad(online).busyCpus - sumOfLoads(guests.map(comparedLoad)).busyCpus;
     const speed = cpuSpeedOf(name, settings);
     const use = sumOf([{ key: name, averageCpus, unreadCpus: 0 }, ...consumersOf(guests)], speed);
-    return [{ ...use, node, capacity: figures.cpuThreads * speed }];
+    return [{ ...use, node, capacity: stats.cpuThreads * speed }];
   });
   const lacksSeries = ({ vmid, status, uptimeSeconds }: Guest) =>
     status === 'running' && uptimeSeconds * 1_000 > 2 * INTERVAL_MS && !history.series.has(vmid);

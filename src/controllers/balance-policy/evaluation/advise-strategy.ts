@@ -25,7 +25,7 @@ const UNDECIDED_RETRY_MS = 240_000;
 export async function withStrategyAdvice(
   cycle: EvaluationContext,
   live: LivePlan,
-  planFor: (policy: Policy, context: EvaluationContext) => Promise<LivePlan>,
+  planFor: (policy: Policy, optimizeContext: EvaluationContext) => Promise<LivePlan>,
 ): Promise<LivePlan> {
   if (!isCslbStuck(live.plan) || live.coolingUntil !== undefined) return live;
   const { memory, clock, signal } = cycle;
@@ -46,8 +46,11 @@ export async function withStrategyAdvice(
   };
   try {
     // Planning replaces the examinations that it carries over, and Cslb still needs its own.
-    const context = { ...cycle, memory: { ...memory, examinations: new Map(memory.examinations) } };
-    const { plan } = await planFor({ ...policy, spec: { ...policy.spec, strategy: 'Optimize' } }, context);
+    const optimizeContext = { ...cycle, memory: { ...memory, examinations: new Map(memory.examinations) } };
+    const { plan } = await planFor(
+      { ...policy, spec: { ...policy.spec, strategy: 'Optimize' } },
+      optimizeContext,
+    );
     return remember(describeOptimizePlan(plan, live.settings.terms), maxAgeMsOf(plan));
   } catch (error) {
     // The failure is cached first, so that a comparison that hits the deadline does not fail the retry too.
@@ -63,7 +66,7 @@ function maxAgeMsOf({ undecided, cpuSpread }: Plan): number {
 }
 
 function placementDigest({ nodes, guests }: Cluster): string {
-  const ofNodes = nodes.map(({ name, availability }) => `${name} ${availability}`);
-  const ofGuests = guests.map(({ vmid, node, status, tags }) => `${vmid} ${node} ${status} ${tags}`);
-  return digestOf([...ofNodes, ...ofGuests].sort());
+  const nodeLines = nodes.map(({ name, availability }) => `${name} ${availability}`);
+  const guestLines = guests.map(({ vmid, node, status, tags }) => `${vmid} ${node} ${status} ${tags}`);
+  return digestOf([...nodeLines, ...guestLines].sort());
 }

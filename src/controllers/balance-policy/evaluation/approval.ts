@@ -9,7 +9,7 @@ import { specDigest } from '../spec-digest.ts';
 /**
  * Returns the stored plan that awaits approval and its expiry time, or undefined if no plan can be approved.
  */
-export function frozenPlan(
+export function planAwaitingApproval(
   policy: Policy,
   now: number,
 ): { readonly plan: PlanStatus; readonly expires: number } | undefined {
@@ -24,7 +24,7 @@ export function frozenPlan(
 }
 
 /** Adds `specDigest` to a plan that an older operator stored without it. */
-export async function completePlan({ policy, status, store }: PolicyStore): Promise<void> {
+export async function backfillSpecDigest({ policy, status, store }: PolicyStore): Promise<void> {
   const { plan } = status;
   const { spec, generation } = policy;
   if (spec.mode !== 'Approve' || !plan || plan.specDigest !== undefined) return;

@@ -1,19 +1,19 @@
-import { LASTING_SHARE } from '../../../balancing/average-load.ts';
-import { isNecessary } from '../../../balancing/continuation.ts';
-import { liveCooldowns, MOST_COOLDOWNS } from '../../../migrations/record/cooldowns.ts';
+import { LASTING_FRACTION } from '../../../balancing/average-load.ts';
+import { isUrgentPlan } from '../../../balancing/continuation.ts';
+import { liveCooldowns, MAX_COOLDOWNS } from '../../../migrations/record/cooldowns.ts';
 import { nextDailyMigration } from '../../../migrations/record/daily-migrations.ts';
-import { failingPause } from '../../../migrations/record/failing-pause.ts';
+import { failureBackoff } from '../../../migrations/record/failing-pause.ts';
 import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../../proxmox/inventory/running-migration.ts';
 import { windowState } from '../../windows.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Policy } from '../policy.ts';
-import { strayApproval } from '../requests.ts';
+import { mismatchedApproval } from '../requests.ts';
 import { loadWindowOf, specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import type { Proposal } from './propose.ts';
 
-export interface Situation {
+export interface ActivityInput {
   readonly proposal: Proposal;
   readonly inventory: Inventory;
   /** When the current imbalance was first seen, on the operator's clock. */
@@ -24,59 +24,63 @@ export interface Situation {
    */
   readonly coolingUntil: number | undefined;
   /** Running migrations of our Proxmox user that are in no record. */
-  readonly strangers: readonly RunningMigration[];
+  readonly untrackedMigrations: readonly RunningMigration[];
 }
 
 /** Returns the first reason not to execute the plan, or `Acting` if there is none. */
-export function decideActivity(cycle: EvaluationContext, situation: Situation): Activity {
-  const keptBack = keptBackByItself(cycle, situation);
-  if (keptBack) return keptBack;
+export function decideActivity(context: EvaluationContext, input: ActivityInput): Activity {
+  const blocked = blockingActivity(context, input);
+  if (blocked) return blocked;
   // Acquire the cluster after those checks, so that a blocked policy does not hold it.
-  const by = cycle.host?.acquireCluster();
+  const by = context.host?.acquireCluster();
   if (by !== undefined) return { kind: 'ClusterHeld', by };
-  const { strangers, coolingUntil } = situation;
-  const tasks = strangers.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
-  if (tasks.length > 0) return { kind: 'ForeignMigrations', user: cycle.proxmox.user, tasks };
+  const { untrackedMigrations, coolingUntil } = input;
+  const tasks = untrackedMigrations.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
+  if (tasks.length > 0) return { kind: 'ForeignMigrations', user: context.proxmox.user, tasks };
   if (coolingUntil !== undefined) return { kind: 'CoolingDown', until: coolingUntil };
   return { kind: 'Acting' };
 }
 
-function keptBackByItself(cycle: EvaluationContext, situation: Situation): Activity | undefined {
-  const { proposal, inventory } = situation;
-  const policy = cycle.record.policy;
+function blockingActivity(context: EvaluationContext, input: ActivityInput): Activity | undefined {
+  const { proposal, inventory } = input;
+  const policy = context.record.policy;
   const { spec, status } = policy;
-  const now = cycle.clock.now();
+  const now = context.clock.now();
   // Parse the windows first, so that an invalid one is reported even in a dry run.
   const window = windowState(spec.windows, now);
   if (spec.suspend) return { kind: 'Suspended' };
   if (spec.mode === 'DryRun') return { kind: 'DryRun' };
-  const pause = failingPause(status, inventory.proxmoxTime);
-  if (pause) return { kind: 'MigrationsFailing', ...pause };
-  if (liveCooldowns(status, now).length >= MOST_COOLDOWNS) return { kind: 'CooldownsFull' };
+  const backoff = failureBackoff(status, inventory.proxmoxTime);
+  if (backoff) return { kind: 'MigrationsFailing', ...backoff };
+  if (liveCooldowns(status, now).length >= MAX_COOLDOWNS) return { kind: 'CooldownsFull' };
   if (window.kind === 'Closed') return { kind: 'OutsideWindow', opens: window.opens };
-  const node = cycle.host?.nodeInMaintenance();
+  const node = context.host?.nodeInMaintenance();
   if (node) return { kind: 'NodeMaintenance', by: node.by, node: node.name };
   if (proposal.migrations.length === 0) return dailyLimitReached(policy, proposal, now);
-  return stabilizing(policy, situation, now) ?? awaitingApproval(cycle, proposal);
+  return stabilizing(policy, input, now) ?? awaitingApproval(context, proposal);
 }
 
-function dailyLimitReached({ spec, status }: Policy, { found }: Proposal, now: number): Activity | undefined {
+function dailyLimitReached(
+  { spec, status }: Policy,
+  { latestPlan }: Proposal,
+  now: number,
+): Activity | undefined {
   const limit = spec.maxMigrationsPerDay;
-  if (limit === undefined || !found.countsTowardsDailyLimit) return undefined;
+  if (limit === undefined || !latestPlan.countsTowardsDailyLimit) return undefined;
   const until = nextDailyMigration(status, limit, now);
   return until > now ? { kind: 'DailyLimitReached', limit, until } : undefined;
 }
 
 function stabilizing(
   policy: Policy,
-  { proposal, imbalancedSince }: Situation,
+  { proposal, imbalancedSince }: ActivityInput,
   now: number,
 ): Activity | undefined {
-  if (isNecessary(proposal.found) || isBalancing(policy)) return undefined;
+  if (isUrgentPlan(proposal.latestPlan) || isBalancing(policy)) return undefined;
   const { window } = policy.spec.stabilization;
   const until = Math.max(
     imbalancedSince + specDuration(window, 'spec.stabilization.window'),
-    proposal.found.imbalanceIsNew ? now + LASTING_SHARE * loadWindowOf(policy.spec) : now,
+    proposal.latestPlan.imbalanceIsNew ? now + LASTING_FRACTION * loadWindowOf(policy.spec) : now,
   );
   return until > now ? { kind: 'Stabilizing', until } : undefined;
 }
@@ -86,13 +90,13 @@ function awaitingApproval(
   proposal: Proposal,
 ): Activity | undefined {
   if (policy.spec.mode !== 'Approve' || proposal.approved) return undefined;
-  const stray = strayApproval(policy, proposal.id);
+  const mismatchedPlanId = mismatchedApproval(policy, proposal.id);
   return {
     kind: 'AwaitingApproval',
     command: host?.approveCommand(proposal.id),
     planId: proposal.id,
     expires: proposal.expires,
-    ...(stray === undefined ? {} : { stray }),
+    ...(mismatchedPlanId === undefined ? {} : { stray: mismatchedPlanId }),
   };
 }
 

@@ -8,10 +8,10 @@ import type { Plan, PlannedMigration } from '../../../balancing/plan.ts';
 import type { SettingTerms } from '../../../balancing/setting-terms.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
 import { formatTime, formatTimeAfter } from '../../../lib/timestamp.ts';
-import { adoptLost } from '../../../migrations/outcome/adoption.ts';
+import { adoptUntrackedMigrations } from '../../../migrations/outcome/adoption.ts';
 import { type LivePlan, planMigrations } from '../../../migrations/plan/plan-migrations.ts';
-import { readQuorate } from '../../../migrations/quorum.ts';
-import { reviewedCooldowns, withForeignMoves } from '../../../migrations/record/cooldowns.ts';
+import { readQuorateInventory } from '../../../migrations/quorum.ts';
+import { normalizeCooldowns, withForeignMoves } from '../../../migrations/record/cooldowns.ts';
 import {
   liveDailyMigrations,
   remainingDailyMigrations,
@@ -19,8 +19,8 @@ import {
 import { liveDepartures, withDepartures } from '../../../migrations/record/departures.ts';
 import { describeFailingTargets, stillFailing } from '../../../migrations/record/failing-targets.ts';
 import { markHardToMigrate, mergeHardToMigrate } from '../../../migrations/record/hard-to-migrate.ts';
-import { unaccounted } from '../../../migrations/record/under-way.ts';
-import { beginRun } from '../../../migrations/run/run.ts';
+import { untrackedMigrations } from '../../../migrations/record/under-way.ts';
+import { startRun } from '../../../migrations/run/run.ts';
 import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
 import { withConditions } from '../../conditions.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -40,13 +40,13 @@ import {
   evaluatedConditions,
   summarize,
 } from '../status/policy-conditions.ts';
-import { MOST_MIGRATIONS } from '../status/policy-figures.ts';
+import { MAX_STORED_MIGRATIONS } from '../status/policy-figures.ts';
 import { withStrategyAdvice } from './advise-strategy.ts';
 import { decideActivity, isBalancing } from './decide-activity.ts';
 import { type Proposal, propose } from './propose.ts';
 
 // The CRD's bound.
-const LONGEST_FINDING = 1024;
+const MAX_FINDING_LENGTH = 1024;
 
 type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
 
@@ -70,14 +70,19 @@ export async function evaluatePolicy(
   { presentLoads = false, terms }: EvaluationOptions = {},
 ): Promise<Inventory> {
   const { record, memory, proxmox, host } = cycle;
-  const inventory = await readQuorate(cycle);
+  const inventory = await readQuorateInventory(cycle);
   const { cluster, proxmoxTime } = inventory;
   const now = cycle.clock.now();
-  if (mayAdopt(cycle) && (await adoptLost(cycle, inventory))) return inventory;
+  if (mayAdopt(cycle) && (await adoptUntrackedMigrations(cycle, inventory))) return inventory;
   const policy = record.policy;
   const { spec } = policy;
   const others = cycle.others();
-  const strangers = unaccounted(others.entries, inventory.runningMigrations, proxmox.user, memory.ended);
+  const untracked = untrackedMigrations(
+    others.entries,
+    inventory.runningMigrations,
+    proxmox.user,
+    memory.ended,
+  );
   const seesAllGuests = spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(cycle.signal));
   const failoverFacts =
     spec.placement.failures === undefined
@@ -87,15 +92,15 @@ export async function evaluatePolicy(
   const failingTargets = isRetryRequested(policy)
     ? []
     : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
-  const before = mergeHardToMigrate(withMovesOfOthers(cycle, inventory, now), others, now);
+  const before = mergeHardToMigrate(recordForeignMoves(cycle, inventory, now), others, now);
   const marked = { ...inventory, cluster: markHardToMigrate({ ...cluster, failoverFacts }, before) };
-  const planFor = async (wanted: Policy, context: EvaluationContext) =>
-    planMigrations(context, {
+  const planFor = async (wanted: Policy, planContext: EvaluationContext) =>
+    planMigrations(planContext, {
       inventory: !presentLoads && usesCpuHistory(wanted.spec) ? await withCpuHistory(cycle, marked) : marked,
       settings: { ...settingsOf(wanted, now), terms },
       loadWindowMs: presentLoads ? 0 : loadWindowOf(wanted.spec),
       // Cooldowns from other policies and maintenances apply too.
-      past: {
+      restrictions: {
         cooldowns: [...(before.cooldowns ?? []), ...others.cooldowns],
         departures: [...(before.departures ?? []), ...others.departures],
         failingTargets: [...failingTargets, ...others.failingTargets],
@@ -107,24 +112,24 @@ export async function evaluatePolicy(
   const live = await withStrategyAdvice(cycle, await planFor(policy, cycle), planFor);
   const proposal = propose(policy, live, now);
   const { id: planId, migrations } = proposal;
-  const evaluation = evaluationOf(proposal.found, before.evaluation, now);
+  const evaluation = evaluationOf(proposal.latestPlan, before.evaluation, now);
   const activity = decideActivity(cycle, {
     proposal,
     inventory,
     imbalancedSince: Date.parse(evaluation.imbalancedSince ?? formatTime(now)),
     coolingUntil: live.coolingUntil,
-    strangers,
+    untrackedMigrations: untracked,
   });
   const acts = activity.kind === 'Acting' && migrations.length > 0;
   const found = { before, proposal, live, activity, acts, evaluation, failingTargets, seesAllGuests };
   await storeEvaluation(cycle, found);
   memory.ended.clear();
   memory.knownApproval = proposal.approved ? planId : undefined;
-  host?.reportGuests(live, { ...proposal.found, migrations });
+  host?.reportGuests(live, { ...proposal.latestPlan, migrations });
   announce(cycle, proposal, before);
   const run = { planId, migrations, settings: live.settings, specDigest: specDigest(spec) };
-  const { countsTowardsDailyLimit = false } = proposal.figures.plan ?? {};
-  if (acts) beginRun(cycle, { ...run, countsTowardsDailyLimit });
+  const { countsTowardsDailyLimit = false } = proposal.statusFields.plan ?? {};
+  if (acts) startRun(cycle, { ...run, countsTowardsDailyLimit });
   else host?.releaseCluster();
   return inventory;
 }
@@ -148,7 +153,7 @@ function settingsOf(policy: Policy, now: number): LivePlan['settings'] {
   };
   if (policy.spec.mode !== 'Approve') return settings;
   // An approved plan is executed from the status, so it must fit there.
-  return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MOST_MIGRATIONS) };
+  return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MAX_STORED_MIGRATIONS) };
 }
 
 /**
@@ -172,7 +177,7 @@ function evaluationOf(found: Plan, before: Evaluation | undefined, now: number):
   return { result, imbalancedSince: formatTime(since), ...conflict };
 }
 
-interface Evaluated {
+interface EvaluationResult {
   /** The previous status, updated with other users' recent migrations. */
   readonly before: BalancePolicyStatus;
   readonly proposal: Proposal;
@@ -188,26 +193,26 @@ interface Evaluated {
 
 async function storeEvaluation(
   { record, clock, random, limits, host }: EvaluationContext,
-  { before, proposal, live, activity, acts, evaluation, failingTargets, seesAllGuests }: Evaluated,
+  { before, proposal, live, activity, acts, evaluation, failingTargets, seesAllGuests }: EvaluationResult,
 ): Promise<void> {
   const { cluster, settings } = live;
   const { spec, generation } = record.policy;
   const now = clock.now();
   const next = nextEvaluation(record.policy, now, random);
-  const telling = {
+  const messageParts = {
     warnings: host?.warnings() ?? [],
     notes: [...describeFailingTargets(cluster), ...(host?.notes(live) ?? [])],
     terms: settings.terms,
   };
-  const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.found, activity });
+  const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.latestPlan, activity });
   const conditions = [
-    ...evaluatedConditions(proposal.found, activity, dataProblem(cluster), telling),
+    ...evaluatedConditions(proposal.latestPlan, activity, dataProblem(cluster), messageParts),
     drained,
     nodeLossCondition(spec, live.plan.nodeLoss),
   ];
   const continues = continuesAfter(live.plan, isBalancing(record.policy), {
     acts: acts && spec.mode === 'Automatic',
-    resting: live.coolingUntil !== undefined,
+    isInCooldown: live.coolingUntil !== undefined,
   });
   const { plan: _, imbalance: __, balancingSince = formatTime(now), ...status } = before;
   await record.store((stored) => ({
@@ -223,18 +228,18 @@ async function storeEvaluation(
     ),
     evaluation: {
       ...evaluation,
-      ...(drained.status === 'False' && { notDrained: shorten(drained.message, LONGEST_FINDING) }),
+      ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
     },
     ...(continues && { balancingSince }),
     activity: activity.kind === 'Acting' ? (acts ? 'Migrating' : 'Idle') : activity.kind,
-    ...proposal.figures,
+    ...proposal.statusFields,
     // Only the web UI reads the series, so the state file of `cslb balance` does not get one.
     ...(host && { loadSeries: nextLoadSeries(record.policy, live.plan, now) }),
     inFlight: status.migrations?.length ?? 0,
     // `historyLimit` may have been lowered since the entries were stored.
     ...(status.history && { history: status.history.slice(0, spec.historyLimit) }),
     ...(status.cooldowns && {
-      cooldowns: reviewedCooldowns(status, cluster.guests, limits().cooldownMs, now),
+      cooldowns: normalizeCooldowns(status, cluster.guests, limits().cooldownMs, now),
     }),
     ...(status.dailyMigrations && { dailyMigrations: liveDailyMigrations(status, now) }),
     ...(status.departures && { departures: liveDepartures(status, now) }),
@@ -244,7 +249,7 @@ async function storeEvaluation(
 }
 
 /** Returns the status with cooldowns and departures for guests that other users have migrated. */
-function withMovesOfOthers(
+function recordForeignMoves(
   { record, proxmox, limits, host }: EvaluationContext,
   { endedMigrations, proxmoxTime }: Inventory,
   now: number,
@@ -260,14 +265,14 @@ function withMovesOfOthers(
 /** Reports what is new since the last evaluation. */
 function announce(
   { record, announce }: EvaluationContext,
-  { found, id, migrations }: Proposal,
+  { latestPlan, id, migrations }: Proposal,
   { evaluation: before, plan: planBefore }: BalancePolicyStatus,
 ): void {
   const { result, ruleConflict } = record.status.evaluation ?? {};
   // Report a plan only once, although every evaluation finds it again until it is executed.
-  if (migrations.length > 0 && !isSamePlan(migrations, planBefore)) announce.planned(found, id);
-  if (result === 'Balanced' && before?.result !== result) announce.balanced(summarize(found));
-  if (result === 'Exhausted' && before?.result !== result) announce.exhausted(summarize(found));
+  if (migrations.length > 0 && !isSamePlan(migrations, planBefore)) announce.planned(latestPlan, id);
+  if (result === 'Balanced' && before?.result !== result) announce.balanced(summarize(latestPlan));
+  if (result === 'Exhausted' && before?.result !== result) announce.exhausted(summarize(latestPlan));
   if (ruleConflict !== undefined && ruleConflict !== before?.ruleConflict)
     announce.ruleConflict(ruleConflict);
 }

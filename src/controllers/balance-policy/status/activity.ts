@@ -1,5 +1,5 @@
 import { type SettingTerms, SPEC_TERMS } from '../../../balancing/setting-terms.ts';
-import { someOf } from '../../../lib/listing.ts';
+import { abbreviateList } from '../../../lib/listing.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 
@@ -36,15 +36,19 @@ export type Activity =
 type Idle = Exclude<Activity, { kind: 'Acting' }>;
 
 /** Activities that set `Ready` to False. */
-const TROUBLES: readonly Activity['kind'][] = ['MigrationsFailing', 'CooldownsFull', 'ForeignMigrations'];
+const NOT_READY_ACTIVITIES: readonly Activity['kind'][] = [
+  'MigrationsFailing',
+  'CooldownsFull',
+  'ForeignMigrations',
+];
 
 export function reportActivity(activity: Idle, terms = SPEC_TERMS) {
   const { kind } = activity;
-  return { reason: kind, ready: !TROUBLES.includes(kind), sentence: describe(activity, terms) };
+  return { reason: kind, ready: !NOT_READY_ACTIVITIES.includes(kind), message: describe(activity, terms) };
 }
 
 // A user can write anything into the annotation.
-const LONGEST_PLAN_ID = 64;
+const MAX_PLAN_ID_LENGTH = 64;
 
 function describe(activity: Idle, terms: SettingTerms): string {
   switch (activity.kind) {
@@ -66,21 +70,21 @@ function describe(activity: Idle, terms: SettingTerms): string {
       const { planId, expires, stray } = activity;
       const waits = `Plan ${planId} waits for approval until ${formatTime(expires)}.`;
       if (stray === undefined) return waits;
-      return `${waits} The approval of '${shorten(stray, LONGEST_PLAN_ID)}' is for another plan.`;
+      return `${waits} The approval of '${shorten(stray, MAX_PLAN_ID_LENGTH)}' is for another plan.`;
     }
     case 'ClusterHeld':
       return `${activity.by} acts on this cluster. Only one at a time may migrate guests.`;
     case 'NodeMaintenance':
       return `NodeMaintenance '${activity.by}' works on ${activity.node}. The policy migrates nothing until that is done.`;
     case 'ForeignMigrations':
-      return `Another client is migrating guests as ${activity.user}: ${someOf(activity.tasks, 3)}. The policy waits until these migrations have ended. If another operator started them, give each operator a token of its own.`;
+      return `Another client is migrating guests as ${activity.user}: ${abbreviateList(activity.tasks, 3)}. The policy waits until these migrations have ended. If another operator started them, give each operator a token of its own.`;
     case 'CoolingDown':
       return `The guests that could help have just migrated, or failed to. The first may migrate again at ${formatTime(activity.until)}.`;
   }
 }
 
 /** Returns the user's next step, if there is one. The text ends with a command that can be pasted. */
-export function adviceOn(activity: Activity): string | undefined {
+export function nextStepAdvice(activity: Activity): string | undefined {
   if (activity.kind !== 'AwaitingApproval') return undefined;
   return activity.command && `${APPROVE_ADVICE} ${activity.command}`;
 }

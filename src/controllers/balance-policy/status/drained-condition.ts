@@ -3,7 +3,7 @@ import type { Cluster } from '../../../balancing/cluster.ts';
 import type { Plan } from '../../../balancing/plan.ts';
 import { unmatched } from '../../../balancing/unmatched-exclusions.ts';
 import { matchesAnyGlob } from '../../../lib/glob.ts';
-import { present, someOf } from '../../../lib/listing.ts';
+import { abbreviateList, present } from '../../../lib/listing.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
 import type { ConditionUpdate } from '../../conditions.ts';
 import type { Policy } from '../policy.ts';
@@ -14,7 +14,7 @@ import { type Activity, reportActivity } from './activity.ts';
  * known to be empty.
  */
 
-interface Evaluated {
+interface DrainInput {
   readonly spec: Pick<BalancePolicySpec, 'placement' | 'strategy'>;
   /** The cluster, with all in-flight migrations listed in `incoming`. */
   readonly cluster: Cluster;
@@ -25,33 +25,34 @@ interface Evaluated {
 }
 
 /** Returns the `Drained` condition after an evaluation. An offline node is drained if it has no guests. */
-export function drainedCondition(evaluated: Evaluated): ConditionUpdate {
-  const { spec, cluster, plan } = evaluated;
+export function drainedCondition(input: DrainInput): ConditionUpdate {
+  const { spec, cluster, plan } = input;
   const { drainNodes } = spec.placement;
   if (drainNodes.length === 0) return ABSENT;
   const nodes = cluster.nodes.filter(({ name }) => matchesAnyGlob(drainNodes, name));
   const names = nodes.map(({ name }) => name);
   const all = cluster.nodes.map(({ name }) => name);
   const missing = unmatched(drainNodes, all);
-  const left = guestsLeft(cluster, names, plan);
-  const unread = present([
+  const remaining = remainingGuests(cluster, names, plan);
+  const unknowns = present([
     ...nodes.map((node) => node.availability === 'Unknown' && `node ${node.name} (${node.detail})`),
     ...cluster.unreadable.map(({ vmid, node, detail }) => !node && `where guest ${vmid} is (${detail})`),
-    !evaluated.seesAllGuests && 'guests that the credentials may not see (VM.Audit on /vms is missing)',
+    !input.seesAllGuests && 'guests that the credentials may not see (VM.Audit on /vms is missing)',
   ]);
-  const sentences = present([
-    missing.length > 0 && `The cluster has no node ${someOf(missing)}.`,
-    left.length > 0 && `${describeLeft(left)} ${whatKeeps(left, evaluated)}`.trimEnd(),
-    unread.length > 0 && `Not known: ${shorten(someOf(unread), LONGEST_REASON)}.`,
+  const messages = present([
+    missing.length > 0 && `The cluster has no node ${abbreviateList(missing)}.`,
+    remaining.length > 0 && `${describeRemaining(remaining)} ${describeBlockers(remaining, input)}`.trimEnd(),
+    unknowns.length > 0 && `Not known: ${shorten(abbreviateList(unknowns), MAX_REASON_LENGTH)}.`,
   ]);
-  const found = sentences.length === 0 ? `No guest is left on ${someOf(names)}.` : sentences.join(' ');
+  const found = messages.length === 0 ? `No guest is left on ${abbreviateList(names)}.` : messages.join(' ');
   const templates = cluster.guests
     .filter(({ template, node }) => template && names.includes(node))
     .map(({ vmid, node }) => `${vmid} on ${node}`);
-  const message = templates.length === 0 ? found : `${found} Templates do not count: ${someOf(templates)}.`;
+  const message =
+    templates.length === 0 ? found : `${found} Templates do not count: ${abbreviateList(templates)}.`;
   if (missing.length > 0) return { type: 'Drained', status: 'False', reason: 'NodeNotFound', message };
-  if (left.length > 0) return { type: 'Drained', status: 'False', reason: 'GuestsLeft', message };
-  if (unread.length > 0) return { type: 'Drained', status: 'Unknown', reason: 'DataIncomplete', message };
+  if (remaining.length > 0) return { type: 'Drained', status: 'False', reason: 'GuestsLeft', message };
+  if (unknowns.length > 0) return { type: 'Drained', status: 'Unknown', reason: 'DataIncomplete', message };
   return { type: 'Drained', status: 'True', reason: 'Drained', message };
 }
 
@@ -83,20 +84,20 @@ export function withDrained(
 
 const ABSENT = { type: 'Drained', status: 'Absent' } as const;
 
-interface GuestLeft {
+interface RemainingGuest {
   readonly vmid: number;
   readonly node: string;
   /** Why the guest cannot leave the node. Undefined if it can. */
   readonly reason: string | undefined;
 }
 
-function guestsLeft(
+function remainingGuests(
   { guests, unreadable, incoming }: Cluster,
   names: readonly string[],
   { skipped }: Pick<Plan, 'skipped'>,
-): readonly GuestLeft[] {
+): readonly RemainingGuest[] {
   const reasons = new Map(skipped.map(({ vmid, reason }) => [vmid, reason]));
-  const left = [
+  const remaining = [
     ...incoming.map(({ vmid, node }) => ({ vmid, node, reason: 'a migration may bring it there' })),
     ...unreadable.map(({ vmid, node, detail }) => ({ vmid, node, reason: `could not be read: ${detail}` })),
     ...guests
@@ -104,41 +105,44 @@ function guestsLeft(
       .map(({ vmid, node }) => ({ vmid, node, reason: reasons.get(vmid) })),
   ].filter(({ node }) => names.includes(node));
   // A guest that has arrived replaces its `incoming` entry.
-  const byVmid = new Map(left.map((guest) => [guest.vmid, guest]));
+  const byVmid = new Map(remaining.map((guest) => [guest.vmid, guest]));
   return [...byVmid.values()].sort((one, other) => one.vmid - other.vmid);
 }
 
-function describeLeft(left: readonly GuestLeft[]): string {
-  const counts = [...Map.groupBy(left, ({ node }) => node)].map(
+function describeRemaining(remaining: readonly RemainingGuest[]): string {
+  const counts = [...Map.groupBy(remaining, ({ node }) => node)].map(
     ([node, { length }]) => `${length} on ${node}`,
   );
-  return `Guests left: ${someOf(counts)}.`;
+  return `Guests left: ${abbreviateList(counts)}.`;
 }
 
-const REASONS_NAMED = 3;
+const MAX_LISTED_REASONS = 3;
 // Each reason is truncated so that all fit into one message.
-const LONGEST_REASON = 200;
+const MAX_REASON_LENGTH = 200;
 
-function whatKeeps(left: readonly GuestLeft[], { spec, plan, activity }: Evaluated): string {
+function describeBlockers(
+  remaining: readonly RemainingGuest[],
+  { spec, plan, activity }: DrainInput,
+): string {
   if (spec.strategy === 'Cslb')
     return 'The strategy Cslb does not drain nodes: set spec.strategy to Optimize.';
-  const idle = activity.kind === 'Acting' ? undefined : reportActivity(activity).sentence;
-  const why = describeReasons(left) ?? (plan.exhausted && `${plan.exhausted}.`);
+  const idle = activity.kind === 'Acting' ? undefined : reportActivity(activity).message;
+  const why = describeReasons(remaining) ?? (plan.exhausted && `${plan.exhausted}.`);
   return present([idle, why]).join(' ');
 }
 
 /** The most frequent reasons, each with its guests; undefined when every guest may leave. */
-function describeReasons(left: readonly GuestLeft[]): string | undefined {
-  const byReason = Map.groupBy(left, ({ reason }) => reason);
+function describeReasons(remaining: readonly RemainingGuest[]): string | undefined {
+  const byReason = Map.groupBy(remaining, ({ reason }) => reason);
   byReason.delete(undefined);
   if (byReason.size === 0) return undefined;
   const reasons = [...byReason]
     .sort(([, some], [, others]) => others.length - some.length)
-    .slice(0, REASONS_NAMED)
+    .slice(0, MAX_LISTED_REASONS)
     .map(
       ([reason = '', guests]) =>
-        `${someOf(guests.map(({ vmid }) => String(vmid)))} (${shorten(reason, LONGEST_REASON)})`,
+        `${abbreviateList(guests.map(({ vmid }) => String(vmid)))} (${shorten(reason, MAX_REASON_LENGTH)})`,
     );
-  const more = byReason.size > REASONS_NAMED ? '; and others, see status.plan.blocked' : '';
+  const more = byReason.size > MAX_LISTED_REASONS ? '; and others, see status.plan.blocked' : '';
   return `These cannot leave now: ${reasons.join('; ')}${more}.`;
 }

@@ -4,9 +4,9 @@ import { shorten } from '../../../lib/shortened-text.ts';
 
 /** Messages about a policy's placement rules and drained nodes. */
 
-const NAMED = 3;
+const MAX_LISTED_PROBLEMS = 3;
 // Each reason is truncated so that all fit into one condition message.
-const LONGEST_REASON = 240;
+const MAX_REASON_LENGTH = 240;
 
 /** Describes the rules and drains that cannot be satisfied. Returns undefined if there are none. */
 export function describeConflicts({ problems }: Pick<Plan, 'problems'>): string | undefined {
@@ -23,7 +23,10 @@ export function ruleConflictIn(plan: Pick<Plan, 'problems' | 'undecided'>): stri
  * Returns warnings about ignored tags, nodes overloaded by a drain, exclusions and rules that match nothing,
  * and thresholds for which nodes report no data.
  */
-export function describeUnnamed({ problems }: Pick<Plan, 'problems'>, terms = SPEC_TERMS): readonly string[] {
+export function describeSpecWarnings(
+  { problems }: Pick<Plan, 'problems'>,
+  terms = SPEC_TERMS,
+): readonly string[] {
   return (['Unhonoured', 'Overfill', 'Overload', 'Unmatched', 'NoGuests', 'Unreported'] as const).flatMap(
     (wanted) => {
       const found = problems.filter(({ kind }) => kind === wanted);
@@ -51,8 +54,8 @@ export function describeUnmet({
 
 function listOf(problems: readonly Violation[]): string {
   const named = problems
-    .slice(0, NAMED)
-    .map(({ subject, reason }) => `${subject} ${shorten(reason, LONGEST_REASON)}`);
-  const more = problems.length - NAMED;
+    .slice(0, MAX_LISTED_PROBLEMS)
+    .map(({ subject, reason }) => `${subject} ${shorten(reason, MAX_REASON_LENGTH)}`);
+  const more = problems.length - MAX_LISTED_PROBLEMS;
   return `${named.join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }

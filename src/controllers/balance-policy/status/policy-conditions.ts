@@ -3,17 +3,17 @@ import type { Cluster } from '../../../balancing/cluster.ts';
 import { describeFullNodes, describeIdleness } from '../../../balancing/load-sentences.ts';
 import type { Plan } from '../../../balancing/plan.ts';
 import type { SettingTerms } from '../../../balancing/setting-terms.ts';
-import { countOf, present, someOf } from '../../../lib/listing.ts';
+import { abbreviateList, countOf, present } from '../../../lib/listing.ts';
 import { formatPercent } from '../../../lib/percent.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
-import { type ConditionUpdate, LONGEST_MESSAGE } from '../../conditions.ts';
-import { type Activity, adviceOn, reportActivity } from './activity.ts';
-import { describeUnmet, describeUnnamed, ruleConflictIn } from './placement-sentences.ts';
+import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../conditions.ts';
+import { type Activity, nextStepAdvice, reportActivity } from './activity.ts';
+import { describeSpecWarnings, describeUnmet, ruleConflictIn } from './placement-sentences.ts';
 
 /** The conditions of a policy in each situation. */
 
 /** The condition types of a policy in addition to `Ready`, `Reconciling` and `Stalled`. */
-export const POLICY_FINDINGS = ['Balanced', 'DataComplete'] as const;
+export const POLICY_CONDITION_TYPES = ['Balanced', 'DataComplete'] as const;
 
 interface DataProblem {
   readonly reason: 'DataIncomplete' | 'StaleData';
@@ -23,7 +23,9 @@ interface DataProblem {
 /** Describes the nodes and guests whose data is missing or stale. Returns undefined if there are none. */
 export function dataProblem(cluster: Cluster): DataProblem | undefined {
   const nodes = cluster.nodes.flatMap((node) =>
-    node.availability === 'Unknown' ? [{ doubt: node.doubt, text: `node ${node.name}: ${node.detail}` }] : [],
+    node.availability === 'Unknown'
+      ? [{ doubt: node.statsProblem, text: `node ${node.name}: ${node.detail}` }]
+      : [],
   );
   const guests = cluster.unreadable.map(({ vmid, detail }) => `guest ${vmid}: ${detail}`);
   const all = [...nodes.map(({ text }) => text), ...guests];
@@ -31,14 +33,14 @@ export function dataProblem(cluster: Cluster): DataProblem | undefined {
   const stale = guests.length === 0 && nodes.every(({ doubt }) => doubt === 'Stale');
   return {
     reason: stale ? 'StaleData' : 'DataIncomplete',
-    message: `Left out of the plan: ${someOf(all, 5, '; ')}.`,
+    message: `Left out of the plan: ${abbreviateList(all, 5, '; ')}.`,
   };
 }
 
 type ReadyCondition = Exclude<ConditionUpdate, { readonly status: 'Absent' }>;
 
 /** The parts of the `Ready` message other than the plan summary. */
-interface Telling {
+interface ReadyMessageParts {
   /** Warnings that contain commands. They come first, so that they are never truncated. */
   readonly warnings?: readonly string[];
   /** Notes about nodes. */
@@ -50,14 +52,14 @@ export function evaluatedConditions(
   plan: Plan,
   activity: Activity,
   problem: DataProblem | undefined,
-  telling: Telling = {},
+  parts: ReadyMessageParts = {},
 ): readonly ConditionUpdate[] {
   const conflict = ruleConflictIn(plan);
-  const isTold = plan.exhausted !== undefined && conflict?.includes(plan.exhausted);
-  const found = readyCondition(isTold ? { ...plan, exhausted: undefined } : plan, activity, telling);
+  const isReported = plan.exhausted !== undefined && conflict?.includes(plan.exhausted);
+  const found = readyCondition(isReported ? { ...plan, exhausted: undefined } : plan, activity, parts);
   const ready = conflict === undefined ? found : conflicting(conflict, found);
   return [
-    { ...ready, message: withAdvice([...(telling.warnings ?? []), ready.message].join(' '), activity) },
+    { ...ready, message: withAdvice([...(parts.warnings ?? []), ready.message].join(' '), activity) },
     { type: 'Reconciling', status: 'Absent' },
     conflict === undefined
       ? { type: 'Stalled', status: 'Absent' }
@@ -78,10 +80,10 @@ export function evaluatedConditions(
  * Appends the command for the user's next step. The message is truncated so that the command stays complete.
  */
 function withAdvice(message: string, activity: Activity): string {
-  const advice = adviceOn(activity);
+  const advice = nextStepAdvice(activity);
   return advice === undefined
     ? message
-    : `${shorten(message, LONGEST_MESSAGE - advice.length - 1)} ${advice}`;
+    : `${shorten(message, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1)} ${advice}`;
 }
 
 /** Sets `Ready` to False for a rule conflict. The policy keeps running, but a user must fix the rules. */
@@ -89,17 +91,26 @@ function conflicting(conflict: string, { message }: { readonly message: string }
   return { type: 'Ready', status: 'False', reason: 'RuleConflict', message: `${conflict} ${message}` };
 }
 
-function readyCondition(plan: Plan, activity: Activity, { notes = [], terms }: Telling): ReadyCondition {
+function readyCondition(
+  plan: Plan,
+  activity: Activity,
+  { notes = [], terms }: ReadyMessageParts,
+): ReadyCondition {
   if (plan.undecided !== undefined) {
     return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: `${plan.undecided}.` };
   }
-  const found = [summarize(plan), ...notes, ...describeUnnamed(plan, terms)].join(' ');
+  const found = [summarize(plan), ...notes, ...describeSpecWarnings(plan, terms)].join(' ');
   if (activity.kind === 'Acting') {
     if (plan.balanced && plan.migrations.length === 0) return ready(balancedReason(plan), found);
     return ready(plan.exhausted === undefined ? 'Migrating' : 'StrategyExhausted', found);
   }
-  const { reason, ready: isReady, sentence } = reportActivity(activity, terms);
-  return { type: 'Ready', status: isReady ? 'True' : 'False', reason, message: `${sentence} ${found}` };
+  const { reason, ready: isReady, message: activityMessage } = reportActivity(activity, terms);
+  return {
+    type: 'Ready',
+    status: isReady ? 'True' : 'False',
+    reason,
+    message: `${activityMessage} ${found}`,
+  };
 }
 
 function balancedCondition(
@@ -141,29 +152,29 @@ function balancedReason({ cpuSpread }: Plan): Reason {
 
 /** Returns the conditions while the policy has migrations in flight. */
 export function migratingConditions(work: {
-  readonly underWay: number;
-  readonly toCome: number;
+  readonly inFlight: number;
+  readonly pending: number;
   readonly overdue: readonly string[];
   /** Warnings about migrations that do not converge. */
   readonly warnings?: readonly string[];
   readonly specChanged: boolean;
   /** A message fragment that names a waiting migration and the reason. */
-  readonly holdUp?: string | undefined;
+  readonly waitReason?: string | undefined;
   /** The rule conflict from the last evaluation, as shown in `Stalled`. */
   readonly conflict?: string | undefined;
 }): readonly ConditionUpdate[] {
-  const come = work.toCome > 0 ? `, ${work.toCome} to come` : '';
-  const held = work.toCome > 0 && work.holdUp !== undefined ? ` ${work.holdUp}.` : '';
+  const pending = work.pending > 0 ? `, ${work.pending} to come` : '';
+  const waiting = work.pending > 0 && work.waitReason !== undefined ? ` ${work.waitReason}.` : '';
   const warnings = (work.warnings ?? []).map((warning) => ` ${warning}`).join('');
-  const message = `${countOf(work.underWay, 'migration')} in flight${come}.${warnings}${held}`;
-  const late =
+  const message = `${countOf(work.inFlight, 'migration')} in flight${pending}.${warnings}${waiting}`;
+  const overdueMessage =
     work.overdue.length === 0
       ? undefined
       : `Overdue: ${work.overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.`;
   // The changed spec may have resolved the conflict.
   const conflict = work.specChanged ? undefined : work.conflict;
   return [
-    ...workingConditions('Migrating', message, conflict, late),
+    ...workingConditions('Migrating', message, conflict, overdueMessage),
     work.specChanged
       ? {
           type: 'Reconciling',
@@ -183,7 +194,7 @@ export function settlingConditions(conflict?: string): readonly ConditionUpdate[
 }
 
 /** Returns the conditions after none of a plan's migrations could start. */
-export function nothingBegunConditions(conflict?: string): readonly ConditionUpdate[] {
+export function nothingStartedConditions(conflict?: string): readonly ConditionUpdate[] {
   const message =
     'None of the planned migrations could start; the Events and `status.history` say why. The next evaluation makes a new plan.';
   return workingConditions('Imbalanced', message, conflict);
@@ -198,14 +209,14 @@ function workingConditions(
   reason: Reason,
   message: string,
   conflict: string | undefined,
-  late?: string,
+  overdueMessage?: string,
 ): readonly ConditionUpdate[] {
-  const works = ready(reason, message);
-  const told = conflict === undefined ? works : conflicting(conflict, works);
+  const healthy = ready(reason, message);
+  const readyUpdate = conflict === undefined ? healthy : conflicting(conflict, healthy);
   return [
-    late === undefined
-      ? told
-      : { type: 'Ready', status: 'False', reason: 'MigrationsOverdue', message: late },
+    overdueMessage === undefined
+      ? readyUpdate
+      : { type: 'Ready', status: 'False', reason: 'MigrationsOverdue', message: overdueMessage },
     ...(conflict === undefined ? [{ type: 'Stalled', status: 'Absent' } as const] : []),
     { type: 'Balanced', status: 'False', reason, message },
   ];
@@ -222,18 +233,18 @@ export function summarize(plan: Plan): string {
   const isLoadFine =
     plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);
   const found = isLoadFine ? [...others, load] : [load, ...others];
-  return [...found, ...describeUnrelieved(plan), ...describeLackOfTime(plan)].join(' ');
+  return [...found, ...describeUnrelieved(plan), ...describePlanningTimeout(plan)].join(' ');
 }
 
 function describeUnrelieved({ unrelievedNodes, exhausted }: Plan): readonly string[] {
   if (unrelievedNodes === undefined || exhausted !== undefined) return [];
   return [
-    `The CPUs of ${someOf(unrelievedNodes)} are contended, but no possible migration would pay off yet.`,
+    `The CPUs of ${abbreviateList(unrelievedNodes)} are contended, but no possible migration would pay off yet.`,
   ];
 }
 
 /** Reports that planning timed out. For a plan without migrations, `exhausted` already does. */
-export function describeLackOfTime({ cutShort, migrations }: Plan): readonly string[] {
+export function describePlanningTimeout({ cutShort, migrations }: Plan): readonly string[] {
   return cutShort && migrations.length > 0 ? ['Planning timed out, so there may be a better plan.'] : [];
 }
 
@@ -244,14 +255,14 @@ function describeLoad(plan: Plan): string {
     return `Fewer than two nodes take part, so there is nothing to balance${outlook}.`;
   }
   const isWithin = isWithinTolerance(plan);
-  const judged = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
+  const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
   // If `exhausted` is set, it already names the full nodes.
   const isFull = fullNodes.length > 0 && exhausted === undefined;
   const full = isFull ? `, ${isWithin ? 'but' : 'and'} ${describeFullNodes(fullNodes)}` : '';
-  const course = migrations.length === 0 ? '' : `${outlook}, to ${formatPercent(plan.predicted.value)}`;
+  const prediction = migrations.length === 0 ? '' : `${outlook}, to ${formatPercent(plan.predicted.value)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
-  return `${judged}${idle}${burst}${full}${course}.`;
+  return `${comparison}${idle}${burst}${full}${prediction}.`;
 }
 
 function isWithinTolerance({ strategy, balanced, idleBelow, cpuSpread, imbalance }: Plan): boolean {

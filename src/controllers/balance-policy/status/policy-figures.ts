@@ -18,9 +18,9 @@ import { formatPercent, oneDecimal } from '../../../lib/percent.ts';
 import { shorten } from '../../../lib/shortened-text.ts';
 import {
   companionsField,
-  MOST_PLANNED_COMPANIONS,
+  MAX_PLANNED_COMPANIONS,
   movedBytes,
-  withinCompanions,
+  withinCompanionLimit,
 } from '../../../migrations/record/companions.ts';
 import { nodeFailoverStatus } from './node-loss-condition.ts';
 
@@ -29,29 +29,31 @@ import { nodeFailoverStatus } from './node-loss-condition.ts';
  * CRD's limits.
  */
 
-const MOST_NODES = 128;
-export const MOST_MIGRATIONS = 100;
-const LONGEST_NAME = 64;
-const LONGEST_REASON = 256;
-const MOST_REASONS = 52;
-const MOST_EXAMPLES = 5;
-const LONGEST_EXAMPLE_NAME = 48;
+const MAX_NODES = 128;
+export const MAX_STORED_MIGRATIONS = 100;
+const MAX_NAME_LENGTH = 64;
+const MAX_REASON_LENGTH = 256;
+const MAX_REASONS = 52;
+const MAX_EXAMPLES = 5;
+const MAX_EXAMPLE_NAME_LENGTH = 48;
 
-export type PlanFigures = Pick<BalancePolicyStatus, 'imbalance' | 'nodes'> & { readonly plan?: PlanStatus };
+export type PlanStatusFields = Pick<BalancePolicyStatus, 'imbalance' | 'nodes'> & {
+  readonly plan?: PlanStatus;
+};
 
-export function planFigures(plan: Plan, planId: string, time: string): PlanFigures {
+export function planStatusFields(plan: Plan, planId: string, time: string): PlanStatusFields {
   const isEmpty = plan.migrations.length === 0 && plan.skipped.length === 0;
   return {
-    imbalance: imbalanceFigures(plan),
-    nodes: plan.nodes.slice(0, MOST_NODES).map((node) => {
+    imbalance: imbalanceStatus(plan),
+    nodes: plan.nodes.slice(0, MAX_NODES).map((node) => {
       const verdict = plan.nodeLoss?.nodes.find(({ name }) => name === node.name);
-      return { ...nodeFigures(node), ...(verdict && { failover: nodeFailoverStatus(verdict) }) };
+      return { ...nodeEntry(node), ...(verdict && { failover: nodeFailoverStatus(verdict) }) };
     }),
     ...(!isEmpty && { plan: planStatus(plan, planId, time) }),
   };
 }
 
-function imbalanceFigures({ imbalance, strategy, unmet, undrained }: Plan): ImbalanceStatus {
+function imbalanceStatus({ imbalance, strategy, unmet, undrained }: Plan): ImbalanceStatus {
   const { value, tolerance, mean, deviation, resources } = imbalance;
   return {
     ...(value !== undefined && { value: formatPercent(value) }),
@@ -66,7 +68,7 @@ function imbalanceFigures({ imbalance, strategy, unmet, undrained }: Plan): Imba
   };
 }
 
-function nodeFigures(node: NodeAssessment): NodeEntry {
+function nodeEntry(node: NodeAssessment): NodeEntry {
   const { name, weight, cpuUsedShare, memoryUsedShare, present, planned, pressure, guests, role } = node;
   const [cpu, memory] = [formatPercent(cpuUsedShare), formatPercent(memoryUsedShare)];
   const presentCpu = formatPercent(present?.cpuUsedShare);
@@ -78,7 +80,7 @@ function nodeFigures(node: NodeAssessment): NodeEntry {
     ...(memoryUsedShare !== undefined && { memory }),
     ...(present && presentCpu !== cpu && { presentCpu }),
     ...(present && presentMemory !== memory && { presentMemory }),
-    ...(planned && plannedFigures(planned)),
+    ...(planned && plannedLoadFields(planned)),
     ...(pressure && {
       memoryPressure: formatPercent(pressure.memory),
       cpuPressure: formatPercent(pressure.cpu),
@@ -88,7 +90,7 @@ function nodeFigures(node: NodeAssessment): NodeEntry {
   };
 }
 
-function plannedFigures({ weight, cpuUsedShare, memoryUsedShare }: PlannedLoad): Partial<NodeEntry> {
+function plannedLoadFields({ weight, cpuUsedShare, memoryUsedShare }: PlannedLoad): Partial<NodeEntry> {
   return {
     ...(weight !== undefined && { plannedWeight: weight }),
     ...(cpuUsedShare !== undefined && { plannedCpu: formatPercent(cpuUsedShare) }),
@@ -98,7 +100,7 @@ function plannedFigures({ weight, cpuUsedShare, memoryUsedShare }: PlannedLoad):
 
 function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
   const { strategy, migrations, predicted } = plan;
-  const stored = withinCompanions(migrations.slice(0, MOST_MIGRATIONS), MOST_PLANNED_COMPANIONS);
+  const stored = withinCompanionLimit(migrations.slice(0, MAX_STORED_MIGRATIONS), MAX_PLANNED_COMPANIONS);
   return {
     id: planId,
     time,
@@ -107,7 +109,7 @@ function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
     migrationCount: migrations.length,
     ...(plan.countsTowardsDailyLimit && { countsTowardsDailyLimit: true }),
     migrations: stored.map(planEntry),
-    blocked: blockedFigures(plan.skipped),
+    blocked: blockedEntries(plan.skipped),
   };
 }
 
@@ -116,25 +118,25 @@ function planEntry(migration: PlannedMigration): PlanEntry {
   return {
     vmid,
     type,
-    name: shorten(name, LONGEST_NAME),
+    name: shorten(name, MAX_NAME_LENGTH),
     source,
     target,
     memory: formatBytes(movedBytes(migration)),
     ...companionsField(companions),
-    reason: shorten(reason, LONGEST_REASON),
+    reason: shorten(reason, MAX_REASON_LENGTH),
   };
 }
 
 /** Counts the blocked guests by reason. `skipped` must be sorted by VMID. */
-function blockedFigures(skipped: readonly SkippedGuest[]): BlockedEntry[] {
+function blockedEntries(skipped: readonly SkippedGuest[]): BlockedEntry[] {
   return [...Map.groupBy(skipped, ({ block }) => block)]
     .sort(([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1))
-    .slice(0, MOST_REASONS)
+    .slice(0, MAX_REASONS)
     .map(([reason, guests]) => ({
       reason,
       count: guests.length,
       examples: guests
-        .slice(0, MOST_EXAMPLES)
-        .map(({ vmid, name }) => ({ vmid, name: shorten(name, LONGEST_EXAMPLE_NAME) })),
+        .slice(0, MAX_EXAMPLES)
+        .map(({ vmid, name }) => ({ vmid, name: shorten(name, MAX_EXAMPLE_NAME_LENGTH) })),
     }));
 }

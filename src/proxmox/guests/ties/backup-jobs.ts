@@ -1,15 +1,6 @@
 import type { NodeTie } from '../../../balancing/guest-examination.ts';
 import { isSet } from '../../answers/lenient.ts';
-import {
-  ANYTHING,
-  type AnswerOf,
-  anyOf,
-  INTEGER,
-  list,
-  matches,
-  partial,
-  text,
-} from '../../answers/schema.ts';
+import { ANYTHING, anyOf, INTEGER, type Infer, list, matches, partial, text } from '../../answers/schema.ts';
 import { type TieContext, tiesByTarget } from './tie-context.ts';
 
 const VMIDS = anyOf(text(), INTEGER);
@@ -26,7 +17,7 @@ const backupJobs = list(
   }),
 );
 
-type BackupJob = AnswerOf<typeof backupJobs>[number];
+type BackupJob = Infer<typeof backupJobs>[number];
 
 /** Returns the targets on which a guest would no longer be covered by any backup job. */
 export async function backupTies({ guest, targets, storages, get }: TieContext): Promise<readonly NodeTie[]> {

@@ -2,7 +2,7 @@ import { isIPv4 } from 'node:net';
 import type { NodeTie } from '../../../balancing/guest-examination.ts';
 import { networksOf } from '../../answers/guest-answers.ts';
 import { apiPath } from '../../answers/reader.ts';
-import { type AnswerOf, list, matches, object, partial, text } from '../../answers/schema.ts';
+import { type Infer, list, matches, object, partial, text } from '../../answers/schema.ts';
 import { optionsOf } from './guest-options.ts';
 import { type Finding, type TieContext, tiesByTarget } from './tie-context.ts';
 
@@ -12,7 +12,7 @@ const bridgeConfig = partial({ method: text(), bridge_ports: text(), ovs_ports: 
 const vnetList = list(object({ vnet: text() }, { zone: text() }));
 const zoneList = list(object({ zone: text(), type: text() }, { bridge: text() }));
 
-type Bridge = AnswerOf<typeof bridgeConfig>;
+type Bridge = Infer<typeof bridgeConfig>;
 
 /** Returns the targets on which a guest's bridge or VNet has the same name but is a different network. */
 export async function networkTies(context: TieContext): Promise<readonly NodeTie[]> {
@@ -38,7 +38,7 @@ async function bridgeTies(context: TieContext, name: string): Promise<readonly N
     const target = await readBridge(context, node, name);
     // A missing bridge is reported by another check.
     if (target === 'Missing') return undefined;
-    if (source === 'Failed' || target === 'Failed') return unread(name);
+    if (source === 'Failed' || target === 'Failed') return unreadable(name);
     if (![source, target].some((bridge) => typeof bridge === 'object' && hasNoPorts(bridge)))
       return undefined;
     return typeof source === 'object' && typeof target === 'object' && isCutOff(source, target)
@@ -84,8 +84,8 @@ async function vnetTies(context: TieContext, name: string): Promise<readonly Nod
     get('/cluster/sdn/zones', { running: 1 }),
   ]);
   if (vnets.kind === 'Unavailable' || zones.kind === 'Unavailable') return [];
-  if (vnets.kind !== 'Data' || !matches(vnetList, vnets.data)) return everywhere(unread(name));
-  if (zones.kind !== 'Data' || !matches(zoneList, zones.data)) return everywhere(unread(name));
+  if (vnets.kind !== 'Data' || !matches(vnetList, vnets.data)) return everywhere(unreadable(name));
+  if (zones.kind !== 'Data' || !matches(zoneList, zones.data)) return everywhere(unreadable(name));
   const zoneName = vnets.data.find(({ vnet }) => vnet === name)?.zone;
   const zone = zones.data.find((each) => each.zone === zoneName);
   if (zone?.type === 'simple') {
@@ -96,6 +96,6 @@ async function vnetTies(context: TieContext, name: string): Promise<readonly Nod
   return zone?.bridge === undefined ? [] : await bridgeTies(context, zone.bridge);
 }
 
-function unread(network: string): Finding {
+function unreadable(network: string): Finding {
   return { harm: 'Unread', detail: `the configuration of its network ${network} could not be read` };
 }

@@ -2,7 +2,7 @@ import type { ClusterStorage } from '../../../balancing/cluster.ts';
 import type { NodeTie } from '../../../balancing/guest-examination.ts';
 import type { GuestConfig, GuestOnNode } from '../../answers/guest-answers.ts';
 import type { Query } from '../../answers/reader.ts';
-import type { RememberedAnswer } from '../remembered-answers.ts';
+import type { CachedResponse } from '../remembered-answers.ts';
 
 /** The inputs for finding a guest's ties, which are dependencies on its node that Proxmox does not check. */
 export interface TieContext {
@@ -12,7 +12,7 @@ export interface TieContext {
   readonly targets: readonly string[];
   readonly storages: readonly ClusterStorage[];
   /** Reads through the response cache. */
-  get(path: string, query?: Query): Promise<RememberedAnswer>;
+  get(path: string, query?: Query): Promise<CachedResponse>;
 }
 
 /** The problem that a check found on one target. */

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { createAdditiveCluster } from '../../../../bench/planner/judge/additive-cluster.ts';
 import { turnOff } from '../../../../simulator/nodes/power.ts';
 import type { GuestDocument } from '../../../../simulator/scenario/guest-document.ts';
-import { knowCluster } from '../../../../src/balancing/capacity/known-cluster.ts';
-import { judgeNodeLoss } from '../../../../src/balancing/capacity/node-loss.ts';
+import { buildFailoverModel } from '../../../../src/balancing/capacity/known-cluster.ts';
+import { evaluateNodeLoss } from '../../../../src/balancing/capacity/node-loss.ts';
 import { placeAfterLoss } from '../../../../src/balancing/capacity/survive-loss.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { cluster, gib, guest, haService, node } from '../../../support/balancing/cluster-model.ts';
@@ -111,7 +111,7 @@ describe('whether guests have a place after the loss of a node', () => {
             ],
           },
         });
-        const verdict = placeAfterLoss(knowCluster(modelOf(memory, guests), settings), {
+        const verdict = placeAfterLoss(buildFailoverModel(modelOf(memory, guests), settings), {
           name: 'pve1',
           nodes: ['pve1'],
         });
@@ -135,7 +135,10 @@ describe('whether guests have a place after the loss of a node', () => {
         fc.pre(NODES.every((_, home) => base + usedOf(guests, home) <= 32));
         const isHa = ({ home, isFixed }: Sized) => home === LOST || !isFixed;
         const known = modelOf(memory, guests, isHa, base);
-        const verdict = placeAfterLoss(knowCluster(known, optimize()), { name: 'pve1', nodes: ['pve1'] });
+        const verdict = placeAfterLoss(buildFailoverModel(known, optimize()), {
+          name: 'pve1',
+          nodes: ['pve1'],
+        });
         if (verdict.answer !== 'Yes') return;
         fitting += 1;
         const world = createWorld({
@@ -175,7 +178,7 @@ describe('whether guests have a place after the loss of a node', () => {
         planned += 1;
         const after = createAdditiveCluster(known);
         for (const { vmid, target } of migrations) after.move(vmid, target);
-        expect(judgeNodeLoss(after.cluster(), settings).nodeLoss.survives).to.equal('Yes');
+        expect(evaluateNodeLoss(after.cluster(), settings).nodeLoss.survives).to.equal('Yes');
       }),
       { numRuns: 150 },
     );

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { makePlan } from '../../../../src/balancing/planner.ts';
-import { planFigures } from '../../../../src/controllers/balance-policy/status/policy-figures.ts';
+import { planStatusFields } from '../../../../src/controllers/balance-policy/status/policy-figures.ts';
 import {
   anyCluster,
   anySettings,
   extreme,
-  type Figures,
+  type StatsArbitraries,
 } from '../../../support/balancing/cluster-arbitraries.ts';
 import { statusProblems } from '../../../support/crds/crd-status.ts';
 
 /** As wild as the checks on what Proxmox answers let them be. */
-const bounded: Figures = {
+const bounded: StatsArbitraries = {
   number: (realistic) => extreme.number(realistic).map((number) => Math.min(number, Number.MAX_SAFE_INTEGER)),
 };
 
@@ -24,7 +24,7 @@ describe('the statistics of a plan', () => {
       fc.assert(
         fc.property(anyCluster(bounded), anySettings, (cluster, settings) => {
           const plan = makePlan(cluster, { ...settings, strategy });
-          const figures = planFigures(plan, '1-0123456789ab', '2026-01-01T00:00:00Z');
+          const figures = planStatusFields(plan, '1-0123456789ab', '2026-01-01T00:00:00Z');
           expect(statusProblems('BalancePolicy', figures)).to.deep.equal([]);
         }),
         { numRuns: RUNS[strategy] },

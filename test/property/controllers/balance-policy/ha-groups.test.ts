@@ -4,7 +4,7 @@ import {
   COMPANIONS,
   createGroupWorld,
   GROUP,
-  resting,
+  guestsInCooldown,
   runToTheEnd,
 } from '../../../support/policies/ha-worlds.ts';
 import {
@@ -13,7 +13,7 @@ import {
   messageOf,
   outcomes,
 } from '../../../support/policies/policy-assertions.ts';
-import type { TaskCourse } from '../../../support/proxmox-cluster/fake-task.ts';
+import type { TaskScript } from '../../../support/proxmox-cluster/fake-task.ts';
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
@@ -40,7 +40,7 @@ describe('guests that HA moves together', () => {
   it('are tracked by the next process, wherever HA is with them', async () => {
     for (let at = 500; at < 90_000; at += 3_500) {
       const world = createGroupWorld();
-      const slow: TaskCourse = { milliseconds: 40 * SECOND_MS };
+      const slow: TaskScript = { milliseconds: 40 * SECOND_MS };
       world.proxmox.course(102, slow);
       await world.run(at);
       world.restart();
@@ -79,7 +79,7 @@ describe('guests that HA moves together', () => {
           return guest?.node === entry?.target && guest?.haState === 'started';
         });
         expect(entry?.outcome === 'Succeeded', `${entry?.outcome}: ${entry?.message}`).to.equal(arrived);
-        expect(resting(world)).to.deep.equal(GROUP);
+        expect(guestsInCooldown(world)).to.deep.equal(GROUP);
       }),
       { numRuns: 60 },
     );
@@ -96,7 +96,7 @@ describe('guests that HA moves together', () => {
       const ended = outcomes(world).filter((outcome) => outcome !== '100 NotStarted');
       expect(ended, `crash at ${at}`).to.deep.equal(['100 Succeeded']);
       for (const { companions } of history(world)) expect(companions).to.deep.equal(COMPANIONS);
-      expect(resting(world), `crash at ${at}`).to.deep.equal(GROUP);
+      expect(guestsInCooldown(world), `crash at ${at}`).to.deep.equal(GROUP);
     }
   });
 });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { inFlight, isBalanced } from '../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
-import type { HaCourse } from '../../../support/proxmox-cluster/fake-task.ts';
+import type { HaScript } from '../../../support/proxmox-cluster/fake-task.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -12,7 +12,7 @@ type Trouble = (world: PolicyWorld) => unknown;
 
 const vmid = fc.constantFrom(100, 101, 102, 200, 201, 202);
 const node = fc.constantFrom('pve1', 'pve2', 'pve3', 'pve4', 'pve5', 'pve6');
-const haCourse = fc.constantFrom<HaCourse>('Drops', 'Errs', 'MovesBack', 'IsKilled');
+const haCourse = fc.constantFrom<HaScript>('Drops', 'Errs', 'MovesBack', 'IsKilled');
 
 const anyTrouble: fc.Arbitrary<Trouble> = fc.oneof(
   {

@@ -99,8 +99,8 @@ function watch(proxmox: FakeProxmoxCluster, input: Case): readonly string[] {
       if (!vmids.includes(request.vmid)) continue;
       const beside = vmids.filter((vmid) => vmid !== request.vmid && where(vmid).has(request.target));
       if (beside.length > 0) wrong.push(`${request.vmid} to ${beside} on ${request.target}`);
-      const underWay = open.filter(({ vmid }) => vmids.includes(vmid));
-      if (underWay.length > 0) wrong.push(`${request.vmid} while ${underWay[0]?.vmid} is under way`);
+      const inFlight = open.filter(({ vmid }) => vmids.includes(vmid));
+      if (inFlight.length > 0) wrong.push(`${request.vmid} while ${inFlight[0]?.vmid} is under way`);
     }
     const spread = input.spread.map(vmidOf);
     if (spread.includes(request.vmid)) {
@@ -115,8 +115,8 @@ function watch(proxmox: FakeProxmoxCluster, input: Case): readonly string[] {
       if (skewWith(request.target) > Math.max(1, skewWith(undefined))) {
         wrong.push(`${request.vmid} makes the spread less even on ${request.target}`);
       }
-      const underWay = open.filter(({ vmid }) => spread.includes(vmid));
-      if (underWay.length > 0) wrong.push(`${request.vmid} while ${underWay[0]?.vmid} is under way`);
+      const inFlight = open.filter(({ vmid }) => spread.includes(vmid));
+      if (inFlight.length > 0) wrong.push(`${request.vmid} while ${inFlight[0]?.vmid} is under way`);
     }
     const { guest, nodes } = input.pinned;
     if (request.vmid === vmidOf(guest) && !nodes.includes(request.target))

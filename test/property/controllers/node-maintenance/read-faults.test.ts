@@ -134,7 +134,7 @@ async function tryEachFault(
   const reads = await recordReads();
   expect([...reads.keys()]).to.include.members([
     'readInventory',
-    'readStake',
+    'readShutdownImpact',
     'readRebootLock',
     'list Node',
     'list Pod',

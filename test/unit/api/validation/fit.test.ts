@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { fitted, missingFields } from '../../../../src/api/validation/fit.ts';
+import { fitToSchema, missingFields } from '../../../../src/api/validation/fit.ts';
 import { violatedRules } from '../../../../src/api/validation/rules.ts';
-import { wrongShapes } from '../../../../src/api/validation/shape.ts';
+import { schemaViolations } from '../../../../src/api/validation/shape.ts';
 import type { StructuralSchema } from '../../../../src/api/validation/structural-schema.ts';
 import { isRecord } from '../../../../src/lib/is-record.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
@@ -24,9 +24,9 @@ const LIST: StructuralSchema = { type: 'array', maxItems: 2, items: MIGRATION };
 describe('a value that is fitted into a schema', () => {
   it('loses what the schema does not take, and no more', () => {
     expect(
-      fitted(LIST, [{ vmid: 99, name: 'ab🦑', state: 'New', time: '2026', live: true, extra: 1 }]),
+      fitToSchema(LIST, [{ vmid: 99, name: 'ab🦑', state: 'New', time: '2026', live: true, extra: 1 }]),
     ).to.deep.equal([{ vmid: 10, name: 'ab', live: true }]);
-    expect(fitted(LIST, [{ name: 'a' }, { vmid: 1 }, { vmid: 2 }, { vmid: 3 }])).to.deep.equal([
+    expect(fitToSchema(LIST, [{ name: 'a' }, { vmid: 1 }, { vmid: 2 }, { vmid: 3 }])).to.deep.equal([
       { vmid: 1 },
       { vmid: 2 },
     ]);
@@ -39,7 +39,7 @@ describe('a value that is fitted into a schema', () => {
     const full = withinSums(status, fullest(status));
 
     it(`is the same if it is the fullest status of a ${kind}`, () => {
-      expect(fitted(status, full)).to.deep.equal(full);
+      expect(fitToSchema(status, full)).to.deep.equal(full);
     });
 
     for (const { name, crds } of readReleases()) {
@@ -47,8 +47,8 @@ describe('a value that is fitted into a schema', () => {
       const older = released?.openAPIV3Schema.properties?.status as StructuralSchema | undefined;
       if (older === undefined) continue;
       it(`is all that the CRD of ${name} takes of the fullest status of a ${kind}`, () => {
-        const fit = fitted(older, full);
-        const shapes = wrongShapes(older, fit);
+        const fit = fitToSchema(older, full);
+        const shapes = schemaViolations(older, fit);
 
         expect([...shapes, ...violatedRules(older, fit, shapes)]).to.deep.equal([]);
         // Nobody would follow a migration or a reboot that is not stored.

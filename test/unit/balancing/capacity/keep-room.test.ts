@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { createAdditiveCluster } from '../../../../bench/planner/judge/additive-cluster.ts';
-import { judgeNodeLoss } from '../../../../src/balancing/capacity/node-loss.ts';
+import { evaluateNodeLoss } from '../../../../src/balancing/capacity/node-loss.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/cluster.ts';
 import type { BalanceSettings, Plan } from '../../../../src/balancing/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
@@ -33,7 +33,7 @@ const TIGHT: Cluster = fullyRead(
 function survives(plan: Plan, settings: BalanceSettings): string | undefined {
   const after = createAdditiveCluster(TIGHT);
   for (const { vmid, target } of plan.migrations) after.move(vmid, target);
-  return judgeNodeLoss(after.cluster(), settings).nodeLoss.survives;
+  return evaluateNodeLoss(after.cluster(), settings).nodeLoss.survives;
 }
 
 describe('a plan for a cluster that survives the loss of a node', () => {

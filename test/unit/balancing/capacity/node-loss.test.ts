@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { judgeNodeLoss } from '../../../../src/balancing/capacity/node-loss.ts';
+import { evaluateNodeLoss } from '../../../../src/balancing/capacity/node-loss.ts';
 import { cluster, gib, guest, haService, node } from '../../../support/balancing/cluster-model.ts';
 import { fullyRead } from '../../../support/balancing/cluster-services.ts';
 import { optimize } from '../../../support/balancing/placement-settings.ts';
@@ -25,7 +25,7 @@ describe("a policy's failover check", () => {
   const large = clusterWith(Array(32).fill(10));
 
   it('has a verdict for each node', () => {
-    const { nodes } = judgeNodeLoss(clusterWith([30, 30, 80]), twoFailures).nodeLoss;
+    const { nodes } = evaluateNodeLoss(clusterWith([30, 30, 80]), twoFailures).nodeLoss;
 
     expect(nodes.map(({ name, answer, restartedByHa }) => [name, answer, restartedByHa])).to.deep.equal([
       ['n10', 'Yes', 1],
@@ -36,12 +36,12 @@ describe("a policy's failover check", () => {
   });
 
   it('checks as many pairs as it has time for', () => {
-    expect(judgeNodeLoss(large, twoFailures).nodeLoss.survives).to.equal('Yes');
+    expect(evaluateNodeLoss(large, twoFailures).nodeLoss.survives).to.equal('Yes');
   });
 
   it('keeps the capacity for single nodes if the time for pairs runs out', () => {
     let checks = 0;
-    const { nodeLoss, capacity } = judgeNodeLoss(large, twoFailures, () => ++checks > 40);
+    const { nodeLoss, capacity } = evaluateNodeLoss(large, twoFailures, () => ++checks > 40);
 
     expect(nodeLoss.survives).to.equal('Unknown');
     expect(nodeLoss.message).to.match(/^Only 40 of 528 .* HA restarts 32.*`cslb check`/);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { knowCluster } from '../../../../src/balancing/capacity/known-cluster.ts';
+import { buildFailoverModel } from '../../../../src/balancing/capacity/known-cluster.ts';
 import { singleNodes, wholeDomains } from '../../../../src/balancing/capacity/loss.ts';
 import { placeAfterLoss } from '../../../../src/balancing/capacity/survive-loss.ts';
 import type { LossPlacement } from '../../../../src/balancing/capacity/verdict.ts';
@@ -34,11 +34,11 @@ function filled(names: readonly string[], guests: readonly Guest[], traits: Part
 }
 
 function lose(name: string, given: Cluster, settings: BalanceSettings = optimize()): LossPlacement {
-  return placeAfterLoss(knowCluster(given, settings), { name, nodes: [name] });
+  return placeAfterLoss(buildFailoverModel(given, settings), { name, nodes: [name] });
 }
 
-function homeless({ homeless }: LossPlacement): readonly (readonly [number, string | undefined])[] {
-  return homeless.map(({ guest: { vmid }, haNode }) => [vmid, haNode]);
+function unplaced({ unplaced }: LossPlacement): readonly (readonly [number, string | undefined])[] {
+  return unplaced.map(({ guest: { vmid }, haNode }) => [vmid, haNode]);
 }
 
 function waiting({ waiting }: LossPlacement): readonly (readonly [number, string])[] {
@@ -50,7 +50,7 @@ describe('the loss of a node', () => {
     const guests = [sized(100, 'a', 30), sized(101, 'a', 50), sized(102, 'b', 80), sized(103, 'c', 80)];
     const verdict = lose('a', filled(['a', 'b', 'c'], guests));
 
-    expect([verdict.answer, verdict.guests, homeless(verdict)]).to.deep.equal([
+    expect([verdict.answer, verdict.guests, unplaced(verdict)]).to.deep.equal([
       'No',
       2,
       [
@@ -75,7 +75,7 @@ describe('the loss of a node', () => {
     const guests = [sized(100, 'a', 20, HA), ...small, sized(120, 'c', 90, HA)];
     const given = filled(['a', 'b', 'c'], guests);
 
-    expect(homeless(lose('a', given))).to.deep.equal([[100, 'c']]);
+    expect(unplaced(lose('a', given))).to.deep.equal([[100, 'c']]);
     const inStaticMode = { ...given, ha: { ...NO_HA, scheduler: 'static' as const } };
     expect(lose('a', inStaticMode).answer).to.equal('Yes');
     const byHand = given.guests.map((each) => (each.vmid === 100 ? { ...each, ha: undefined } : each));
@@ -88,7 +88,7 @@ describe('the loss of a node', () => {
     const answers = ['8.4.1', '9.1.5', '9.2.1'].map((pveVersion) => {
       const { nodes, ...given } = filled(['a', 'b', 'c'], guests);
       const updated = nodes.map((each) =>
-        each.availability === 'Online' ? { ...each, figures: { ...each.figures, pveVersion } } : each,
+        each.availability === 'Online' ? { ...each, stats: { ...each.stats, pveVersion } } : each,
       );
       return lose('a', { ...given, nodes: updated }).answer;
     });
@@ -112,8 +112,8 @@ describe('the loss of a node', () => {
     const under = (...rules: Cluster['ha']['rules']) =>
       lose('a', filled(['a', 'b', 'c'], guests, { ha: { ...NO_HA, rules } }));
 
-    expect(homeless(under(strict))).to.deep.equal([[100, undefined]]);
-    expect(homeless(under({ ...apart, vmids: [100, 101] }))).to.deep.equal([[100, 'c']]);
+    expect(unplaced(under(strict))).to.deep.equal([[100, undefined]]);
+    expect(unplaced(under({ ...apart, vmids: [100, 101] }))).to.deep.equal([[100, 'c']]);
     const among = under({ ...apart, vmids: [100, 101, 102] });
     expect([among.answer, waiting(among)]).to.deep.equal(['Yes', [[100, 'KeptApart']]]);
   });
@@ -145,7 +145,7 @@ describe('the loss of a node', () => {
     const under = (...rules: BalanceSettings['placement']['rules']) =>
       lose('a', given, optimize({ placement: { rules } }));
 
-    expect(homeless(under(rule('Pin', [100], { nodes: ['a'] })))).to.deep.equal([[100, undefined]]);
+    expect(unplaced(under(rule('Pin', [100], { nodes: ['a'] })))).to.deep.equal([[100, undefined]]);
     const apart = under(rule('AntiAffinity', [100, 101, 102]));
     expect([apart.answer, waiting(apart)]).to.deep.equal(['Yes', [[100, 'KeptApart']]]);
     expect(under(rule('Spread', [100, 101, 102])).answer).to.equal('Yes');
@@ -188,7 +188,7 @@ describe('the loss of a node', () => {
     expect(lose('a', given).answer).to.equal('Yes');
     expect(lose('a', given, optimize({ exclusions: { nodes: ['b'] } })).answer).to.equal('No');
     expect(lose('a', given, optimize({ placement: { drainNodes: ['b'] } })).answer).to.equal('No');
-    expect(lose('a', given, optimize({ placement: { memoryReserveShare: 0.1 } })).answer).to.equal('No');
+    expect(lose('a', given, optimize({ placement: { memoryReserveFraction: 0.1 } })).answer).to.equal('No');
     expect(lose('a', given, optimize({ exclusions: { nodes: ['a'] } })).answer).to.equal('Yes');
   });
 
@@ -201,7 +201,7 @@ describe('the loss of a node', () => {
       sized(99, 'a', 60),
       ...sizes.map((size, each) => sized(100 + each, 'bcde'[each % 4] ?? 'b', size)),
     ];
-    const known = knowCluster(filled(['a', 'b', 'c', 'd', 'e'], guests), optimize());
+    const known = buildFailoverModel(filled(['a', 'b', 'c', 'd', 'e'], guests), optimize());
     const hurried = placeAfterLoss(known, { name: 'a', nodes: ['a'] }, () => true);
     expect(hurried?.answer).to.equal('Unknown');
   });

@@ -6,7 +6,7 @@ import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
 const TWO = ['pve1', 'pve2'];
-const CALM = { tolerance: 0.2, aim: 0.1 };
+const CALM = { tolerance: 0.2, targetSpread: 0.1 };
 
 function movesOf({ migrations }: Plan): string[] {
   return migrations.map(({ vmid, source, target }) => `${vmid} ${source} ${target}`);
@@ -45,7 +45,7 @@ describe('Optimize, between the tolerance and its goal', () => {
 
   it('does not migrate for the last points if the goal cannot be reached', () => {
     const three = ['pve1', 'pve2', 'pve3'];
-    const sizes = { tolerance: 0.3, aim: 0.15 };
+    const sizes = { tolerance: 0.3, targetSpread: 0.15 };
     // With four guests on three nodes, one node has two of them: 21.5 points at best.
     const large = [vm(101, 'pve1', 22), vm(102, 'pve1', 23), vm(103, 'pve2', 21.5), vm(104, 'pve3', 22)];
     const continued = plan(large, { ...sizes, continues: true }, three);

@@ -6,11 +6,11 @@ import { optimize } from '../../../support/balancing/placement-settings.ts';
 const MARKS = { relieveAbove: { memory: 0.9, cpu: 0.95 }, tolerance: 1 };
 const NODES = ['pve1', 'pve2'];
 
-function drain(leaving: number, there: number, waitsForRoom = false) {
+function drain(leaving: number, there: number, waitsForCapacity = false) {
   const guests = [vm(101, 'pve1', leaving), vm(102, 'pve2', there), vm(103, 'pve2', 5)];
   return makePlan(
     loaded(NODES, guests),
-    optimize({ ...MARKS, placement: { drainNodes: ['pve1'], waitsForRoom } }),
+    optimize({ ...MARKS, placement: { drainNodes: ['pve1'], waitsForCapacity } }),
   );
 }
 
@@ -39,7 +39,7 @@ describe('a drain that fills other nodes', () => {
 
   it('is not blocked by a CPU shortage, which slows guests but does not kill them', () => {
     const guests = [vm(101, 'pve1', 1, 10), vm(102, 'pve2', 1, 24)];
-    const placement = { drainNodes: ['pve1'], waitsForRoom: true };
+    const placement = { drainNodes: ['pve1'], waitsForCapacity: true };
     const plan = makePlan(loaded(NODES, guests), optimize({ ...MARKS, placement }));
 
     expect(plan.migrations.map(({ vmid }) => vmid)).to.deep.equal([101]);

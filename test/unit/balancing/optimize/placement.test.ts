@@ -243,7 +243,7 @@ describe('Optimize, with nodes to be drained', () => {
     const guests = [vm(101, 'pve1', 30), vm(102, 'pve1', 8), vm(103, 'pve2', 70)];
     const plan = planOptimize(
       loaded(['pve1', 'pve2'], guests),
-      optimize({ placement: { ...placement, memoryReserveShare: 0.2 } }),
+      optimize({ placement: { ...placement, memoryReserveFraction: 0.2 } }),
     );
 
     expect(movesOf(plan)).to.deep.equal(['102 pve1 pve2']);
@@ -284,7 +284,7 @@ describe('Optimize, with nodes to be drained', () => {
     const held = [
       vm(101, 'pve1', 1, 0, { lock: 'backup' }),
       vm(102, 'pve1', 1, 0, { status: 'paused' }),
-      vm(103, 'pve1', 1, 0, { restsUntil: '2026-01-01T00:00:00Z' }),
+      vm(103, 'pve1', 1, 0, { cooldownUntil: '2026-01-01T00:00:00Z' }),
       vm(104, 'pve1', 1, 0, { tags: ['pve-cslb-ignore'] }),
     ];
     for (const guests of held.map((each) => [each, vm(105, 'pve2', 20), vm(106, 'pve3', 20)])) {

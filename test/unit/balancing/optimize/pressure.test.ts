@@ -53,7 +53,7 @@ describe('a node with more pressure than relieveAbove allows', () => {
   it('is relieved with a small tolerance, and with one of 100 %', () => {
     const model = withNodes({ pve1: waiting([{ memory: 0.14 }]) });
     for (const tolerance of [0.02, 1]) {
-      const plan = planOptimize(model, { ...SETTINGS, tolerance, aim: tolerance / 2 });
+      const plan = planOptimize(model, { ...SETTINGS, tolerance, targetSpread: tolerance / 2 });
       expect(movesOf(plan)[0], String(tolerance)).to.equal('101 pve1');
       expect(plan.migrations.map(({ target }) => target)).to.not.include('pve1');
     }

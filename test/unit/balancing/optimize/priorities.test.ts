@@ -22,7 +22,7 @@ describe('a preferred rule', () => {
       vm(104, 'pve2', 30),
       vm(105, 'pve3', 30),
     ];
-    const settings = { tolerance: 0.2, aim: 0.1, continues: true };
+    const settings = { tolerance: 0.2, targetSpread: 0.1, continues: true };
     const free = planOptimize(loaded(THREE, guests), optimize(settings));
     expect(free.migrations).to.have.length(1);
     const bound = planOptimize(loaded(THREE, guests), optimize({ ...settings, placement: { rules: [pin] } }));
@@ -67,7 +67,7 @@ describe('a container that would restart', () => {
 
   it('stays while a spread within the tolerance is all that it could lower', () => {
     const guests = [vm(101, 'pve1', 8, 0, container), vm(102, 'pve1', 8, 0, container), vm(103, 'pve2', 1)];
-    const settings = { containers: 'Restart', aim: 0.1, continues: true } as const;
+    const settings = { containers: 'Restart', targetSpread: 0.1, continues: true } as const;
     const names = ['pve1', 'pve2'];
 
     expect(
@@ -122,7 +122,7 @@ describe('relief of two nodes', () => {
 describe('the reserve', () => {
   it('is named if it alone keeps a guest off a node', () => {
     const guests = [vm(101, 'pve1', 60), vm(102, 'pve2', 30)];
-    const placement = { drainNodes: ['pve1'], memoryReserveShare: 0.2 };
+    const placement = { drainNodes: ['pve1'], memoryReserveFraction: 0.2 };
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize({ placement }));
 
     expect(plan.exhausted).to.include('pve2 has room for its memory only in its reserve (placement.reserve)');

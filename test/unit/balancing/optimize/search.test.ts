@@ -29,7 +29,7 @@ describe('the search of Optimize', () => {
       ...[1, 2, 3, 4, 5].map((number) => vm(110 + number, 'pve2', 5)),
       vm(120, 'pve3', 5),
     ];
-    const placement = { drainNodes: ['pve1'], memoryReserveShare: 0.45 };
+    const placement = { drainNodes: ['pve1'], memoryReserveFraction: 0.45 };
     const plan = planOptimize(loaded(THREE, guests), optimize({ placement }));
 
     expect(plan.unmet).to.deep.equal({ before: 1, after: 1 });
@@ -68,7 +68,7 @@ describe('the search of Optimize', () => {
     });
     const model = { ...loaded([], guests), nodes };
     const planned = (maxMigrations: number) =>
-      planOptimize(model, optimize({ maxMigrations, placement: { memoryReserveShare: 0.1 } }));
+      planOptimize(model, optimize({ maxMigrations, placement: { memoryReserveFraction: 0.1 } }));
 
     // 103 helps most at once, but then 101 and 102 have no way past each other.
     const ways = ['101 pve2 pve3', '102 pve1 pve2', '101 pve3 pve1', '103 pve1 pve3'];
@@ -130,7 +130,7 @@ describe('the search of Optimize', () => {
           ['pve1', 'pve2'],
           guests.map((each) => (each.vmid === 101 ? { ...each, status } : each)),
         ),
-        optimize({ placement: { drainNodes: ['pve1'], memoryReserveShare: 0.1 } }),
+        optimize({ placement: { drainNodes: ['pve1'], memoryReserveFraction: 0.1 } }),
       );
 
     expect(movesOf(settings('running'))).to.deep.equal([]);

@@ -7,7 +7,7 @@ import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 const DEFAULTS = {
   strategy: 'Optimize',
   tolerance: 0.2,
-  aim: 0.1,
+  targetSpread: 0.1,
   minimumGain: 0.01,
   maxMigrations: 100,
 } as const;
@@ -56,7 +56,7 @@ describe('Optimize when its time runs out', () => {
   };
   for (const [title, cluster] of Object.entries(clusters)) {
     it(`keeps its best migrations for ${title}, whenever that happens`, () => {
-      const placement = { ...settings().placement, memoryOvercommitShare: 1 };
+      const placement = { ...settings().placement, memoryOvercommitRatio: 1 };
       for (const checks of [0, 1, 2, 3, 5, 8, 13, 21, 34, 55, 200]) {
         let left = checks;
         const { migrations } = makePlan(cluster, settings({ ...DEFAULTS, placement }), {

@@ -16,8 +16,8 @@ describe('the messages of `cslb balance`', () => {
   ];
   for (const activity of activities) {
     it(`name nothing that only an object in Kubernetes has: ${activity.kind}`, () => {
-      expect(reportActivity(activity).sentence).to.match(KUBERNETES);
-      expect(reportActivity(activity, BALANCE_TERMS).sentence).not.to.match(KUBERNETES);
+      expect(reportActivity(activity).message).to.match(KUBERNETES);
+      expect(reportActivity(activity, BALANCE_TERMS).message).not.to.match(KUBERNETES);
     });
   }
 

@@ -36,11 +36,11 @@ describe('a run of cslb balance', () => {
       () => undefined,
       (thrown: unknown) => thrown,
     );
-    const underWay = world.status.migrations?.length;
+    const inFlight = world.status.migrations?.length;
     const next = await world.run();
 
     expect(error).to.have.property('code', 'Unreachable');
-    expect(underWay).to.be.above(0);
+    expect(inFlight).to.be.above(0);
     expect(next?.isGood).to.equal(true);
     expect(world.violations).to.deep.equal([]);
     expect(new Set(world.proxmox.tasks.map(({ vmid }) => vmid)).size).to.equal(world.proxmox.tasks.length);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { makeFolder, stateDirectory } from '../../../../src/commands/files/state-directory.ts';
+import { makePrivateDirectory, stateDirectory } from '../../../../src/commands/files/state-directory.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 
 describe('the state directory of cslb', () => {
@@ -28,7 +28,7 @@ describe('the state directory of cslb', () => {
 
   it('is made for one user alone, even by two runs at the same time', async () => {
     const deep = join(folder, 'a', 'b');
-    await Promise.all([makeFolder(deep), makeFolder(deep)]);
+    await Promise.all([makePrivateDirectory(deep), makePrivateDirectory(deep)]);
     expect(statSync(deep).mode & 0o777).to.equal(0o700);
   });
 
@@ -36,9 +36,9 @@ describe('the state directory of cslb', () => {
     const module = new URL('../../../../src/commands/files/state-directory.ts', import.meta.url).href;
     const code = `
       import { rmdirSync } from 'node:fs';
-      import { makeFolder } from '${module}';
+      import { makePrivateDirectory } from '${module}';
       rmdirSync(process.cwd());
-      await makeFolder('a/b').catch(({ code }) => console.log(code));`;
+      await makePrivateDirectory('a/b').catch(({ code }) => console.log(code));`;
     const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', code], {
       cwd: folder,
       timeout: 60_000,

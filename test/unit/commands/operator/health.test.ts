@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import {
   type HealthSources,
-  healthPages,
+  healthRoutes,
   monitorEventLoop,
 } from '../../../../src/commands/operator/health.ts';
-import type { Page } from '../../../../src/commands/operator/http-server.ts';
+import type { HttpReply } from '../../../../src/commands/operator/http-server.ts';
 import { createPausableClock } from '../../../support/virtual-time/pausable-clock.ts';
 import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
@@ -17,8 +17,8 @@ const HEALTHY: HealthSources = {
   signal: never,
 };
 
-async function page(path: string, sources: Partial<HealthSources>): Promise<Page> {
-  const found = healthPages({ ...HEALTHY, ...sources })[path];
+async function page(path: string, sources: Partial<HealthSources>): Promise<HttpReply> {
+  const found = healthRoutes({ ...HEALTHY, ...sources })[path];
   if (!found) throw new Error(`there is no ${path}`);
   return await found();
 }

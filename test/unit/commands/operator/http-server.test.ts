@@ -1,14 +1,19 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
-import { type HttpServer, type Pages, serve, text } from '../../../../src/commands/operator/http-server.ts';
+import {
+  type HttpRoutes,
+  type HttpServer,
+  serve,
+  text,
+} from '../../../../src/commands/operator/http-server.ts';
 
 const LOOPBACK = { host: '127.0.0.1', port: 0 };
 
 describe('the HTTP server of the operator', () => {
   let server: HttpServer;
 
-  async function start(pages: Pages): Promise<string> {
+  async function start(pages: HttpRoutes): Promise<string> {
     server = await serve('--health-address', LOOPBACK, pages);
     return `http://127.0.0.1:${server.port}`;
   }

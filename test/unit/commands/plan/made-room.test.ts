@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/cluster.ts';
 import { indexCluster } from '../../../../src/balancing/cluster-index.ts';
-import { roomLines, showRoom } from '../../../../src/commands/plan/made-room.ts';
+import { formatMigrations, withCommands } from '../../../../src/commands/plan/made-room.ts';
 import { plainStyle } from '../../../../src/commands/terminal/style.ts';
 import {
   cluster,
@@ -19,7 +19,7 @@ const INDEX = indexCluster(
 
 function shown(traits: Partial<Guest>) {
   const moved = { guest: guest(101, 'pve1', traits), companions: [], source: 'pve1', target: 'pve2' };
-  return showRoom({ node: 'pve1', cpuUsedShare: 0.1, memoryUsedShare: 0.9, migrations: [moved] }, INDEX);
+  return withCommands({ node: 'pve1', cpuUsedShare: 0.1, memoryUsedShare: 0.9, migrations: [moved] }, INDEX);
 }
 
 describe('the migrations that make room for a new guest', () => {
@@ -37,7 +37,7 @@ describe('the migrations that make room for a new guest', () => {
   }
 
   it('say that the command does not wait for Proxmox HA', () => {
-    const notes = (traits: Partial<Guest>) => roomLines(shown(traits), plainStyle).join(' ');
+    const notes = (traits: Partial<Guest>) => formatMigrations(shown(traits), plainStyle).join(' ');
 
     expect(notes({ ha: haService() })).to.include('Wait until the guest has arrived');
     expect(notes({})).not.to.include('Proxmox HA');

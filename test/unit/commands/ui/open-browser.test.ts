@@ -49,7 +49,7 @@ describe('opening a browser', () => {
     expect(readFileSync(file, 'utf8')).to.include(`url=${ADDRESS}"`);
     expect(statSync(file).mode & 0o777).to.equal(0o600);
     expect(statSync(dirname(file)).mode & 0o777).to.equal(0o700);
-    browser.forget();
+    browser.cleanUp();
     expect(existsSync(dirname(file))).to.equal(false);
   });
 
@@ -62,13 +62,13 @@ describe('opening a browser', () => {
     expect(directory).to.match(/^cslb-ui-/);
     expect(statSync(join(home, directory)).mode & 0o777).to.equal(0o700);
     expect(readFileSync(join(home, directory, 'open.html'), 'utf8')).to.include(ADDRESS);
-    browser.forget();
+    browser.cleanUp();
     expect(readdirSync(home)).to.deep.equal(['snap']);
   });
 
   it('reports when there is no program for it', async () => {
     const browser = await openBrowser(ADDRESS, { PATH: join(folder, 'nothing') });
     expect(browser.isOpen).to.equal(false);
-    browser.forget();
+    browser.cleanUp();
   });
 });

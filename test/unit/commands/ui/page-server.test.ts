@@ -9,7 +9,7 @@ import type { PageAction } from '../../../../src/presentation/page-data.ts';
 import { viewClusters } from '../../../../src/presentation/view-cluster.ts';
 import { demoPolicy } from '../../../support/policies/demo-policy.ts';
 
-const MOST_BYTES = 60_000;
+const MAX_BYTES = 60_000;
 const ASSETS = { script: 'run()', style: 'b {}' };
 
 describe("the web UI's server", () => {
@@ -165,6 +165,6 @@ describe("the web UI's server", () => {
 
   it('sends less than 60 kB to the browser', async () => {
     const { script, style } = await pageAssets();
-    expect(gzipSync(script).length + gzipSync(style).length).to.be.within(5_000, MOST_BYTES);
+    expect(gzipSync(script).length + gzipSync(style).length).to.be.within(5_000, MAX_BYTES);
   });
 });

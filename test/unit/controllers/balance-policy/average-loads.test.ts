@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Load } from '../../../../src/balancing/cluster.ts';
-import { type LoadParty, packLoads } from '../../../../src/balancing/load-history.ts';
+import { type LoadKey, packLoads } from '../../../../src/balancing/load-history.ts';
 import { createCpuRecorder } from '../../../../src/proxmox/loads/cpu-recorder.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { conditionOf, messageOf } from '../../../support/policies/policy-assertions.ts';
@@ -19,7 +19,7 @@ interface Known {
 async function evaluated(spec: object, { forMinutes = 60, idleUntil = 1 }: Known = {}): Promise<PolicyWorld> {
   const world = createPolicyWorld();
   const { proxmox } = world;
-  const idle = new Map<LoadParty, Load>([
+  const idle = new Map<LoadKey, Load>([
     ...[...proxmox.guests.keys()].map((vmid) => [vmid, { busyCpus: 0, memoryBytes: gib(1) }] as const),
     ...SKEWED_NODES.map((node) => [node, { busyCpus: 0, memoryBytes: gib(5) }] as const),
   ]);

@@ -58,7 +58,7 @@ describe('a policy that cannot do its job', () => {
   it('follows its migrations while its PveCluster is not ready but responds', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
-    const { uid, generation, ...answering } = world.readyCluster();
+    const { uid, generation, ...reachable } = world.readyCluster();
     const reason = 'Forbidden';
     world.setCluster({
       kind: 'NotReady',
@@ -66,7 +66,7 @@ describe('a policy that cannot do its job', () => {
       generation,
       reason,
       message: 'VM.Migrate is missing.',
-      answering,
+      reachable,
     });
     await world.run(10 * MINUTE_MS);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);

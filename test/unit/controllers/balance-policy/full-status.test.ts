@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
-import { LARGEST_STATUS_BYTES } from '../../../../src/controllers/status-record.ts';
+import { MAX_STATUS_BYTES } from '../../../../src/controllers/status-record.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
 import { fullest, withinSums } from '../../../support/crds/fullest.ts';
 import { history, inFlight } from '../../../support/policies/policy-assertions.ts';
@@ -29,16 +29,16 @@ describe('a policy whose status is full', () => {
       observedGeneration,
       totals: { succeeded: 1, failed: 0 },
     }));
-    expect(JSON.stringify(world.policy().status)).to.have.lengthOf.above(LARGEST_STATUS_BYTES);
+    expect(JSON.stringify(world.policy().status)).to.have.lengthOf.above(MAX_STATUS_BYTES);
 
     await world.run(HOUR_MS, () => history(world)[0]?.id === entry?.id);
 
     expect(history(world)[0]).to.include({ id: entry?.id, outcome: 'Succeeded' });
     expect(history(world)).to.have.lengthOf.below(200);
     // Only as much history is dropped as necessary, so the status is still nearly full.
-    const freeBytes = LARGEST_STATUS_BYTES - Buffer.byteLength(JSON.stringify(world.policy().status));
-    expect(freeBytes).to.be.below(0.05 * LARGEST_STATUS_BYTES);
-    expect(JSON.stringify(world.policy().status)).to.have.lengthOf.at.most(LARGEST_STATUS_BYTES);
+    const freeBytes = MAX_STATUS_BYTES - Buffer.byteLength(JSON.stringify(world.policy().status));
+    expect(freeBytes).to.be.below(0.05 * MAX_STATUS_BYTES);
+    expect(JSON.stringify(world.policy().status)).to.have.lengthOf.at.most(MAX_STATUS_BYTES);
     expect(world.violations).to.deep.equal([]);
   });
 });

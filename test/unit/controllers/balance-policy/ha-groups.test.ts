@@ -3,7 +3,7 @@ import {
   COMPANIONS,
   createGroupWorld,
   GROUP,
-  resting,
+  guestsInCooldown,
   runToTheEnd,
 } from '../../../support/policies/ha-worlds.ts';
 import {
@@ -54,7 +54,7 @@ describe('guests that HA moves together', () => {
     expect(entry).to.deep.include({ vmid: 100, outcome: 'Succeeded', memory: '3Gi', companions: COMPANIONS });
     expect(entry?.message).to.equal(`Migrated by HA with 101, 102, and started on ${entry?.target}.`);
     expect(world.policy().status?.totals).to.deep.equal({ succeeded: 1, failed: 0 });
-    expect(resting(world)).to.deep.equal(GROUP);
+    expect(guestsInCooldown(world)).to.deep.equal(GROUP);
     expectSoundRecord(world);
   });
 
@@ -77,7 +77,7 @@ describe('guests that HA moves together', () => {
     await world.run(5 * SECOND_MS);
     expect(outcomes(world)).to.deep.equal(['100 Refused']);
     expect(history(world)[0]?.message).to.match(/^With 101, 102: HA dropped the request/);
-    expect(resting(world)).to.deep.equal(GROUP);
+    expect(guestsInCooldown(world)).to.deep.equal(GROUP);
     const failures = world.policy().status?.cooldowns?.map((each) => each.failures);
     expect(failures).to.deep.equal([1, 1, 1]);
   });
@@ -95,7 +95,7 @@ describe('guests that HA moves together', () => {
       expect(history(world)[0]?.message).to.contain('Guest 101: HA');
       const onTarget = course === 'Errs' ? '100, 101, 102' : '100, 102';
       expect(history(world)[0]?.message).to.contain(`: ${onTarget}`);
-      expect(resting(world)).to.deep.equal(GROUP);
+      expect(guestsInCooldown(world)).to.deep.equal(GROUP);
       expectSoundRecord(world);
     });
   }

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { BalancePolicyStatus, PlanStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { APPROVE, REQUESTED_AT } from '../../../../src/api/resource.ts';
 import { handledRequests } from '../../../../src/controllers/balance-policy/requests.ts';
-import { nextEvaluation, untilEvaluation } from '../../../../src/controllers/balance-policy/schedule.ts';
+import { evaluationDelayMs, nextEvaluation } from '../../../../src/controllers/balance-policy/schedule.ts';
 import { specDuration } from '../../../../src/controllers/balance-policy/settings.ts';
 import { policyOf } from '../../../../src/controllers/stored-policy.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
@@ -37,7 +37,7 @@ function policy(status?: BalancePolicyStatus, annotations: Readonly<Record<strin
   });
 }
 
-describe('untilEvaluation', () => {
+describe('evaluationDelayMs', () => {
   const waiting: BalancePolicyStatus = { observedGeneration: 2, nextEvaluationTime: '2026-01-01T00:03:00Z' };
   const cases: readonly (readonly [string, ReturnType<typeof policy>, number])[] = [
     ['a policy that was never evaluated', policy(), 0],
@@ -76,7 +76,7 @@ describe('untilEvaluation', () => {
   ];
   for (const [name, each, expected] of cases) {
     it(`for ${name} is ${expected} ms`, () => {
-      expect(Math.round(untilEvaluation(each, { knownApproval: undefined }, NOW))).to.equal(expected);
+      expect(Math.round(evaluationDelayMs(each, { knownApproval: undefined }, NOW))).to.equal(expected);
     });
   }
 });

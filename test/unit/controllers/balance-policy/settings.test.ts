@@ -25,9 +25,9 @@ describe('balanceSettings', () => {
       maxMigrations: 5,
       containers: 'Never',
       localDisks: false,
-      placement: { rules: [], drainNodes: [], memoryReserveShare: 0, memoryOvercommitShare: 1 },
+      placement: { rules: [], drainNodes: [], memoryReserveFraction: 0, memoryOvercommitRatio: 1 },
       minimumGain: 0.01,
-      aim: 0.1,
+      targetSpread: 0.1,
       continues: false,
       relieveAbove: { memory: 0.92, cpu: 0.95 },
       ignoreBelow: 0,
@@ -96,9 +96,9 @@ describe('balanceSettings', () => {
       placement: {
         rules: [{ ...rule, guests: { vmids: [], tags: ['db'], pools: [] }, enforcement: 'Required' }],
         drainNodes: ['pve3'],
-        waitsForRoom: true,
-        memoryReserveShare: 0.1,
-        cpuOvercommitShare: 4,
+        waitsForCapacity: true,
+        memoryReserveFraction: 0.1,
+        cpuOvercommitRatio: 4,
       },
     });
     expect(settings.weights).to.deep.equal({ cpu: 0, memory: 1 });

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { wrongShapes } from '../../../../src/api/validation/shape.ts';
+import { schemaViolations } from '../../../../src/api/validation/shape.ts';
 import type { Guest } from '../../../../src/balancing/cluster.ts';
 import { explainGuests } from '../../../../src/balancing/explained-guests.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { readReports } from '../../../../src/controllers/guest-report/report-contents.ts';
 import {
-  createReportMemory,
+  createReportCache,
   createReportWriter,
   type ReportWriter,
 } from '../../../../src/controllers/guest-report/report-writer.ts';
@@ -44,11 +44,11 @@ describe('the reports of why each guest stays', () => {
   let clock: VirtualClock;
   let logger: RecordingLogger;
   let writer: ReportWriter;
-  let memory = createReportMemory();
+  let memory = createReportCache();
 
   /** A new process, which remembers nothing. */
   function start(): void {
-    memory = createReportMemory();
+    memory = createReportCache();
     writer = createReportWriter({ client, clock, logger, signal: new AbortController().signal });
   }
 
@@ -212,7 +212,7 @@ describe('the reports of why each guest stays', () => {
     const schema = CRD_FILES.find(({ kind }) => kind === 'GuestReport')?.schema;
     const [report] = stored();
     if (!schema || !report) throw new Error('there is no report');
-    expect(wrongShapes(schema, parse(JSON.stringify(report)))).to.deep.equal([]);
+    expect(schemaViolations(schema, parse(JSON.stringify(report)))).to.deep.equal([]);
     expect(report.metadata.name).to.have.length.of.at.most(253);
     expect(report.metadata.labels?.['pve-cslb.io/policy']).to.have.length.of.at.most(63);
   });

@@ -32,7 +32,7 @@ describe('a complete maintenance whose node cannot be read', () => {
 
   it('is not Complete if a guest has come to the drained node', async () => {
     const world = await completed({ action: 'Drain' });
-    world.proxmox.fail('readStake', 'NodeUnreachable', ALWAYS);
+    world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', ALWAYS);
     world.proxmox.addGuest(950, 'pve1');
     await world.run(2 * MINUTE);
     expect(isComplete(world)).to.equal(false);
@@ -75,7 +75,7 @@ describe('a wait under the lock', () => {
     await runUntil(world, 'Draining');
     world.proxmox.power.stake = { ceph: { kind: 'Unreadable', detail: 'got timeout' } };
     for (let hour = 0; hour < 3; hour += 1) {
-      world.proxmox.fail('readStake', 'NodeUnreachable', 1);
+      world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', 1);
       await world.run(HOUR);
     }
     expect(maintenanceCondition(world, 'Stalled')).to.equal('True CephUnhealthy');

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import type { MaintainedNode } from '../../../../src/api/generated/node-maintenance.ts';
 import {
-  type BeforeReboot,
   type LeavingGuest,
   nextStep,
-  type Power,
-  type Settling,
+  type PowerState,
+  type PreRebootFacts,
+  type SettlingFacts,
   type Step,
   whileRebooting,
   whileSettling,
@@ -32,7 +32,7 @@ function node(state: MaintainedNode['state'], isLate = false): MaintainedNode {
 
 interface Case {
   readonly node: MaintainedNode;
-  readonly facts: BeforeReboot;
+  readonly facts: PreRebootFacts;
   readonly isLate: boolean;
   readonly step: Step;
 }
@@ -47,11 +47,11 @@ function* cases(): Generator<Case> {
             for (const isLate of YES_OR_NO)
               for (const guests of [...GUESTS, undefined]) {
                 const isKeptEmpty = state === 'Drained' && action === 'Drain';
-                const facts: BeforeReboot = {
+                const facts: PreRebootFacts = {
                   action,
                   isWanted,
                   pause: isPaused && !isKeptEmpty ? why : undefined,
-                  unread: guests ? undefined : why,
+                  unreadable: guests ? undefined : why,
                   obstacle: isBlocked && guests ? why : undefined,
                   guests: guests ?? [],
                   notes: [],
@@ -75,7 +75,7 @@ describe('the next step of a node that is up', () => {
     for (const { node: from, facts } of reboots) {
       expect(from.state).to.equal('Drained');
       expect(facts).to.deep.include({ action: 'Reboot', isWanted: true, obstacle: undefined, guests: [] });
-      expect([facts.unread, facts.pause]).to.deep.equal([undefined, undefined]);
+      expect([facts.unreadable, facts.pause]).to.deep.equal([undefined, undefined]);
     }
   });
 
@@ -88,7 +88,7 @@ describe('the next step of a node that is up', () => {
       if (from.state !== 'Waiting' || step.kind !== 'Drain') continue;
       expect(facts.obstacle).to.equal(undefined);
       expect(facts.guests.filter((guest) => guest.why)).to.deep.equal([]);
-      expect([facts.unread, facts.pause]).to.deep.equal([undefined, undefined]);
+      expect([facts.unreadable, facts.pause]).to.deep.equal([undefined, undefined]);
     }
     expect(kindsOf(({ node: from }) => from.state === 'Waiting')).to.deep.equal(['Drain', 'Release', 'Wait']);
   });
@@ -96,14 +96,14 @@ describe('the next step of a node that is up', () => {
   it('fails only if its guests take too long, and time outside the windows does not count', () => {
     for (const { node: from, facts, isLate, step } of cases()) {
       const fails = step.kind === 'Fail';
-      const isEmpty = facts.guests.length === 0 && !facts.unread;
+      const isEmpty = facts.guests.length === 0 && !facts.unreadable;
       const isStuck = from.state === 'Draining' && isLate && !isEmpty;
       expect(fails).to.equal(isStuck && facts.isWanted && !facts.pause);
     }
   });
 
   it('does not count as empty while it does not respond', () => {
-    const unread = ({ facts }: Case) => facts.unread !== undefined && facts.isWanted && !facts.pause;
+    const unread = ({ facts }: Case) => facts.unreadable !== undefined && facts.isWanted && !facts.pause;
     expect(kindsOf((each) => unread(each) && each.node.state === 'Draining')).to.deep.equal(['Fail', 'Wait']);
     expect(kindsOf((each) => unread(each) && each.node.state !== 'Draining')).to.deep.equal(['Wait']);
   });
@@ -117,9 +117,9 @@ describe('the next step of a node that is up', () => {
 });
 
 describe('the next step of a node whose reboot was asked for', () => {
-  const settle = (hours: number, facts: Partial<Settling> = {}, operatorHours = hours) => {
+  const settle = (hours: number, facts: Partial<SettlingFacts> = {}, operatorHours = hours) => {
     const time = new Date(NOW - operatorHours * HOUR).toISOString();
-    const settling: Settling = {
+    const settling: SettlingFacts = {
       ...{ missing: [], unfinished: [], toStart: [] },
       sinceRequestMs: hours * HOUR,
       rebootTimeoutMs: 2 * HOUR,
@@ -129,7 +129,7 @@ describe('the next step of a node whose reboot was asked for', () => {
       .kind;
   };
 
-  const step = (power: Power, minutes: number, { isLate = false, requests = 1 } = {}) =>
+  const step = (power: PowerState, minutes: number, { isLate = false, requests = 1 } = {}) =>
     whileRebooting(
       node('Rebooting', isLate),
       { power, sinceRequestMs: minutes * 60_000, requests, rebootTimeoutMs: 2 * HOUR },

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { CephHealthIssue } from '../../../../src/balancing/outage/ceph-state.ts';
-import type { NodeStake } from '../../../../src/proxmox/nodes/node-power.ts';
+import type { ShutdownImpact } from '../../../../src/proxmox/nodes/node-power.ts';
 import { cephWith, quorumOf } from '../../../support/balancing/cluster-services.ts';
 import {
   expectNoHarm,
@@ -23,7 +23,7 @@ interface Obstacle {
   readonly message: string;
 }
 
-const stake = (title: string, of: Partial<NodeStake>, reason: string, message: string): Obstacle => ({
+const stake = (title: string, of: Partial<ShutdownImpact>, reason: string, message: string): Obstacle => ({
   title,
   arrange: (world) => {
     world.proxmox.power.stake = of;

@@ -82,7 +82,7 @@ describe('the time slots of reboots', () => {
   it('are not overrun by a slow preflight check, which stalls in the end', async () => {
     const world = outdatedWorld(0);
     world.proxmox.power.mayLock = false;
-    world.proxmox.takes.set('readStake', 31_000);
+    world.proxmox.takes.set('readShutdownImpact', 31_000);
     world.maintain({ ...PVE1, timeouts: { drain: '30m' } });
     await world.run(HOUR);
     expect(world.proxmox.calls).to.include('rebootNode');

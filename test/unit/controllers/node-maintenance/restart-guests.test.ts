@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { judgeRestarts } from '../../../../src/controllers/node-maintenance/restart-guests.ts';
+import { evaluateRestarts } from '../../../../src/controllers/node-maintenance/restart-guests.ts';
 import type { Restart } from '../../../../src/proxmox/nodes/node-power.ts';
 
 const MINUTE = 60_000;
@@ -9,7 +9,7 @@ const LEFT_ALONE: Restart = { kind: 'LeftAlone' };
 const FAILED: Restart = { kind: 'Failed', message: 'no device' };
 
 const judge = (restarts: readonly Restart[], sinceRequestMs?: number) =>
-  judgeRestarts(new Map(restarts.map((restart, index) => [900 + index, restart])), sinceRequestMs);
+  evaluateRestarts(new Map(restarts.map((restart, index) => [900 + index, restart])), sinceRequestMs);
 
 describe('guests that a reboot has shut down', () => {
   it('are started unless already running, including those that did not start with their node', () => {

@@ -228,10 +228,10 @@ describe('a maintenance that reboots nodes', () => {
 
   it('skips a node that Ceph cannot spare', async () => {
     const world = createPolicyWorld(4, 2);
-    const readStake = world.proxmox.readStake.bind(world.proxmox);
+    const readShutdownImpact = world.proxmox.readShutdownImpact.bind(world.proxmox);
     Object.assign(world.proxmox, {
-      async readStake(node: string, signal: AbortSignal) {
-        const stake = await readStake(node, signal);
+      async readShutdownImpact(node: string, signal: AbortSignal) {
+        const stake = await readShutdownImpact(node, signal);
         const ceph = cephWith([{ weight: 'Unsafe', message: 'A pool would have 1 of 2 replicas' }]);
         return node === 'pve1' ? { ...stake, ceph } : stake;
       },

@@ -89,7 +89,7 @@ describe('a node that cannot be read for a moment', () => {
   it('does not count as empty', async () => {
     const world = await drain({ action: 'Drain' });
     await world.run(20 * MINUTE);
-    world.proxmox.fail('readStake', 'NodeUnreachable', 2);
+    world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', 2);
     expect(await world.run(MINUTE, () => isComplete(world))).to.equal(false);
     expect(guestsOn(world, 'pve1')).to.deep.equal([950]);
   });
@@ -98,7 +98,7 @@ describe('a node that cannot be read for a moment', () => {
     const world = await drain({ onlyIf: 'Always' });
     for (let hour = 0; hour < 3; hour += 1) {
       await world.run(HOUR);
-      world.proxmox.fail('readStake', 'NodeUnreachable', 1);
+      world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', 1);
     }
     expect(stateOf(world, 'pve1')).to.equal('Failed');
   });

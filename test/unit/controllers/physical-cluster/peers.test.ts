@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import type { MigrationEntry } from '../../../../src/api/generated/balance-policy.ts';
 import { createClusterDirectory } from '../../../../src/controllers/physical-cluster/cluster-directory.ts';
-import { createClusterHolds } from '../../../../src/controllers/physical-cluster/cluster-holds.ts';
+import { createClusterLocks } from '../../../../src/controllers/physical-cluster/cluster-holds.ts';
 import { clusterKeyOf } from '../../../../src/controllers/physical-cluster/find-cluster.ts';
 import { type Peer, peersOf, policyPeer } from '../../../../src/controllers/physical-cluster/peers.ts';
 import type { StoredPolicy } from '../../../../src/controllers/resources.ts';
@@ -55,7 +55,7 @@ function peer({ uid, isOlder, isMigrating, mayBegin }: Claim): Peer {
     },
     clusterKey: 'lab/lab',
     record: isMigrating ? { migrations } : {},
-    couldBegin: () => mayBegin,
+    couldStart: () => mayBegin,
   };
 }
 
@@ -66,7 +66,7 @@ function claim(uid: string, traits: Partial<Claim> = {}): Claim {
 describe('the holder of a cluster', () => {
   /** What the first of them hears. */
   function holderOf([own, ...others]: readonly Claim[]): string | undefined {
-    return own && (createClusterHolds().take(PROVEN.identity, peer(own), others.map(peer), 0) ?? own.uid);
+    return own && (createClusterLocks().acquire(PROVEN.identity, peer(own), others.map(peer), 0) ?? own.uid);
   }
 
   const cases: readonly (readonly [string, readonly Claim[], string])[] = [
@@ -148,16 +148,16 @@ describe('the policies on a physical cluster', () => {
   });
 
   it("cannot end another policy's new run by an unproven claim", () => {
-    const holds = createClusterHolds();
+    const holds = createClusterLocks();
     const { identity } = PROVEN;
     const youngPolicy = policyIn('young');
     const metadata = { ...youngPolicy.metadata, creationTimestamp: '2026-01-01T00:00:00Z' };
     const young = policyPeer({ ...youngPolicy, metadata });
     const old = policyPeer(policyIn('old'));
-    expect(holds.take(identity, young, [], 0)).to.equal(undefined);
-    expect(holds.take(identity, policyPeer(policyIn('tenant')), [], 0)).to.equal(undefined);
-    expect(holds.take(identity, old, [young], 0)).to.equal("BalancePolicy 'young/lab'");
+    expect(holds.acquire(identity, young, [], 0)).to.equal(undefined);
+    expect(holds.acquire(identity, policyPeer(policyIn('tenant')), [], 0)).to.equal(undefined);
+    expect(holds.acquire(identity, old, [young], 0)).to.equal("BalancePolicy 'young/lab'");
     holds.release(young.key);
-    expect(holds.take(identity, old, [young], 0)).to.equal(undefined);
+    expect(holds.acquire(identity, old, [young], 0)).to.equal(undefined);
   });
 });

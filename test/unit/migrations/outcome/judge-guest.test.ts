@@ -1,6 +1,9 @@
 import { expect } from 'chai';
-import { judgeGuest, refusalOfHa } from '../../../../src/migrations/outcome/judge-guest.ts';
-import { judgeUnanswered, type UnansweredFindings } from '../../../../src/migrations/outcome/unanswered.ts';
+import { evaluateGuest, haRejection } from '../../../../src/migrations/outcome/judge-guest.ts';
+import {
+  evaluateLostResponse,
+  type LostResponseFindings,
+} from '../../../../src/migrations/outcome/unanswered.ts';
 import type { GuestReading } from '../../../../src/proxmox/guests/guest.ts';
 import type { MigrateTask } from '../../../../src/proxmox/tasks/tasks.ts';
 
@@ -34,7 +37,7 @@ function task(user: string, traits: Partial<MigrateTask> = {}): MigrateTask {
   };
 }
 
-interface Observation extends UnansweredFindings {
+interface Observation extends LostResponseFindings {
   readonly source: GuestReading;
   readonly target: GuestReading;
 }
@@ -44,8 +47,8 @@ function observation(traits: Partial<Observation> = {}): Observation {
   const { newerTasks = [] } = traits;
   return {
     newerTasks,
-    ours: newerTasks.find(({ user }) => user === USER),
-    targetsOurs: undefined,
+    ownTask: newerTasks.find(({ user }) => user === USER),
+    matchesTarget: undefined,
     source: present(),
     target: ABSENT,
     waitedMs: 120_000,
@@ -56,9 +59,9 @@ function observation(traits: Partial<Observation> = {}): Observation {
 
 function outcomeOf(traits: Partial<Observation>): string {
   const found = observation(traits);
-  const verdict = judgeUnanswered(found);
+  const verdict = evaluateLostResponse(found);
   const settlement =
-    verdict.kind === 'Silent' ? judgeGuest({ ...found, vmid: 100, request: { by: 'None' } }) : verdict;
+    verdict.kind === 'Silent' ? evaluateGuest({ ...found, vmid: 100, request: { by: 'None' } }) : verdict;
   return settlement.kind === 'Ended' ? settlement.outcome : settlement.kind;
 }
 
@@ -71,15 +74,15 @@ describe('a request without a response', () => {
     ['silence, a moment before', { waitedMs: 119_999 }, 'Undecided'],
     ['silence, seen once', { quietMs: 0 }, 'Undecided'],
     ['silence, seen twice in 14 s', { quietMs: 14_000 }, 'Undecided'],
-    ['our task, running', { newerTasks: [ours], targetsOurs: true }, 'Found'],
-    ['our task, at once', { newerTasks: [ours], targetsOurs: true, waitedMs: 2_000 }, 'Found'],
-    ['our task, ended already', { newerTasks: [ended], targetsOurs: true }, 'Found'],
+    ['our task, running', { newerTasks: [ours], matchesTarget: true }, 'Found'],
+    ['our task, at once', { newerTasks: [ours], matchesTarget: true, waitedMs: 2_000 }, 'Found'],
+    ['our task, ended already', { newerTasks: [ended], matchesTarget: true }, 'Found'],
     [
       'our task, and a later one of somebody else',
-      { newerTasks: [ours, foreign], targetsOurs: true },
+      { newerTasks: [ours, foreign], matchesTarget: true },
       'Found',
     ],
-    ['our task to another node', { newerTasks: [ours], targetsOurs: false }, 'Superseded'],
+    ['our task to another node', { newerTasks: [ours], matchesTarget: false }, 'Superseded'],
     ['a task of somebody else', { newerTasks: [foreign] }, 'Superseded'],
     ['a task of another token of our user', { newerTasks: [task('balancer@pve!other')] }, 'Superseded'],
     ['our task without a log yet', { newerTasks: [ours] }, 'Undecided'],
@@ -90,7 +93,7 @@ describe('a request without a response', () => {
       { newerTasks: [ended], source: ABSENT, target: present() },
       'Found',
     ],
-    ['our ended task to another node', { newerTasks: [ended], targetsOurs: false }, 'Superseded'],
+    ['our ended task to another node', { newerTasks: [ended], matchesTarget: false }, 'Superseded'],
     ['no task, guest moved', { source: ABSENT, target: present() }, 'Succeeded'],
     ['no task, guest on neither node', { source: ABSENT, target: ABSENT }, 'Unknown'],
     [
@@ -107,7 +110,7 @@ describe('a request without a response', () => {
 
   it('adopts the first task of ours', () => {
     const newerTasks = [foreign, ours, task(USER, { upid: 'UPID:later' })];
-    expect(judgeUnanswered(observation({ newerTasks, targetsOurs: true }))).to.deep.equal({
+    expect(evaluateLostResponse(observation({ newerTasks, matchesTarget: true }))).to.deep.equal({
       kind: 'Found',
       upid: ours.upid,
       startTime: ours.startTime,
@@ -119,7 +122,7 @@ function judgeTask(
   exitStatus: string | undefined,
   { source = ABSENT, target = ABSENT, errorText = undefined as string | undefined },
 ) {
-  return judgeGuest({ vmid: 100, source, target, request: { by: 'Task', exitStatus, errorText } });
+  return evaluateGuest({ vmid: 100, source, target, request: { by: 'Task', exitStatus, errorText } });
 }
 
 describe('the end of a task', () => {
@@ -185,7 +188,7 @@ describe('the end of a task', () => {
 describe('the end of a request to HA', () => {
   it('is a refusal only if HA itself said no', () => {
     const refused = "command 'ha-manager migrate vm:100 pve2' failed: exit code 255";
-    expect(refusalOfHa({ exitStatus: refused, errorText: undefined })).to.include({
+    expect(haRejection({ exitStatus: refused, errorText: undefined })).to.include({
       kind: 'Ended',
       outcome: 'Refused',
     });
@@ -202,7 +205,7 @@ describe('the end of a request to HA', () => {
     undefined,
   ]) {
     it(`is not the end of what HA does: ${exitStatus ?? 'its log is gone'}`, () => {
-      expect(refusalOfHa({ exitStatus, errorText: undefined })).to.equal(undefined);
+      expect(haRejection({ exitStatus, errorText: undefined })).to.equal(undefined);
     });
   }
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { judgeGuest } from '../../../../src/migrations/outcome/judge-guest.ts';
+import { evaluateGuest } from '../../../../src/migrations/outcome/judge-guest.ts';
 import { formatUpid } from '../../../../src/proxmox/answers/upid.ts';
 import type { GuestReading } from '../../../../src/proxmox/guests/guest.ts';
 
@@ -44,7 +44,7 @@ function settle(
     arrivedTime,
   }: Observation,
 ): string {
-  const settlement = judgeGuest({
+  const settlement = evaluateGuest({
     vmid: 100,
     source: onSource,
     target: onTarget,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { GuestFindings } from '../../../../src/migrations/outcome/judge-guest.ts';
-import { judgeMigration } from '../../../../src/migrations/outcome/judge-migration.ts';
+import { evaluateMigration } from '../../../../src/migrations/outcome/judge-migration.ts';
 import { formatUpid } from '../../../../src/proxmox/answers/upid.ts';
 import type { GuestReading } from '../../../../src/proxmox/guests/guest.ts';
 
@@ -168,7 +168,7 @@ const state: fc.Arbitrary<State> = fc.record(
 /** @param apartSince Seconds after the request. */
 function judged(seconds: number, states: readonly State[], apartSince: number | undefined) {
   const sinceApartMs = apartSince === undefined ? 0 : (seconds - apartSince) * SECOND_MS;
-  return judgeMigration(NODES, groupOf(seconds, states), sinceApartMs);
+  return evaluateMigration(NODES, groupOf(seconds, states), sinceApartMs);
 }
 
 describe('the evaluation of a migration', () => {
@@ -185,7 +185,7 @@ describe('the evaluation of a migration', () => {
     if (!first || !second) throw new Error('no guests');
     const paused: GuestFindings = { ...second, arrival: { kind: 'Down', message: 'Down on pve2.' } };
     const message = 'On pve2: 100, 101. Guest 101: Down on pve2.';
-    expect(judgeMigration(NODES, [first, paused], 0)).to.include({
+    expect(evaluateMigration(NODES, [first, paused], 0)).to.include({
       outcome: 'Failed',
       message,
       downGuest: 101,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { type Cluster, guestRoomBytes } from '../../../../src/balancing/cluster.ts';
+import { type Cluster, requiredMemoryBytes } from '../../../../src/balancing/cluster.ts';
 import type { GuestExamination } from '../../../../src/balancing/guest-examination.ts';
 import type { BalanceSettings } from '../../../../src/balancing/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
@@ -102,7 +102,7 @@ describe('an evaluation', () => {
       settings: settings(),
     });
     expect(looked).to.deep.equal([200]);
-    expect(guestRoomBytes(seen[0]?.guests.find(({ vmid }) => vmid === 200) ?? guest(0, ''))).to.equal(
+    expect(requiredMemoryBytes(seen[0]?.guests.find(({ vmid }) => vmid === 200) ?? guest(0, ''))).to.equal(
       gib(96),
     );
   });
@@ -112,7 +112,7 @@ describe('an evaluation', () => {
       nodes: [node('pve1', { load: 13 }), node('pve2'), node('pve3')],
       guests: Array.from({ length: 250 }, (_, index) => guest(100 + index, 'pve1', { memoryBytes: gib(1) })),
     });
-    const held = new Map<number, GuestExamination>();
+    const carriedOver = new Map<number, GuestExamination>();
     async function look() {
       const looked: number[] = [];
       const examine = async ({ vmid }: { readonly vmid: number }) => {
@@ -124,7 +124,7 @@ describe('an evaluation', () => {
         examine,
         makePlan: planned,
         settings: settings(),
-        looks: { most: 100, held },
+        budget: { maxGuests: 100, carriedOver },
       });
       const later = plan.skipped.filter(({ block }) => block === 'NotExamined');
       return { looked: looked.length, later: later.length, moves: plan.migrations.map(({ vmid }) => vmid) };
@@ -133,7 +133,7 @@ describe('an evaluation', () => {
     expect(await look()).to.deep.equal({ looked: 100, later: 50, moves: [] });
     expect(await look()).to.deep.equal({ looked: 21, later: 0, moves: [320] });
     // From the beginning again.
-    expect(held.size).to.equal(0);
+    expect(carriedOver.size).to.equal(0);
     expect((await look()).looked).to.equal(100);
   });
 

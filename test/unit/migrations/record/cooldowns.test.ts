@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
 import {
+  cooldownEndTimes,
   liveCooldowns,
-  MOST_COOLDOWNS,
-  restEnds,
-  reviewedCooldowns,
+  MAX_COOLDOWNS,
+  normalizeCooldowns,
   withCooldown,
 } from '../../../../src/migrations/record/cooldowns.ts';
 import type { Outcome } from '../../../../src/migrations/record/migration-record.ts';
@@ -22,7 +22,7 @@ function rests(outcomes: readonly Outcome[], cooldownMs = HOUR): BalancePolicySt
 }
 
 function restMinutes(status: BalancePolicyStatus): number | undefined {
-  const end = restEnds(status.cooldowns ?? [], NOW).get(GUEST.vmid);
+  const end = cooldownEndTimes(status.cooldowns ?? [], NOW).get(GUEST.vmid);
   return end && (end - NOW) / MINUTE;
 }
 
@@ -31,8 +31,8 @@ describe('cooldowns', () => {
     const status = rests(['Succeeded']);
 
     expect(restMinutes(status)).to.equal(60);
-    expect(restEnds(status.cooldowns ?? [], NOW + HOUR).get(GUEST.vmid)).to.equal(undefined);
-    expect(restEnds(status.cooldowns ?? [], NOW).get(101)).to.equal(undefined);
+    expect(cooldownEndTimes(status.cooldowns ?? [], NOW + HOUR).get(GUEST.vmid)).to.equal(undefined);
+    expect(cooldownEndTimes(status.cooldowns ?? [], NOW).get(101)).to.equal(undefined);
   });
 
   it('are none if the policy wants none, or nothing happened', () => {
@@ -67,10 +67,10 @@ describe('cooldowns', () => {
 
   it('never exceed what the status holds', () => {
     let status: BalancePolicyStatus = {};
-    for (let vmid = 100; vmid < 100 + MOST_COOLDOWNS + 5; vmid += 1) {
+    for (let vmid = 100; vmid < 100 + MAX_COOLDOWNS + 5; vmid += 1) {
       status = withCooldown(status, { ...GUEST, vmid }, 'Succeeded', HOUR, NOW);
     }
-    expect(status.cooldowns).to.have.lengthOf(MOST_COOLDOWNS);
+    expect(status.cooldowns).to.have.lengthOf(MAX_COOLDOWNS);
   });
 
   it('count no more failures than the status holds', () => {
@@ -87,18 +87,18 @@ describe('cooldowns', () => {
         { vmid: 103, until: 'tomorrow', failures: 0 },
       ],
     } as const;
-    const reviewed = reviewedCooldowns(status, [{ vmid: 102, type: 'lxc' }], HOUR, NOW);
+    const reviewed = normalizeCooldowns(status, [{ vmid: 102, type: 'lxc' }], HOUR, NOW);
     expect(reviewed.map(({ vmid, type, until }) => [vmid, type, until])).to.deep.equal([
       [100, 'qemu', '2026-07-01T01:00:00Z'],
       [101, undefined, '2026-07-01T01:00:00Z'],
       [102, 'lxc', '2026-07-01T00:59:00Z'],
     ]);
-    expect(reviewedCooldowns({ cooldowns: reviewed }, [], HOUR, NOW)).to.deep.equal(reviewed);
+    expect(normalizeCooldowns({ cooldowns: reviewed }, [], HOUR, NOW)).to.deep.equal(reviewed);
   });
 
   it('survive a status that was edited by hand', () => {
     const nonsense = { cooldowns: [{ ...GUEST, until: 'tomorrow', failures: 0 }] };
-    expect(restEnds(nonsense.cooldowns, NOW).get(GUEST.vmid)).to.equal(undefined);
+    expect(cooldownEndTimes(nonsense.cooldowns, NOW).get(GUEST.vmid)).to.equal(undefined);
     expect(liveCooldowns(nonsense, NOW)).to.deep.equal([]);
   });
 });

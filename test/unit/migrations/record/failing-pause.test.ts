@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { HistoryEntry } from '../../../../src/api/generated/balance-policy.ts';
-import { failingPause } from '../../../../src/migrations/record/failing-pause.ts';
+import { failureBackoff } from '../../../../src/migrations/record/failing-pause.ts';
 import type { Outcome } from '../../../../src/migrations/record/migration-record.ts';
 
 const NOW = Date.UTC(2026, 6, 1);
@@ -22,7 +22,7 @@ function history(...outcomes: Outcome[]): { readonly history: readonly HistoryEn
 }
 
 function pauseMinutes(...outcomes: Outcome[]): number | undefined {
-  const pause = failingPause(history(...outcomes), NOW);
+  const pause = failureBackoff(history(...outcomes), NOW);
   return pause && (pause.until - NOW) / 60_000;
 }
 
@@ -37,7 +37,7 @@ describe('the backoff of a policy whose migrations fail', () => {
   it('does not start while all failures are of one target, which is avoided then', () => {
     const failed = history('Failed', 'Failed', 'Failed', 'Failed').history;
     const ofOneTarget = { history: failed.map((entry) => ({ ...entry, target: 'pve2' })) };
-    expect(failingPause(ofOneTarget, NOW)).to.equal(undefined);
+    expect(failureBackoff(ofOneTarget, NOW)).to.equal(undefined);
   });
 
   it('ends with a success, and does not count what says nothing about the cluster', () => {
@@ -48,8 +48,8 @@ describe('the backoff of a policy whose migrations fail', () => {
 
   it('is over once its time has passed, or when no failure is remembered', () => {
     const failed = history('Failed', 'Failed', 'Failed');
-    expect(failingPause(failed, NOW + 599_999)).to.include({ failures: 3 });
-    expect(failingPause(failed, NOW + 600_000)).to.equal(undefined);
-    expect(failingPause({}, NOW)).to.equal(undefined);
+    expect(failureBackoff(failed, NOW + 599_999)).to.include({ failures: 3 });
+    expect(failureBackoff(failed, NOW + 600_000)).to.equal(undefined);
+    expect(failureBackoff({}, NOW)).to.equal(undefined);
   });
 });

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import type { MigrationEntry } from '../../../../src/api/generated/balance-policy.ts';
 import {
-  hasRoomFor,
+  fitsConcurrencyLimits,
   type MigratingGuest,
   migratingGuests,
-  unaccounted,
-  withEntriesIncoming,
+  untrackedMigrations,
+  withIncomingMemory,
 } from '../../../../src/migrations/record/under-way.ts';
 import type { RunningMigration } from '../../../../src/proxmox/inventory/running-migration.ts';
 import { cluster, gib, guest, node } from '../../../support/balancing/cluster-model.ts';
@@ -59,9 +59,9 @@ describe('the concurrency check', () => {
     ['one that may go anywhere', [{ source: 'pve4', target: undefined }], 9, 1, false],
     ['one that may go anywhere, and room for two', [{ source: 'pve4', target: undefined }], 9, 2, true],
   ];
-  for (const [name, underWay, total, perNode, expected] of cases) {
+  for (const [name, inFlight, total, perNode, expected] of cases) {
     it(`with ${name} is ${expected}`, () => {
-      expect(hasRoomFor(next, underWay, { total, perNode })).to.equal(expected);
+      expect(fitsConcurrencyLimits(next, inFlight, { total, perNode })).to.equal(expected);
     });
   }
 });
@@ -79,9 +79,9 @@ describe('the concurrency check for guests that move together', () => {
     ['nodes for one, and nothing under way', [], 2, 1, true],
     ['nodes for one, and others under way elsewhere', [other], 9, 1, false],
   ];
-  for (const [name, underWay, total, perNode, expected] of cases) {
+  for (const [name, inFlight, total, perNode, expected] of cases) {
     it(`with ${name} is ${expected}`, () => {
-      expect(hasRoomFor(pair, underWay, { total, perNode })).to.equal(expected);
+      expect(fitsConcurrencyLimits(pair, inFlight, { total, perNode })).to.equal(expected);
     });
   }
 });
@@ -113,23 +113,27 @@ describe('untracked migrations', () => {
 
   it('are not the tasks of guests that move along, though they are of our user', () => {
     const group = entry(100, { companions: [companion(101)] });
-    expect(unaccounted([group], [running(100), running(101)], USER, none)).to.deep.equal([]);
-    expect(unaccounted([group], [running(102)], USER, none)).to.have.lengthOf(1);
+    expect(untrackedMigrations([group], [running(100), running(101)], USER, none)).to.deep.equal([]);
+    expect(untrackedMigrations([group], [running(102)], USER, none)).to.have.lengthOf(1);
   });
 
   it('are tasks of our user that no entry names', () => {
-    expect(unaccounted([], [running(100)], USER, none)).to.have.lengthOf(1);
-    expect(unaccounted([entry(100, { upid: 'UPID:100' })], [running(100)], USER, none)).to.deep.equal([]);
-    expect(unaccounted([], [running(100, { user: 'root@pam' })], USER, none)).to.deep.equal([]);
+    expect(untrackedMigrations([], [running(100)], USER, none)).to.have.lengthOf(1);
+    expect(untrackedMigrations([entry(100, { upid: 'UPID:100' })], [running(100)], USER, none)).to.deep.equal(
+      [],
+    );
+    expect(untrackedMigrations([], [running(100, { user: 'root@pam' })], USER, none)).to.deep.equal([]);
   });
 
   it('exclude tasks that may belong to an entry without a UPID, and finished ones', () => {
-    expect(unaccounted([entry(100, { state: 'Pending' })], [running(100)], USER, none)).to.deep.equal([]);
-    expect(unaccounted([], [running(100)], USER, new Set(['UPID:100']))).to.deep.equal([]);
+    expect(untrackedMigrations([entry(100, { state: 'Pending' })], [running(100)], USER, none)).to.deep.equal(
+      [],
+    );
+    expect(untrackedMigrations([], [running(100)], USER, new Set(['UPID:100']))).to.deep.equal([]);
   });
 });
 
-describe('withEntriesIncoming', () => {
+describe('withIncomingMemory', () => {
   it('counts each guest that moves along until it is there', () => {
     const model = cluster({
       nodes: [node('pve1'), node('pve2')],
@@ -141,7 +145,7 @@ describe('withEntriesIncoming', () => {
       incoming: [{ node: 'pve2', vmid: 102, bytes: gib(2) }],
     });
     const group = entry(100, { companions: [companion(101), companion(102)] });
-    expect(withEntriesIncoming(model, [group]).incoming).to.deep.equal([
+    expect(withIncomingMemory(model, [group]).incoming).to.deep.equal([
       { node: 'pve2', vmid: 102, bytes: gib(2) },
       { node: 'pve2', vmid: 101, bytes: gib(3) },
     ]);
@@ -153,7 +157,7 @@ describe('withEntriesIncoming', () => {
   });
 
   it('counts the memory of an entry whose task the cluster does not show', () => {
-    expect(withEntriesIncoming(base, [entry(100)]).incoming).to.deep.equal([
+    expect(withIncomingMemory(base, [entry(100)]).incoming).to.deep.equal([
       { node: 'pve2', vmid: 100, bytes: gib(4) },
     ]);
   });
@@ -161,12 +165,12 @@ describe('withEntriesIncoming', () => {
   it('counts what the record has of a guest that cannot be read at the moment', () => {
     const detail = 'its node has no statistics of it';
     const unread = { ...base, guests: [], unreadable: [{ vmid: 100, node: 'pve1', detail }] };
-    expect(withEntriesIncoming(unread, [entry(100, { memory: '4Gi' })]).incoming).to.deep.equal([
+    expect(withIncomingMemory(unread, [entry(100, { memory: '4Gi' })]).incoming).to.deep.equal([
       { node: 'pve2', vmid: 100, bytes: gib(4) },
     ]);
     // Rules keep others from where it goes, whatever it takes along.
     for (const traits of [{ memory: '0' }, {}]) {
-      expect(withEntriesIncoming(unread, [entry(100, traits)]).incoming).to.deep.equal([
+      expect(withIncomingMemory(unread, [entry(100, traits)]).incoming).to.deep.equal([
         { node: 'pve2', vmid: 100, bytes: 0 },
       ]);
     }
@@ -174,8 +178,8 @@ describe('withEntriesIncoming', () => {
 
   it('counts none twice, and none that has arrived', () => {
     const shown = { ...base, incoming: [{ node: 'pve2', vmid: 100, bytes: gib(4) }] };
-    expect(withEntriesIncoming(shown, [entry(100)])).to.equal(shown);
+    expect(withIncomingMemory(shown, [entry(100)])).to.equal(shown);
     const arrived = { ...base, guests: [guest(100, 'pve2')] };
-    expect(withEntriesIncoming(arrived, [entry(100)])).to.equal(arrived);
+    expect(withIncomingMemory(arrived, [entry(100)])).to.equal(arrived);
   });
 });

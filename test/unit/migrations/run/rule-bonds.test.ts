@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { indexCluster } from '../../../../src/balancing/cluster-index.ts';
 import { NO_HA } from '../../../../src/balancing/high-availability.ts';
 import { NO_PLACEMENT, type PlacementRule } from '../../../../src/balancing/placement.ts';
-import { ruleBonds } from '../../../../src/migrations/run/step-order.ts';
+import { guestRelations } from '../../../../src/migrations/run/step-order.ts';
 import { cluster, guest, node, settings } from '../../../support/balancing/cluster-model.ts';
 
 const NOBODY = { vmids: [], tags: [], pools: [] };
@@ -45,7 +45,7 @@ describe('the bonds between guests', () => {
       rule('Spread', { vmids: [102, 106] }),
     ],
   };
-  const bonds = ruleBonds(indexCluster(model, settings({ placement })));
+  const relations = guestRelations(indexCluster(model, settings({ placement })));
 
   it('are those of the rules of the policy and of HA, whichever way they name the guests', () => {
     const apart = ' of the same AntiAffinity or Spread rule';
@@ -64,13 +64,13 @@ describe('the bonds between guests', () => {
       [102, 103, false, undefined],
     ];
     for (const [left, right, share, notAtOnce] of pairs) {
-      expect(bonds.shareRule(left, right), `${left} and ${right} share a rule`).to.equal(share);
-      expect(bonds.whyNotAtOnce(right, left), `${left} and ${right}`).to.equal(notAtOnce);
+      expect(relations.shareRule(left, right), `${left} and ${right} share a rule`).to.equal(share);
+      expect(relations.concurrencyConflict(right, left), `${left} and ${right}`).to.equal(notAtOnce);
     }
   });
 
   it('bind no guest to itself', () => {
-    expect(bonds.shareRule(101, 101)).to.equal(false);
-    expect(bonds.whyNotAtOnce(101, 101)).to.equal(undefined);
+    expect(relations.shareRule(101, 101)).to.equal(false);
+    expect(relations.concurrencyConflict(101, 101)).to.equal(undefined);
   });
 });

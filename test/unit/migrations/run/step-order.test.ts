@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import type { EndedMove } from '../../../../src/migrations/migration-memory.ts';
 import type { GuestMove } from '../../../../src/migrations/record/companions.ts';
-import type { RuleBonds } from '../../../../src/migrations/run/step-order.ts';
+import type { GuestRelations } from '../../../../src/migrations/run/step-order.ts';
 import {
   mayStillBecomePossible,
-  NO_BONDS,
+  NO_RELATIONS,
   type Readiness,
   type RunState,
   readinessOf,
@@ -24,12 +24,15 @@ function ended(text: string, succeeded = true, secondsAgo = 0): EndedMove {
 }
 
 function stateOf(traits: Partial<RunState>): RunState {
-  return { before: [], underWay: [], ended: [], bonds: NO_BONDS, proxmoxTime: NOW, ...traits };
+  return { before: [], inFlight: [], ended: [], relations: NO_RELATIONS, proxmoxTime: NOW, ...traits };
 }
 
-const BOUND: RuleBonds = { ...NO_BONDS, shareRule: () => true };
-const TOGETHER: RuleBonds = { ...BOUND, whyNotAtOnce: () => ' of the same Affinity rule' };
-const APART: RuleBonds = { ...BOUND, whyNotAtOnce: () => ' of the same AntiAffinity or Spread rule' };
+const BOUND: GuestRelations = { ...NO_RELATIONS, shareRule: () => true };
+const TOGETHER: GuestRelations = { ...BOUND, concurrencyConflict: () => ' of the same Affinity rule' };
+const APART: GuestRelations = {
+  ...BOUND,
+  concurrencyConflict: () => ' of the same AntiAffinity or Spread rule',
+};
 
 const step = move('101 pve1 pve2');
 
@@ -44,14 +47,14 @@ describe('the turn of a migration', () => {
       'Waits',
       /guest 201 comes to pve2/,
     ],
-    ['while one takes room of its target', { underWay: [move('201 pve3 pve2')] }, 'Now'],
+    ['while one takes room of its target', { inFlight: [move('201 pve3 pve2')] }, 'Now'],
     [
       'behind the first half of the way of its guest',
       { before: [move('101 pve3 pve1')] },
       'Waits',
       /goes to pve1 first/,
     ],
-    ['during the first half of it', { underWay: [move('101 pve3 pve1')] }, 'Waits', /on its way to pve1/],
+    ['during the first half of it', { inFlight: [move('101 pve3 pve1')] }, 'Waits', /on its way to pve1/],
     ['after it', { ended: [ended('101 pve3 pve1')] }, 'Now'],
     [
       'after a first half that failed',
@@ -62,24 +65,24 @@ describe('the turn of a migration', () => {
     ['after it was tried itself, and not begun', { ended: [ended('101 pve1 pve2', false)] }, 'Now'],
     [
       'behind a guest of one of its rules',
-      { before: [move('201 pve3 pve4')], bonds: TOGETHER },
+      { before: [move('201 pve3 pve4')], relations: TOGETHER },
       'Waits',
       /201 of the same rule/,
     ],
     [
       'while a guest moves that it is to be with',
-      { underWay: [move('201 pve3 pve4')], bonds: TOGETHER },
+      { inFlight: [move('201 pve3 pve4')], relations: TOGETHER },
       'Waits',
       /201 of the same Affinity/,
     ],
     [
       'while a guest of another of its rules moves',
-      { underWay: [move('201 pve3 pve4')], bonds: BOUND },
+      { inFlight: [move('201 pve3 pve4')], relations: BOUND },
       'Now',
     ],
     [
       'while a guest moves that it must not be with',
-      { underWay: [move('201 pve3 pve4')], bonds: APART },
+      { inFlight: [move('201 pve3 pve4')], relations: APART },
       'Waits',
       /201 of the same AntiAffinity/,
     ],
@@ -88,7 +91,7 @@ describe('the turn of a migration', () => {
     it(`comes ${when}: ${kind}`, () => {
       const turn = readinessOf(step, stateOf(course));
       expect(turn.kind).to.equal(kind);
-      if (why) expect(turn).to.have.property('why').that.matches(why);
+      if (why) expect(turn).to.have.property('reason').that.matches(why);
     });
   }
 });
@@ -98,13 +101,13 @@ describe('an obstacle to a migration', () => {
     ['when nothing else happens', {}, false],
     ['behind one that has nothing to do with it', { before: [move('201 pve3 pve4')] }, false],
     ['behind one that leaves its target', { before: [move('201 pve2 pve3')] }, true],
-    ['while one leaves its target', { underWay: [move('201 pve2 pve3')] }, true],
+    ['while one leaves its target', { inFlight: [move('201 pve2 pve3')] }, true],
     ['just after one has left its target', { ended: [ended('201 pve2 pve3', true, 59)] }, true],
     ['once the figures show that it has', { ended: [ended('201 pve2 pve3', true, 60)] }, false],
-    ['while one arrives that is counted twice', { underWay: [move('201 pve3 pve2')] }, true],
-    ['behind a guest of one of its rules', { before: [move('201 pve3 pve4')], bonds: BOUND }, true],
+    ['while one arrives that is counted twice', { inFlight: [move('201 pve3 pve2')] }, true],
+    ['behind a guest of one of its rules', { before: [move('201 pve3 pve4')], relations: BOUND }, true],
     ['just after the first half of its way', { ended: [ended('101 pve3 pve1', true, 10)] }, true],
-    ['while somebody else migrates its guest', { underWay: [move('101 pve1 pve4')] }, false],
+    ['while somebody else migrates its guest', { inFlight: [move('101 pve1 pve4')] }, false],
   ];
   for (const [when, course, may] of cases) {
     it(`${may ? 'may pass' : 'stays'} ${when}`, () => {
@@ -119,7 +122,7 @@ describe('a run', () => {
     source: fc.constantFrom('a', 'b', 'c'),
     target: fc.constantFrom('a', 'b', 'c'),
   });
-  const anyBonds = fc.constantFrom(NO_BONDS, BOUND, TOGETHER, APART);
+  const anyBonds = fc.constantFrom(NO_RELATIONS, BOUND, TOGETHER, APART);
 
   it('comes to its end, whatever is prevented, and never moves two at a time that are to be apart, or are brought together', () => {
     fc.assert(
@@ -128,32 +131,32 @@ describe('a run', () => {
         anyBonds,
         fc.infiniteStream(fc.constantFrom('Clear', 'Prevented', 'Fails')),
         fc.integer({ min: 1, max: 3 }),
-        (plan, bonds, luck, limit) => {
+        (plan, relations, luck, limit) => {
           let remaining = [...plan];
-          let underWay: readonly GuestMove[] = [];
+          let inFlight: readonly GuestMove[] = [];
           const done: EndedMove[] = [];
           let time = NOW;
           // Each round something ends, or a minute passes, which is as long as anything waits for figures.
           for (let round = 0; round < 4 * plan.length + 4; round += 1) {
             for (const each of [...remaining]) {
               const before = remaining.slice(0, remaining.indexOf(each));
-              const course = { before, underWay, ended: done, bonds, proxmoxTime: time };
+              const course = { before, inFlight, ended: done, relations, proxmoxTime: time };
               const turn = readinessOf(each, course);
-              if (turn.kind === 'Waits' || (turn.kind === 'Now' && underWay.length >= limit)) continue;
+              if (turn.kind === 'Waits' || (turn.kind === 'Now' && inFlight.length >= limit)) continue;
               const fate = luck.next().value;
               if (turn.kind === 'Now' && fate === 'Prevented' && mayStillBecomePossible(each, course))
                 continue;
               if (turn.kind === 'Now' && fate !== 'Prevented') {
-                if (bonds === APART || bonds === TOGETHER)
-                  expect(underWay.filter(({ vmid }) => vmid !== each.vmid)).to.deep.equal([]);
-                underWay = [...underWay, each];
+                if (relations === APART || relations === TOGETHER)
+                  expect(inFlight.filter(({ vmid }) => vmid !== each.vmid)).to.deep.equal([]);
+                inFlight = [...inFlight, each];
               }
               remaining = remaining.filter((other) => other !== each);
             }
             if (remaining.length === 0) return;
             time += 60_000;
-            const [first, ...rest] = underWay;
-            underWay = rest;
+            const [first, ...rest] = inFlight;
+            inFlight = rest;
             if (first)
               done.push({ ...first, succeeded: luck.next().value !== 'Fails', endTime: time - 60_000 });
           }

@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import { isOperatorError } from '../../../../src/lib/errors.ts';
 import {
-  type AnswerAccount,
-  createAnswerMemory,
-  WHOLE_CLUSTER_BYTES,
+  createMemoryBudget,
+  MAX_CLUSTER_BYTES,
+  type MemoryAccount,
 } from '../../../../src/proxmox/answers/answer-memory.ts';
 import { createJsonMeter } from '../../../../src/proxmox/client/json-meter.ts';
 
 /** The code of the error, or `taken`. */
-function take(account: AnswerAccount, bytes: number): string {
+function take(account: MemoryAccount, bytes: number): string {
   try {
-    account.take(bytes);
+    account.charge(bytes);
     return 'taken';
   } catch (error) {
     return isOperatorError(error) ? error.code : String(error);
@@ -19,7 +19,7 @@ function take(account: AnswerAccount, bytes: number): string {
 
 describe('the memory for responses', () => {
   it('gives one tenant no more than is left for the others, however many clusters it has', () => {
-    const memory = createAnswerMemory(1_000);
+    const memory = createMemoryBudget(1_000);
     const hostile = Array.from({ length: 10 }, () => memory.open('hostile', 400));
     expect(hostile.map((account) => take(account, 250))).to.deep.equal([
       'taken',
@@ -30,7 +30,7 @@ describe('the memory for responses', () => {
   });
 
   it("reclaims a closed account's memory, and grants none to its remaining readers", () => {
-    const memory = createAnswerMemory(1_000);
+    const memory = createMemoryBudget(1_000);
     const first = memory.open('a', 500);
     expect(take(first, 500)).to.equal('taken');
     expect(take(memory.open('b', 500), 500)).to.equal('MemoryShort');
@@ -41,7 +41,7 @@ describe('the memory for responses', () => {
   });
 
   it('distinguishes an oversized response from a temporary shortage', () => {
-    const memory = createAnswerMemory(1_000);
+    const memory = createMemoryBudget(1_000);
     expect(take(memory.open('a', 400), 401)).to.equal('UnexpectedAnswer');
     expect(take(memory.open('a', 4_000), 501)).to.equal('UnexpectedAnswer');
   });
@@ -106,6 +106,6 @@ describe('the estimate of what a JSON text takes', () => {
     const guests = Array.from({ length: 10_000 }, (_, guest) =>
       JSON.stringify(Object.fromEntries(turn(guest).map((key) => [key, 1_000_000 + guest]))),
     );
-    expect(read(guests.join())).to.be.lessThan(WHOLE_CLUSTER_BYTES / 2);
+    expect(read(guests.join())).to.be.lessThan(MAX_CLUSTER_BYTES / 2);
   });
 });

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { probe } from '../../../../src/proxmox/access/probe.ts';
-import { createAnswerMemory } from '../../../../src/proxmox/answers/answer-memory.ts';
+import { createMemoryBudget } from '../../../../src/proxmox/answers/answer-memory.ts';
 import { ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
 import { type LoopbackServer, startLoopbackServer } from '../../../support/proxmox-api/loopback-server.ts';
 import {
@@ -37,7 +37,7 @@ const fixtures = readdirSync(new URL('../../../fixtures/proxmox/errors/', import
   .map((file) => file.replace('.json', ''))
   .filter((name) => !name.startsWith('200'));
 
-const openAccount = () => createAnswerMemory().open('', 1024 ** 2);
+const openAccount = () => createMemoryBudget().open('', 1024 ** 2);
 
 describe('Proxmox client: responses', () => {
   let server: LoopbackServer;

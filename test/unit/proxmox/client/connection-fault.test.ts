@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { connectionFaultOf } from '../../../../src/proxmox/client/connection-fault.ts';
+import { classifyConnectionError } from '../../../../src/proxmox/client/connection-fault.ts';
 import { PVE_CLUSTER_SETTINGS } from '../../../../src/proxmox/client/settings.ts';
 
 describe('a refused connection', () => {
   it("mentions Proxmox VE's port only if the endpoint has none", () => {
     const messageFor = (endpoint: string) =>
-      connectionFaultOf(
+      classifyConnectionError(
         { code: 'ECONNREFUSED' },
         { endpoint, method: 'GET', path: '/version' },
         PVE_CLUSTER_SETTINGS,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import { createEndpointChoice } from '../../../../src/proxmox/client/endpoint-choice.ts';
+import { createEndpointSelector } from '../../../../src/proxmox/client/endpoint-choice.ts';
 import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
 const LIST = ['a', 'b', 'c'];
@@ -10,7 +10,7 @@ const FAULT = new OperatorError('Unreachable', 'gone');
 describe('the choice of an endpoint', () => {
   function choice() {
     const clock = createVirtualClock();
-    return { clock, endpoints: createEndpointChoice(LIST, clock) };
+    return { clock, endpoints: createEndpointSelector(LIST, clock) };
   }
 
   it('is the order of preference at first, and names none as active', () => {
@@ -24,7 +24,7 @@ describe('the choice of an endpoint', () => {
   it('stays with the one that responds, and puts those that fail last', () => {
     const { endpoints } = choice();
     endpoints.failed('a', FAULT);
-    endpoints.answered('b');
+    endpoints.responded('b');
 
     expect(endpoints.active).to.equal('b');
     expect(endpoints.forRead()).to.deep.equal(['b', 'c', 'a']);
@@ -34,7 +34,7 @@ describe('the choice of an endpoint', () => {
   it('lets one read try the preferred one again after a while, no write, and no second read', async () => {
     const { clock, endpoints } = choice();
     endpoints.failed('a', FAULT);
-    endpoints.answered('b');
+    endpoints.responded('b');
     await clock.advance(30_000);
 
     expect(endpoints.forWrite()[0]).to.equal('b');
@@ -45,9 +45,9 @@ describe('the choice of an endpoint', () => {
   it('returns to the preferred one when it responds, whoever responds later', () => {
     const { endpoints } = choice();
     endpoints.failed('a', FAULT);
-    endpoints.answered('b');
-    endpoints.answered('a');
-    endpoints.answered('b');
+    endpoints.responded('b');
+    endpoints.responded('a');
+    endpoints.responded('b');
 
     expect(endpoints.active).to.equal('a');
     expect(endpoints.forWrite()[0]).to.equal('a');
@@ -56,7 +56,7 @@ describe('the choice of an endpoint', () => {
   it('retries a dead one with backoff, up to five minutes', async () => {
     const { clock, endpoints } = choice();
     endpoints.failed('a', FAULT);
-    endpoints.answered('b');
+    endpoints.responded('b');
     const tried: number[] = [];
     const start = clock.monotonic();
     for (let second = 0; second < 1_800; second += 1) {
@@ -84,7 +84,7 @@ describe('the choice of an endpoint', () => {
 
     expect(endpoints.failedSince('a', mark)).to.equal(FAULT);
     expect(endpoints.failedSince('a', endpoints.mark())).to.equal(undefined);
-    endpoints.answered('a');
+    endpoints.responded('a');
     expect(endpoints.failedSince('a', mark)).to.equal(undefined);
   });
 
@@ -102,7 +102,7 @@ describe('the choice of an endpoint', () => {
           await clock.advance(wait);
           if (event === 'read') expect([...endpoints.forRead()].sort()).to.deep.equal(LIST);
           else if (event === 'answered') {
-            endpoints.answered(endpoint);
+            endpoints.responded(endpoint);
             faulty.delete(endpoint);
           } else {
             endpoints.failed(endpoint, FAULT);

@@ -2,9 +2,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import {
-  createRefusedLogin,
+  createLoginBackoff,
   createTicketAuthentication,
-  type TicketAnswer,
+  type TicketResponse,
 } from '../../../../src/proxmox/client/authentication.ts';
 import { createRedaction } from '../../../../src/proxmox/client/redaction.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
@@ -229,13 +229,13 @@ describe('Proxmox client: login by password', () => {
 
   it('does not go back to a ticket that was rejected while it was being renewed', async () => {
     const { signal } = new AbortController();
-    const renewal = Promise.withResolvers<TicketAnswer>();
+    const renewal = Promise.withResolvers<TicketResponse>();
     const proofs: string[] = [];
     const authentication = createTicketAuthentication({
       ...LOGIN,
       clock,
       redaction: createRedaction(),
-      refusedLogin: createRefusedLogin(clock, () => 0.5),
+      loginBackoff: createLoginBackoff(clock, () => 0.5),
       logger: createRecordingLogger(),
       tokenSetting: 'the Secret',
       login(username, proof) {

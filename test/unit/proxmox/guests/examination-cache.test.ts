@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { Cluster } from '../../../../src/balancing/cluster.ts';
 import type { GuestExamination } from '../../../../src/balancing/guest-examination.ts';
 import { NO_HA } from '../../../../src/balancing/high-availability.ts';
-import { createAnswerMemory, type OpenAccount } from '../../../../src/proxmox/answers/answer-memory.ts';
+import { createMemoryBudget, type OpenAccount } from '../../../../src/proxmox/answers/answer-memory.ts';
 import { createExaminationCache } from '../../../../src/proxmox/guests/examination-cache.ts';
 import { cluster, examined, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { countAccounts } from '../../../support/proxmox-api/counted-accounts.ts';
@@ -102,7 +102,7 @@ describe('the cache of examinations', () => {
   });
 
   it('keeps nothing beyond the memory of its tenant', async () => {
-    const { evaluate } = lab((bytes) => createAnswerMemory(10).open('tenant', bytes));
+    const { evaluate } = lab((bytes) => createMemoryBudget(10).open('tenant', bytes));
     expect(await evaluate(0)).to.deep.equal([1, 0]);
   });
 });

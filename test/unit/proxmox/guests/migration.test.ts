@@ -13,7 +13,7 @@ const DATE = Date.UTC(2025, 10, 22, 12);
 
 function done(data: unknown, { date }: { date: number | undefined } = { date: DATE }): PostOutcome {
   const body = JSON.stringify({ data });
-  const answer = {
+  const response = {
     endpoint: 'https://pve1.example:8006',
     method: 'POST',
     path: '/',
@@ -24,7 +24,7 @@ function done(data: unknown, { date }: { date: number | undefined } = { date: DA
     date,
     body,
   } as const;
-  return { kind: 'Done', answer };
+  return { kind: 'Done', response };
 }
 
 /** @param capable Nodes that can move the state of connections. */

@@ -1,9 +1,12 @@
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import type { ProxmoxAnswer, ProxmoxReader } from '../../../../src/proxmox/answers/reader.ts';
+import type { ProxmoxReader, ProxmoxResponse } from '../../../../src/proxmox/answers/reader.ts';
 import { ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
-import { createNodeLacks, type StartNeeds } from '../../../../src/proxmox/guests/node-lacks.ts';
-import { rememberAnswers } from '../../../../src/proxmox/guests/remembered-answers.ts';
+import {
+  createRequirementChecks,
+  type StartRequirements,
+} from '../../../../src/proxmox/guests/node-lacks.ts';
+import { createResponseCache } from '../../../../src/proxmox/guests/remembered-answers.ts';
 import { countAccounts } from '../../../support/proxmox-api/counted-accounts.ts';
 import { fakeReader, fixtureError } from '../../../support/proxmox-api/fake-reader.ts';
 
@@ -16,13 +19,13 @@ const MISSING = new ProxmoxError('InvalidRequest', 'interface does not exist', {
   proxmoxTime: NOW,
 });
 
-const NEEDS: StartNeeds = { node: 'pve1', target: undefined, machine: undefined, networks: [] };
+const NEEDS: StartRequirements = { node: 'pve1', target: undefined, machine: undefined, networks: [] };
 
 type Answers = Readonly<Record<string, unknown>>;
 
 /** What a guest on pve1 finds missing on pve2. */
-function lacksOf(answers: Answers, needs: Partial<StartNeeds>) {
-  const lacks = createNodeLacks(rememberAnswers(fakeReader(answers)));
+function lacksOf(answers: Answers, needs: Partial<StartRequirements>) {
+  const lacks = createRequirementChecks(createResponseCache(fakeReader(answers)));
   lacks.setNodes(['pve1', 'pve2']);
   return lacks.find({ ...NEEDS, ...needs }, NOW, signal);
 }
@@ -118,7 +121,7 @@ describe('what a node lacks', () => {
     async function minutesUntilAsked(answer: unknown, target?: string): Promise<number> {
       const source = { '/nodes/pve1/network/net': bridge };
       const reader = fakeReader({ ...source, '/nodes/pve2/network/net': answer, '/nodes/pve2/network': [] });
-      const lacks = createNodeLacks(rememberAnswers(reader));
+      const lacks = createRequirementChecks(createResponseCache(reader));
       lacks.setNodes(['pve1', 'pve2']);
       const asked = () => reader.calls.filter(({ path }) => path === '/nodes/pve2/network/net').length;
       for (let minutes = 0; ; minutes += 1) {
@@ -143,7 +146,9 @@ describe('what a node lacks', () => {
 
   it('throws what concerns the whole cluster, and does not remember it', async () => {
     let answer: unknown = new OperatorError('Unreachable', 'nobody answers');
-    const lacks = createNodeLacks(rememberAnswers(fakeReader({ '/nodes/pve2/network/net': () => answer })));
+    const lacks = createRequirementChecks(
+      createResponseCache(fakeReader({ '/nodes/pve2/network/net': () => answer })),
+    );
     lacks.setNodes(['pve2']);
     const needs = { ...NEEDS, networks: ['net'] };
     const outcome = await lacks.find(needs, NOW, signal).catch((error: unknown) => error);
@@ -155,16 +160,16 @@ describe('what a node lacks', () => {
   describe('with several who wait for the same response', () => {
     /** Each request is answered by hand. */
     function slow() {
-      const requests: PromiseWithResolvers<ProxmoxAnswer>[] = [];
+      const requests: PromiseWithResolvers<ProxmoxResponse>[] = [];
       const { openAccount, open } = countAccounts();
       const reader: ProxmoxReader = {
         get() {
-          const request = Promise.withResolvers<ProxmoxAnswer>();
+          const request = Promise.withResolvers<ProxmoxResponse>();
           requests.push(request);
           return request.promise;
         },
       };
-      const lacks = createNodeLacks(rememberAnswers(reader, openAccount));
+      const lacks = createRequirementChecks(createResponseCache(reader, openAccount));
       lacks.setNodes(['pve1', 'pve2']);
       const find = (now: number, until = signal) => lacks.find({ ...NEEDS, networks: ['net'] }, now, until);
       return { requests, open, find };

@@ -98,7 +98,7 @@ describe('inventory', () => {
 
       const inventory = await inventoryOf(responses);
 
-      expect(node(inventory, 'pve2')).to.deep.include({ availability: 'Unknown', doubt: 'Unread' });
+      expect(node(inventory, 'pve2')).to.deep.include({ availability: 'Unknown', statsProblem: 'Unread' });
       expect(node(inventory, 'pve1')?.availability).to.equal('Online');
       expect(node(inventory, 'pve3')?.availability).to.equal('Online');
     });
@@ -109,7 +109,7 @@ describe('inventory', () => {
 
       const found = node(await inventoryOf(responses), 'pve2');
 
-      expect(found).to.deep.include({ availability: 'Unknown', doubt: 'Unread' });
+      expect(found).to.deep.include({ availability: 'Unknown', statsProblem: 'Unread' });
       expect(found).to.have.property('detail').that.contains('cpuinfo.mhz');
     });
 
@@ -120,7 +120,7 @@ describe('inventory', () => {
 
       const inventory = await inventoryOf(responses);
 
-      expect(node(inventory, 'pve2')).to.deep.include({ availability: 'Unknown', doubt: 'Stale' });
+      expect(node(inventory, 'pve2')).to.deep.include({ availability: 'Unknown', statsProblem: 'Stale' });
       expect(node(inventory, 'pve2')).to.have.property('detail').that.contains('31 s behind');
       expect(node(inventory, 'pve1')?.availability).to.equal('Online');
     });
@@ -132,7 +132,7 @@ describe('inventory', () => {
 
       const inventory = await inventoryOf(responses);
 
-      expect(node(inventory, 'pve2')).to.deep.include({ availability: 'Unknown', doubt: 'Stale' });
+      expect(node(inventory, 'pve2')).to.deep.include({ availability: 'Unknown', statsProblem: 'Stale' });
       expect(node(inventory, 'pve2')).to.have.property('detail').that.contains('before its last start');
       expect(node(inventory, 'pve1')?.availability).to.equal('Online');
     });
@@ -159,7 +159,7 @@ describe('inventory', () => {
 
       expect(node(await inventoryOf(responses), 'pve2')).to.deep.include({
         availability: 'Unknown',
-        doubt: 'Stale',
+        statsProblem: 'Stale',
       });
     });
 
@@ -211,7 +211,7 @@ describe('inventory', () => {
         const responses = clusterResponses();
         responses['/nodes/pve1/status'].pveversion = pveversion;
         const found = node(await inventoryOf(responses), 'pve1');
-        expect(found?.availability === 'Online' && found.figures.pveVersion).to.equal(expected);
+        expect(found?.availability === 'Online' && found.stats.pveVersion).to.equal(expected);
       });
     }
   });

@@ -30,7 +30,7 @@ describe('inventory', () => {
         name: 'pve1',
         uptimeSeconds: 1814523,
         availability: 'Online',
-        figures: {
+        stats: {
           cpuMhz: 3598.412,
           cpuCores: 8,
           cpuSockets: 1,

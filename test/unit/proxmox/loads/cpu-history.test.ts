@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Guest } from '../../../../src/balancing/cluster.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import { createLoadMemory } from '../../../../src/proxmox/loads/load-memory.ts';
+import { createLoadStore } from '../../../../src/proxmox/loads/load-memory.ts';
 import { cluster, guest } from '../../../support/balancing/cluster-model.ts';
 
 const MINUTE_MS = 60_000;
@@ -15,7 +15,7 @@ function watch(count: number, rowsOf: (vmid: number) => unknown, ofOddGuests: Pa
   );
   const requests: number[] = [];
   let now = START;
-  const memory = createLoadMemory({
+  const memory = createLoadStore({
     async get(path) {
       const vmid = Number(path.split('/')[4]);
       requests.push(vmid);

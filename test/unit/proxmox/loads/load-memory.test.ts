@@ -1,12 +1,8 @@
 import { expect } from 'chai';
 import { averageLoads, type LoadSample } from '../../../../src/balancing/load-history.ts';
-import { createAnswerMemory, groupAccounts } from '../../../../src/proxmox/answers/answer-memory.ts';
+import { createMemoryBudget, groupAccounts } from '../../../../src/proxmox/answers/answer-memory.ts';
 import type { ResourceEntry } from '../../../../src/proxmox/answers/cluster-resources.ts';
-import {
-  createLoadMemory,
-  type LoadMemory,
-  observeLoads,
-} from '../../../../src/proxmox/loads/load-memory.ts';
+import { createLoadStore, type LoadStore, observeLoads } from '../../../../src/proxmox/loads/load-memory.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { fakeReader } from '../../../support/proxmox-api/fake-reader.ts';
 
@@ -58,7 +54,7 @@ function loadOf(
 
 describe('the memory of loads', () => {
   it('starts with the history of the nodes, each guest having its current part of it', async () => {
-    const loads = createLoadMemory(fakeReader(answers()));
+    const loads = createLoadStore(fakeReader(answers()));
     await loads.observe(observeLoads(RESOURCES), START + 1_000, signal);
     const past = loads.samples().slice(0, -1);
 
@@ -72,10 +68,10 @@ describe('the memory of loads', () => {
   });
 
   it('knows what ZFS caches if a node reports', async () => {
-    const loads = createLoadMemory(fakeReader(answers()));
+    const loads = createLoadStore(fakeReader(answers()));
     await loads.observe(observeLoads(RESOURCES), START, signal);
 
-    expect([...loads.pasts].map(([name, { zfsCacheBytes }]) => [name, zfsCacheBytes])).to.deep.equal([
+    expect([...loads.nodeHistories].map(([name, { zfsCacheBytes }]) => [name, zfsCacheBytes])).to.deep.equal([
       ['pve1', gib(16)],
       ['pve2', undefined],
     ]);
@@ -89,33 +85,33 @@ describe('the memory of loads', () => {
     }));
     const unknown = history(0.1, gib(8)).map(({ time }) => ({ time }));
     const given = answers({ '/nodes/pve1/rrddata': waiting, '/nodes/pve3/rrddata': unknown });
-    const loads = createLoadMemory(fakeReader(given));
+    const loads = createLoadStore(fakeReader(given));
     await loads.observe(observeLoads([...RESOURCES, node('pve3', 0, 8)]), START, signal);
 
-    expect(loads.pasts.get('pve1')?.pressures).to.have.length(60);
-    expect(loads.pasts.get('pve1')?.pressures?.at(-1)).to.deep.equal({
+    expect(loads.nodeHistories.get('pve1')?.pressures).to.have.length(60);
+    expect(loads.nodeHistories.get('pve1')?.pressures?.at(-1)).to.deep.equal({
       time: START,
       cpu: 0.025,
       memory: 0.12,
     });
-    expect(loads.pasts.get('pve2')?.pressures).to.deep.equal([]);
-    expect(loads.pasts.get('pve3')).to.deep.equal({});
+    expect(loads.nodeHistories.get('pve2')?.pressures).to.deep.equal([]);
+    expect(loads.nodeHistories.get('pve3')).to.deep.equal({});
   });
 
   it('starts over if no history can be read', async () => {
-    const loads = createLoadMemory(fakeReader({}));
+    const loads = createLoadStore(fakeReader({}));
     await loads.observe(observeLoads(RESOURCES), START, signal);
 
     expect(loads.samples().map(({ time }) => time)).to.deep.equal([START]);
   });
 
   describe('once it has started', () => {
-    let loads: LoadMemory;
+    let loads: LoadStore;
     const observe = async (minutes: number, resources: readonly ResourceEntry[] = RESOURCES) => {
       await loads.observe(observeLoads(resources), START + minutes * MINUTE, signal);
     };
     beforeEach(async () => {
-      loads = createLoadMemory(fakeReader({}));
+      loads = createLoadStore(fakeReader({}));
       await observe(0);
     });
 
@@ -130,9 +126,9 @@ describe('the memory of loads', () => {
     it('leaves out a guest that has just moved, and what both nodes use themselves', async () => {
       const moved = RESOURCES.map((entry) => (entry.vmid === 102 ? { ...entry, node: 'pve2' } : entry));
       await observe(1, moved);
-      expect(loads.samples().at(-1)?.parties).to.deep.equal([101]);
+      expect(loads.samples().at(-1)?.keys).to.deep.equal([101]);
       await observe(2, moved);
-      expect(loads.samples().at(-1)?.parties).to.have.members([101, 102, 'pve1', 'pve2']);
+      expect(loads.samples().at(-1)?.keys).to.have.members([101, 102, 'pve1', 'pve2']);
     });
 
     it('continues when the clock of the cluster is set back', async () => {
@@ -144,14 +140,14 @@ describe('the memory of loads', () => {
   });
 
   it('keeps fewer samples if there is no memory for more, and gives all of it back', async () => {
-    const memory = createAnswerMemory(400);
+    const memory = createMemoryBudget(400);
     const accounts = groupAccounts((bytes) => memory.open('lab', bytes));
-    const loads = createLoadMemory(fakeReader(answers()), accounts.open);
+    const loads = createLoadStore(fakeReader(answers()), accounts.open);
     await loads.observe(observeLoads(RESOURCES), START, signal);
 
     expect(loads.samples()).to.have.length(6);
     expect(loads.samples().at(-1)?.time).to.equal(START);
     accounts.close();
-    expect(() => memory.open('lab', 400).take(200)).not.to.throw();
+    expect(() => memory.open('lab', 400).charge(200)).not.to.throw();
   });
 });

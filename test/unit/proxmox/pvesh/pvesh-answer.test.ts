@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { contentOf } from '../../../../src/proxmox/client/http-answer.ts';
 import { errorOf, ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
-import { answerOf } from '../../../../src/proxmox/pvesh/pvesh-answer.ts';
+import { toHttpResponse } from '../../../../src/proxmox/pvesh/pvesh-answer.ts';
 
 const TIME = Date.UTC(2026, 0, 1);
 
@@ -11,7 +11,7 @@ function answer(
   path = '/version',
 ) {
   const request = { endpoint: 'localhost', method: 'GET', path, headers: {} } as const;
-  return answerOf(request, { stdout: '', stderr: '', ...output, exitCode, time: TIME });
+  return toHttpResponse(request, { stdout: '', stderr: '', ...output, exitCode, time: TIME });
 }
 
 interface Case {

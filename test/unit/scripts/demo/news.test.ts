@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { news } from '../../../../scripts/demo/news.ts';
+import { progressMessages } from '../../../../scripts/demo/news.ts';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { type Observation, observe } from '../../../../src/commands/terminal/observation.ts';
 import { demoPolicy, endedEntry, runningEntry } from '../../../support/policies/demo-policy.ts';
@@ -9,7 +9,7 @@ function told(...statuses: readonly BalancePolicyStatus[]): string[][] {
   let before: Observation | undefined;
   return statuses.map((status) => {
     const after = observe(before, demoPolicy(status), 0);
-    const lines = news(before, after);
+    const lines = progressMessages(before, after);
     before = after;
     return lines;
   });

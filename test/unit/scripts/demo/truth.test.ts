@@ -54,7 +54,7 @@ describe("the demo's final check of the cluster", () => {
     const { cluster, entry } = migrated();
     const guest = cluster.guests.get(101);
     if (guest) setStatus(cluster, guest, 'stopped');
-    cluster.violate('node pve1 needs more memory than it has');
+    cluster.recordViolation('node pve1 needs more memory than it has');
     expect(contradictionsOf(cluster, [entry])).to.deep.equal([
       'node pve1 needs more memory than it has',
       'Guest 101 is stopped',

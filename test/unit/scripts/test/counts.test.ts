@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import {
   closingLine,
+  evaluateMochaRun,
   failureLines,
   fileTimes,
-  judgeMochaRun,
   NOTHING,
   requireTests,
   slowestFiles,
@@ -49,9 +49,9 @@ describe('counts of a test run', () => {
   });
 
   it('are what mocha reported', () => {
-    expect(judgeMochaRun(PASSED, 0)).to.deep.equal(PASSED);
+    expect(evaluateMochaRun(PASSED, 0)).to.deep.equal(PASSED);
     const failed = { ...PASSED, failures: ['a: no', 'b: no'] };
-    expect(judgeMochaRun(failed, 2)).to.deep.equal(failed);
+    expect(evaluateMochaRun(failed, 2)).to.deep.equal(failed);
   });
 
   it('hold a failure if no test ran', () => {
@@ -61,12 +61,12 @@ describe('counts of a test run', () => {
 
   it('hold a failure if mocha broke off before it reported', () => {
     const brokeOff = { ...NOTHING, failures: ['mocha broke off'] };
-    expect(judgeMochaRun(undefined, 1)).to.deep.equal(brokeOff);
-    expect(judgeMochaRun(undefined, null)).to.deep.equal(brokeOff);
+    expect(evaluateMochaRun(undefined, 1)).to.deep.equal(brokeOff);
+    expect(evaluateMochaRun(undefined, null)).to.deep.equal(brokeOff);
   });
 
   it('hold a failure if mocha was killed after all its tests had passed', () => {
-    expect(judgeMochaRun(PASSED, null)).to.deep.equal({
+    expect(evaluateMochaRun(PASSED, null)).to.deep.equal({
       ...PASSED,
       failures: ['mocha ended badly after its last test: exit code null'],
     });

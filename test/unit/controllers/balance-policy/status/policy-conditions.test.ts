@@ -4,7 +4,7 @@ import { describeConflicts } from '../../../../../src/controllers/balance-policy
 import {
   evaluatedConditions,
   migratingConditions,
-  nothingBegunConditions,
+  nothingStartedConditions,
   settlingConditions,
 } from '../../../../../src/controllers/balance-policy/status/policy-conditions.ts';
 import {
@@ -131,7 +131,7 @@ describe('the conditions of a policy', () => {
       'RuleConflict',
     ]);
     expect(shown(settlingConditions(stalled))).to.deep.equal(['RuleConflict', 'RuleConflict']);
-    expect(shown(nothingBegunConditions(stalled))).to.deep.equal(['RuleConflict', 'RuleConflict']);
+    expect(shown(nothingStartedConditions(stalled))).to.deep.equal(['RuleConflict', 'RuleConflict']);
     const changed = migratingConditions({ ...WORK, conflict: stalled, specChanged: true });
     expect(shown(changed)).to.deep.equal(['Migrating', undefined]);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { BLOCK_REASONS } from '../../../../../src/api/block-reasons.ts';
 import { planCslb } from '../../../../../src/balancing/cslb.ts';
-import { planFigures } from '../../../../../src/controllers/balance-policy/status/policy-figures.ts';
+import { planStatusFields } from '../../../../../src/controllers/balance-policy/status/policy-figures.ts';
 import { cluster, guest, node, settings } from '../../../../support/balancing/cluster-model.ts';
 
 const TIME = '2026-01-01T00:00:00Z';
@@ -9,7 +9,7 @@ const TIME = '2026-01-01T00:00:00Z';
 function figuresOf(guests: Parameters<typeof cluster>[0]['guests'], tolerance = 0.05) {
   const nodes = [node('pve1', { load: 13 }), node('pve2'), node('pve3')];
   const plan = planCslb(cluster({ nodes, guests: guests ?? [] }), settings({ tolerance }));
-  return planFigures(plan, 'id', TIME);
+  return planStatusFields(plan, 'id', TIME);
 }
 
 describe('the plan in a status', () => {
@@ -51,7 +51,7 @@ describe('the plan in a status', () => {
   it("shows each resource's spread and the unmet requirements, if the strategy considers them", () => {
     const nodes = [node('pve1'), node('pve2')];
     const plan = planCslb(cluster({ nodes, guests: [] }), settings());
-    const { imbalance } = planFigures(
+    const { imbalance } = planStatusFields(
       {
         ...plan,
         strategy: 'Optimize',
