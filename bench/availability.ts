@@ -2,7 +2,7 @@
 //
 //   npm run bench:availability -- [--hours 6] [--spoiled 9]
 import { parseArgs } from 'node:util';
-import { readyFractions } from '../test/support/outages/ready-share.ts';
+import { readyFractions } from '../test/support/outages/ready-fraction.ts';
 
 const { values } = parseArgs({ options: { hours: { type: 'string' }, spoiled: { type: 'string' } } });
 const hours = Number(values.hours ?? 6);

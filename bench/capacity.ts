@@ -1,11 +1,11 @@
 import { assessFailover } from '../src/balancing/capacity/failover.ts';
-import { buildFailoverModel } from '../src/balancing/capacity/known-cluster.ts';
-import { singleNodes } from '../src/balancing/capacity/loss.ts';
+import { buildFailoverModel } from '../src/balancing/capacity/model/failover-model.ts';
+import { singleNodes } from '../src/balancing/capacity/model/loss.ts';
 import { makePlan } from '../src/balancing/planner.ts';
 import { defaultPolicy } from '../src/commands/files/policy-file.ts';
 import { formatTable } from '../src/commands/terminal/table.ts';
-import { balanceSettings } from '../src/controllers/balance-policy/settings.ts';
-import { cpuTimeLimit, PLANNING_CPU_MS } from '../src/planning/planning-time.ts';
+import { cpuTimeLimit, PLANNING_CPU_MS } from '../src/plan-worker/planning-time.ts';
+import { balanceSettings } from '../src/policy/settings.ts';
 import { readInventory } from '../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../src/proxmox/snapshots/snapshot.ts';
 import { largeClusterResponses } from './large-cluster.ts';

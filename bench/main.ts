@@ -1,6 +1,6 @@
-import { planCslb } from '../src/balancing/cslb.ts';
-import { NO_PLACEMENT } from '../src/balancing/placement.ts';
-import type { BalanceSettings } from '../src/balancing/plan.ts';
+import { planCslb } from '../src/balancing/cslb/cslb.ts';
+import { NO_PLACEMENT } from '../src/balancing/model/placement.ts';
+import type { BalanceSettings } from '../src/balancing/model/plan.ts';
 import { formatTable } from '../src/commands/terminal/table.ts';
 import { readInventory } from '../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../src/proxmox/snapshots/snapshot.ts';

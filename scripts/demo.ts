@@ -8,15 +8,15 @@ import { styleFor } from '../src/commands/terminal/style.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import { messageOf } from '../src/lib/errors.ts';
 import { balance, connect } from './demo/balancing.ts';
-import { failureReport } from './demo/failure-report.ts';
 import { aborted, Interruption, interruptionSignal } from './demo/interruption.ts';
-import { invite, inviteToStay } from './demo/invitation.ts';
 import { type Lab, startLab } from './demo/lab.ts';
 import { maintain } from './demo/maintenance.ts';
-import { historyTable } from './demo/migration-history.ts';
 import { ensureDemoTools } from './demo/missing-tools.ts';
+import { failureReport } from './demo/output/failure-report.ts';
+import { invite, inviteToStay } from './demo/output/invitation.ts';
+import { historyTable } from './demo/output/migration-history.ts';
+import { createStep } from './demo/output/step.ts';
 import { showPage } from './demo/page.ts';
-import { createStep } from './demo/step.ts';
 import { NAMESPACE } from './demo/values.ts';
 
 const USAGE = `Usage: npm run demo [-- --maintenance] [--keep]

@@ -6,7 +6,7 @@ import { styleFor } from '../src/commands/terminal/style.ts';
 import { balance, connect } from './demo/balancing.ts';
 import { interruptionSignal } from './demo/interruption.ts';
 import { startLab } from './demo/lab.ts';
-import { createStep } from './demo/step.ts';
+import { createStep } from './demo/output/step.ts';
 import { NAMESPACE } from './demo/values.ts';
 import { excerpt } from './pictures/excerpt.ts';
 import { photographPage } from './pictures/page-pictures.ts';

@@ -3,7 +3,7 @@ import type { Cluster } from './world/cluster.ts';
 import { demandedCores, type Guest, guestMemoryBytes, hostMemoryBytes } from './world/guest.ts';
 import { nodeLoad, updateLoadAverage } from './world/load.ts';
 import { type Node, uptimeSeconds } from './world/node.ts';
-import type { Task } from './world/task.ts';
+import type { Task } from './world/tasks/task.ts';
 
 /**
  * A read-only view of the simulated cluster. Every call first advances the simulation to the current time.

@@ -8,13 +8,13 @@ import type { StateAfterFailure } from './scenario/event-document.ts';
 import { resourceInState } from './scenario/guests.ts';
 import type { OptionsDocument } from './scenario/values.ts';
 import type { Cluster, Corosync } from './world/cluster.ts';
+import { delay, type Process } from './world/engine/process.ts';
 import type { Guest } from './world/guest.ts';
 import { moveGuest, removeGuest, setStatus } from './world/guest-changes.ts';
 import { updateLoadAverage } from './world/load.ts';
 import type { Node, StartFault } from './world/node.ts';
-import { delay, type Process } from './world/process.ts';
 import { createService } from './world/service.ts';
-import type { Task } from './world/task.ts';
+import type { Task } from './world/tasks/task.ts';
 
 /** Changes the cluster from outside its API. Every change takes effect at the present simulated time. */
 export type Control = ReturnType<typeof createControl>;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
-import type { StrategyName } from '../../src/balancing/plan.ts';
+import type { StrategyName } from '../../src/balancing/model/plan.ts';
 import type { CslbProgramFor } from '../../test/support/commands/cslb-program.ts';
 import { parseSamples } from '../../test/support/commands/scrape.ts';
 import { skewedCluster } from '../../test/support/lab/balance-scenario.ts';

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { bundleProgram } from '../../scripts/build/bundle.ts';
-import type { StrategyName } from '../../src/balancing/plan.ts';
+import type { StrategyName } from '../../src/balancing/model/plan.ts';
 import { formatTable } from '../../src/commands/terminal/table.ts';
 import { checkoutProgram } from '../../test/support/commands/cslb-program.ts';
 import {

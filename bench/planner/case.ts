@@ -1,6 +1,6 @@
-import type { Cluster } from '../../src/balancing/cluster.ts';
-import type { Placement } from '../../src/balancing/placement.ts';
-import type { BalanceSettings } from '../../src/balancing/plan.ts';
+import type { Cluster } from '../../src/balancing/model/cluster.ts';
+import type { Placement } from '../../src/balancing/model/placement.ts';
+import type { BalanceSettings } from '../../src/balancing/model/plan.ts';
 
 /** A cluster and what is wanted of it, for any planner. */
 export interface PlannerCase {

@@ -40,7 +40,7 @@ moves may not lead there. The tolerance is 10 points of used share for CPU and f
 | --- | --- |
 ${families}
 
-\`bench/planner/judge\` judges the plans and shares no code with the planner. It replays the migrations in their order. In its model, a
+\`bench/planner/oracle\` judges the plans and shares no code with the planner. It replays the migrations in their order. In its model, a
 guest takes its memory and its busy CPUs along, and nothing else changes.
 
 | Column | Mean over the seeds, unless it says otherwise |

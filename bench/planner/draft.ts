@@ -1,5 +1,5 @@
-import type { GuestType } from '../../src/balancing/cluster.ts';
-import type { PlacementRule } from '../../src/balancing/placement.ts';
+import type { GuestType } from '../../src/balancing/model/cluster.ts';
+import type { PlacementRule } from '../../src/balancing/model/placement.ts';
 
 /** A made-up cluster while it is being made: guests and nodes by their index. */
 export interface Draft {

@@ -1,6 +1,6 @@
-import type { Cluster, Guest, OnlineNode } from '../../src/balancing/cluster.ts';
-import type { HaRule } from '../../src/balancing/high-availability.ts';
-import type { PlacementRule, RuleGuests } from '../../src/balancing/placement.ts';
+import type { Cluster, Guest, OnlineNode } from '../../src/balancing/model/cluster.ts';
+import type { HaRule } from '../../src/balancing/model/high-availability.ts';
+import type { PlacementRule, RuleGuests } from '../../src/balancing/model/placement.ts';
 import { createRandom } from '../../src/lib/random.ts';
 import { balancedAssignment } from './balanced-assignment.ts';
 import { benchmarkSettings, type PlannerCase, type Size, TOLERANCE } from './case.ts';

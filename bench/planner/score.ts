@@ -1,6 +1,6 @@
 import { makePlan } from '../../src/balancing/planner.ts';
 import type { PlannerCase } from './case.ts';
-import { evaluatePlan, type LocalBytes, type OracleMigration, type Verdict } from './judge/verdict.ts';
+import { evaluatePlan, type LocalBytes, type OracleMigration, type Verdict } from './oracle/verdict.ts';
 import { runCslb } from './reference/cslb-runs.ts';
 import { planGreedily } from './reference/greedy.ts';
 

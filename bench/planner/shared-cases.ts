@@ -3,15 +3,15 @@ import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { validatePolicy } from '../../src/api/validation/validate-manifest.ts';
-import type { Guest } from '../../src/balancing/cluster.ts';
-import type { GuestExamination } from '../../src/balancing/guest-examination.ts';
-import { balanceSettings } from '../../src/controllers/balance-policy/settings.ts';
-import { guestPath } from '../../src/proxmox/answers/guest-answers.ts';
+import type { Guest } from '../../src/balancing/model/cluster.ts';
+import type { GuestExamination } from '../../src/balancing/model/guest-examination.ts';
+import { balanceSettings } from '../../src/policy/settings.ts';
 import { examineGuest } from '../../src/proxmox/guests/examine-guest.ts';
 import { readInventory } from '../../src/proxmox/inventory/inventory.ts';
+import { guestPath } from '../../src/proxmox/responses/guest-responses.ts';
 import { createSnapshotReader } from '../../src/proxmox/snapshots/snapshot.ts';
 import type { PlannerCase } from './case.ts';
-import type { LocalBytes } from './judge/verdict.ts';
+import type { LocalBytes } from './oracle/verdict.ts';
 
 /** A case that was recorded as a snapshot, with what a planner needs beside the model. */
 export interface RecordedCase extends PlannerCase {

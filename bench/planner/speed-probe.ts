@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { makePlan } from '../../src/balancing/planner.ts';
 import { findFamily } from './families.ts';
 import { generateCase } from './generator.ts';
-import { evaluatePlan } from './judge/verdict.ts';
+import { evaluatePlan } from './oracle/verdict.ts';
 import { isWithinTolerance } from './score.ts';
 
 const [name = '', ...numbers] = process.argv.slice(2);

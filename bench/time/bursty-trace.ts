@@ -1,5 +1,5 @@
 import { createRandom } from '../../src/lib/random.ts';
-import { HOUR_STEPS } from './load-course.ts';
+import { HOUR_STEPS } from './load-profile.ts';
 import { NODE_MEMORY_MIB, type Trace, type TraceGuest } from './trace.ts';
 
 const HISTORY_STEPS = 24 * HOUR_STEPS;

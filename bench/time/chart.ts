@@ -1,4 +1,4 @@
-import { HOUR_STEPS } from './load-course.ts';
+import { HOUR_STEPS } from './load-profile.ts';
 
 export interface ChartLine {
   readonly name: string;

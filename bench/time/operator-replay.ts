@@ -7,7 +7,7 @@ import { installCrds } from '../../test/support/crds/install-crds.ts';
 import { connectAsAdmin } from '../../test/support/crds/widget-crd.ts';
 import { skewedCluster } from '../../test/support/lab/balance-scenario.ts';
 import { openScenarioWorld } from '../../test/support/scenarios/scenario-world.ts';
-import { HOUR_STEPS, STEP_MINUTES } from './load-course.ts';
+import { HOUR_STEPS, STEP_MINUTES } from './load-profile.ts';
 import { policyBalancer } from './policy-balancer.ts';
 import { replay } from './replay.ts';
 import { FIRST_VMID, loadProfileOf, NODE_MEMORY_MIB, nodeName, type Trace } from './trace.ts';

@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus } from '../../src/api/generated/balance-policy.ts';
-import { onlineNodes } from '../../src/balancing/cluster.ts';
-import type { PlannedMigration } from '../../src/balancing/plan.ts';
-import { HOUR_STEPS, type LoadProfile, STEP_MINUTES } from './load-course.ts';
+import { onlineNodes } from '../../src/balancing/model/cluster.ts';
+import type { PlannedMigration } from '../../src/balancing/model/plan.ts';
+import { HOUR_STEPS, type LoadProfile, STEP_MINUTES } from './load-profile.ts';
 import { createReplayedCluster, type ReplayedCluster } from './replayed-cluster.ts';
 
 type Move = Pick<PlannedMigration, 'vmid' | 'source' | 'target'>;

@@ -1,8 +1,8 @@
-import { type Cluster, type Load, onlineNodes } from '../../src/balancing/cluster.ts';
-import { currentLoad, currentNodeLoad } from '../../src/balancing/load.ts';
-import { splitLoads } from '../../src/balancing/load-history.ts';
-import type { ObservedLoads } from '../../src/proxmox/loads/load-memory.ts';
-import type { LoadProfile } from './load-course.ts';
+import { currentLoad, currentNodeLoad } from '../../src/balancing/load/load.ts';
+import { splitLoads } from '../../src/balancing/load/load-history.ts';
+import { type Cluster, type Load, onlineNodes } from '../../src/balancing/model/cluster.ts';
+import type { ObservedLoads } from '../../src/proxmox/loads/load-store.ts';
+import type { LoadProfile } from './load-profile.ts';
 
 const MINUTE_MS = 60_000;
 const START_TIME = Date.UTC(2026, 0, 5);

@@ -1,6 +1,6 @@
-import { balanceSettings } from '../../src/controllers/balance-policy/settings.ts';
+import { balanceSettings } from '../../src/policy/settings.ts';
 import { planGreedily } from '../planner/reference/greedy.ts';
-import { bursts, dailyRhythm, type LoadProfile, noise } from './load-course.ts';
+import { bursts, dailyRhythm, type LoadProfile, noise } from './load-profile.ts';
 import { policyBalancer, specOf } from './policy-balancer.ts';
 import { type BalancerFactory, type Replay, replay } from './replay.ts';
 

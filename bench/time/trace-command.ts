@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { invalidInput } from '../../src/lib/errors.ts';
 import { isRecord } from '../../src/lib/is-record.ts';
 import type { Table } from '../planner/tables.ts';
-import { HOUR_STEPS } from './load-course.ts';
+import { HOUR_STEPS } from './load-profile.ts';
 import { policyBalancer } from './policy-balancer.ts';
 import { hotHours, noBalancer, type Replay, replay } from './replay.ts';
 import { FIRST_VMID, loadProfileOf, readTrace, type Trace } from './trace.ts';

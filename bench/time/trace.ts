@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { Ajv } from 'ajv';
 import { invalidInput, messageOf } from '../../src/lib/errors.ts';
 import { cluster, guest, node } from '../../test/support/balancing/cluster-model.ts';
-import { type LoadProfile, STEP_MINUTES } from './load-course.ts';
+import { type LoadProfile, STEP_MINUTES } from './load-profile.ts';
 
 /** The recorded load of VMs on equal nodes. docs/benchmarks.md describes the format. */
 export interface Trace {

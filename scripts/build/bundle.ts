@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Metafile, type Plugin } from 'esbuild';
 import { parse } from 'yaml';
-import { bundlePage, type PageAssets } from '../../src/commands/ui/page-assets.ts';
+import { bundlePage, type PageAssets } from '../../src/commands/ui/assets.ts';
 import { writePackageLists } from './bundled-packages.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));

@@ -1,10 +1,10 @@
 import { type Observation, observe } from '../../src/commands/terminal/observation.ts';
 import type { Style } from '../../src/commands/terminal/style.ts';
-import type { StoredPolicy } from '../../src/controllers/resources.ts';
+import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import { isTrue, refuseStalled } from './condition.ts';
 import type { Lab } from './lab.ts';
-import { createScreen } from './screen.ts';
-import type { Step } from './step.ts';
+import { createScreen } from './output/screen.ts';
+import type { Step } from './output/step.ts';
 import { contradictions } from './truth.ts';
 
 const CONNECT_MS = 30_000;

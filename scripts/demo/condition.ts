@@ -1,6 +1,6 @@
+import { findCondition } from '../../src/api/condition-updates.ts';
 import type { ConditionType } from '../../src/api/conditions.ts';
 import type { Condition } from '../../src/api/generated/condition.ts';
-import { findCondition } from '../../src/controllers/conditions.ts';
 
 /** A PveCluster or a BalancePolicy. */
 export interface Conditioned {

@@ -1,6 +1,10 @@
 import { symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { type ApiClient, createApiClient } from '../../src/kubernetes/client/api-client.ts';
+import { loadKubeConfig } from '../../src/kubernetes/kubeconfig/load-kubeconfig.ts';
+import { systemClock } from '../../src/lib/clock.ts';
+import { silentLogger } from '../../src/lib/logger.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
@@ -8,20 +12,16 @@ import {
   type StoredCluster,
   type StoredMaintenance,
   type StoredPolicy,
-} from '../../src/controllers/resources.ts';
-import { type ApiClient, createApiClient } from '../../src/kubernetes/api-client.ts';
-import { loadKubeConfig } from '../../src/kubernetes/kubeconfig/load-kubeconfig.ts';
-import { systemClock } from '../../src/lib/clock.ts';
-import { silentLogger } from '../../src/lib/logger.ts';
+} from '../../src/resources/kinds.ts';
 import { chartFolder } from '../../test/support/chart/helm.ts';
 import { helmOnCluster } from '../../test/support/chart/helm-on-cluster.ts';
 import { type ControlPlane, startControlPlane } from '../../test/support/control-plane/control-plane.ts';
 import { freePort } from '../../test/support/processes/free-port.ts';
 import { type CleanUp, createCleanUp } from './clean-up.ts';
 import { type ObjectWatch, watchObject } from './object-watch.ts';
+import type { Step } from './output/step.ts';
 import { type RunningOperator, startOperator } from './running-operator.ts';
 import { type SimulatedCluster, startSimulatedCluster } from './simulated-cluster.ts';
-import type { Step } from './step.ts';
 import {
   type ChartName,
   LAB,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Style } from '../../src/commands/terminal/style.ts';
-import type { StoredMaintenance } from '../../src/controllers/resources.ts';
+import type { StoredMaintenance } from '../../src/resources/kinds.ts';
 import { withDeadline } from './balancing.ts';
 import { isTrue, refuseStalled } from './condition.ts';
 import type { Lab } from './lab.ts';

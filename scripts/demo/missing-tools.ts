@@ -12,7 +12,7 @@ import {
   type ToolSet,
   type Watcher,
 } from '../tools/tools.mjs';
-import { createStatusLine } from './status-line.ts';
+import { createStatusLine } from './output/status-line.ts';
 import { DEMO_TOOLS } from './tools.mjs';
 import { balanceWithoutKubernetes } from './without-kubernetes.ts';
 

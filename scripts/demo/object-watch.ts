@@ -1,11 +1,11 @@
-import type { ApiClient } from '../../src/kubernetes/api-client.ts';
+import type { ApiClient } from '../../src/kubernetes/client/api-client.ts';
 import {
   type KubernetesObject,
   type NamespacedName,
   objectKey,
-} from '../../src/kubernetes/kubernetes-object.ts';
-import { createReflector } from '../../src/kubernetes/reflector.ts';
-import type { ResourceKind } from '../../src/kubernetes/resource-kind.ts';
+} from '../../src/kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../src/kubernetes/client/resource-kind.ts';
+import { createReflector } from '../../src/kubernetes/runtime/reflector.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { silentLogger } from '../../src/lib/logger.ts';
 

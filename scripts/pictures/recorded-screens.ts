@@ -1,9 +1,9 @@
 import { type Observation, observe } from '../../src/commands/terminal/observation.ts';
 import type { Style } from '../../src/commands/terminal/style.ts';
-import type { StoredPolicy } from '../../src/controllers/resources.ts';
 import type { Clock } from '../../src/lib/clock.ts';
+import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import type { ObjectWatch } from '../demo/object-watch.ts';
-import { screenLines } from '../demo/screen.ts';
+import { screenLines } from '../demo/output/screen.ts';
 
 export interface RecordedScreen {
   readonly lines: readonly string[];

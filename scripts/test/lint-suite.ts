@@ -12,7 +12,7 @@ interface Check {
 const CHECKS: readonly Check[] = [
   { title: 'style and suspicious code (biome)', command: ['biome', 'check', '--error-on-warnings'] },
   { title: 'types (tsc)', command: ['tsc', '--project', '.'] },
-  { title: 'types of the page (tsc)', command: ['tsc', '--project', 'src/page'] },
+  { title: 'types of the page (tsc)', command: ['tsc', '--project', 'src/ui'] },
   { title: 'unused files, exports and dependencies (knip)', command: ['knip'] },
   { title: 'generated files match their sources', command: ['node', 'scripts/generate.ts', '--check'] },
   { title: 'recordings of releases are unchanged', command: ['node', 'scripts/release/released-files.ts'] },

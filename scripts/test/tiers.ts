@@ -25,7 +25,7 @@ export const EXTENDED_FILES: readonly string[] = [
   'test/integration/planner/bursty-load.test.ts',
   'test/integration/planner/noise.test.ts',
   'test/integration/planner/over-time.test.ts',
-  'test/integration/proxmox/bad-answers.test.ts',
+  'test/integration/proxmox/invalid-responses.test.ts',
   'test/integration/proxmox/large-cluster.test.ts',
   'test/integration/soak.test.ts',
 
@@ -49,10 +49,10 @@ export const EXTENDED_FILES: readonly string[] = [
   'test/e2e/operator-settings.test.ts',
   'test/integration/commands/cron.test.ts',
   'test/integration/commands/pvesh-backends.test.ts',
-  'test/property/balancing/choose-node.test.ts',
-  'test/property/balancing/comes-to-rest.test.ts',
-  'test/property/balancing/room-for-guest.test.ts',
-  'test/property/controllers/balance-policy/figures-of-any-plan.test.ts',
+  'test/property/balancing/new-guest/choose-node.test.ts',
+  'test/property/balancing/convergence.test.ts',
+  'test/property/balancing/new-guest/capacity-for-guest.test.ts',
+  'test/property/controllers/balance-policy/plan-status.test.ts',
   'test/property/controllers/balance-policy/high-availability.test.ts',
   'test/property/controllers/node-maintenance/crash.test.ts',
 ];

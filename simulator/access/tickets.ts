@@ -1,5 +1,5 @@
 import { createHmac, randomBytes } from 'node:crypto';
-import { trimEndOf } from '../../src/lib/trim-end.ts';
+import { trimEndOf } from '../../src/lib/text/trim-end.ts';
 
 /** The result of a login (docs/development/proxmox-api.md §2.3). */
 export interface TicketPair {

@@ -1,6 +1,6 @@
+import { delay, type Process } from '../world/engine/process.ts';
 import { moveGuest } from '../world/guest-changes.ts';
-import { delay, type Process } from '../world/process.ts';
-import { isRunning } from '../world/task.ts';
+import { isRunning } from '../world/tasks/task.ts';
 import {
   connect,
   failWhenFull,

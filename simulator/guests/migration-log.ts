@@ -1,5 +1,5 @@
 import type { Cluster } from '../world/cluster.ts';
-import { type Task, TaskFailure } from '../world/task.ts';
+import { type Task, TaskFailure } from '../world/tasks/task.ts';
 
 /**
  * Writes a migration task's log as PVE does, each line with the node's wall clock in front

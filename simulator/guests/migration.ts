@@ -1,10 +1,10 @@
 import type { Cluster, InjectedFailure } from '../world/cluster.ts';
+import { delay, type Process } from '../world/engine/process.ts';
 import type { Guest } from '../world/guest.ts';
 import { setStatus } from '../world/guest-changes.ts';
 import type { Node } from '../world/node.ts';
-import { delay, type Process } from '../world/process.ts';
 import { overfullStorage } from '../world/storage-use.ts';
-import { type Task, TaskFailure } from '../world/task.ts';
+import { type Task, TaskFailure } from '../world/tasks/task.ts';
 import type { MigrationLog } from './migration-log.ts';
 
 export interface MigrationOptions {

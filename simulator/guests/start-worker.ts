@@ -1,4 +1,4 @@
-import type { Task } from '../world/task.ts';
+import type { Task } from '../world/tasks/task.ts';
 import { migrateContainer } from './container-migration.ts';
 import type { Migration } from './migration.ts';
 import { createMigrationLog } from './migration-log.ts';

@@ -1,10 +1,10 @@
 import type { Cluster } from '../world/cluster.ts';
+import { delay, type Process } from '../world/engine/process.ts';
 import { type Guest, kindOf } from '../world/guest.ts';
 import { moveGuest, setStatus } from '../world/guest-changes.ts';
 import { hasMemoryFor } from '../world/load.ts';
 import { type Node, nextPid } from '../world/node.ts';
-import { delay, type Process } from '../world/process.ts';
-import { type Task, TaskFailure } from '../world/task.ts';
+import { type Task, TaskFailure } from '../world/tasks/task.ts';
 import { localDevices, missingDevices } from './devices.ts';
 import { missingHardware, networkError, snippetError } from './missing-on-node.ts';
 import { missingVolume } from './volumes.ts';

@@ -1,8 +1,8 @@
 import type { Cluster } from '../world/cluster.ts';
+import { delay, type Process } from '../world/engine/process.ts';
 import { type Guest, kindOf } from '../world/guest.ts';
 import { setStatus } from '../world/guest-changes.ts';
-import { delay, type Process } from '../world/process.ts';
-import { type Task, TaskFailure } from '../world/task.ts';
+import { type Task, TaskFailure } from '../world/tasks/task.ts';
 
 export interface StopOptions {
   readonly timeoutMs: number;

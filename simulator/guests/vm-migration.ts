@@ -1,9 +1,9 @@
 import type { Cluster } from '../world/cluster.ts';
+import { delay, firstOf, type Process } from '../world/engine/process.ts';
 import { cpuTypeOf, type Guest, hostMemoryBytes } from '../world/guest.ts';
 import { moveGuest } from '../world/guest-changes.ts';
 import { runsMachine } from '../world/machine.ts';
 import { type Node, nextPid } from '../world/node.ts';
-import { delay, firstOf, type Process } from '../world/process.ts';
 import {
   connect,
   failWhenFull,

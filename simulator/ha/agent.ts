@@ -2,12 +2,12 @@ import { runStartTask } from '../guests/start.ts';
 import { startWorker } from '../guests/start-worker.ts';
 import { shutDown } from '../guests/stop.ts';
 import type { Cluster } from '../world/cluster.ts';
+import type { Process } from '../world/engine/process.ts';
 import type { Guest } from '../world/guest.ts';
 import { setStatus } from '../world/guest-changes.ts';
 import type { Node } from '../world/node.ts';
-import type { Process } from '../world/process.ts';
 import type { Service } from '../world/service.ts';
-import { isRunning, type Task, TaskFailure } from '../world/task.ts';
+import { isRunning, type Task, TaskFailure } from '../world/tasks/task.ts';
 import { activeGuests, haGuests, hasExhaustedRestarts } from './service.ts';
 
 const MAX_WORKERS = 4;

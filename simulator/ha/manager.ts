@@ -3,7 +3,7 @@ import type { Cluster } from '../world/cluster.ts';
 import type { Guest } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
 import type { Service } from '../world/service.ts';
-import { isEvacuating } from './leave.ts';
+import { isEvacuating } from './agent-shutdown.ts';
 import { updateNodeStates } from './node-states.ts';
 import { availableNodes, selectNode } from './placement.ts';
 import { rebalance } from './rebalance.ts';

@@ -1,6 +1,6 @@
 import type { Cluster } from '../world/cluster.ts';
 import type { Node } from '../world/node.ts';
-import { isEvacuating } from './leave.ts';
+import { isEvacuating } from './agent-shutdown.ts';
 import { activeGuests, enterState } from './service.ts';
 
 const FENCE_DELAY_MS = 60_000;

@@ -1,10 +1,10 @@
 import { type Migration, runningMigrations } from '../guests/migration.ts';
 import { startWorker } from '../guests/start-worker.ts';
 import type { Cluster } from '../world/cluster.ts';
+import { delay, type Process } from '../world/engine/process.ts';
 import { type Guest, kindOf, serviceId } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
-import { delay, type Process } from '../world/process.ts';
-import { type Task, TaskFailure } from '../world/task.ts';
+import { type Task, TaskFailure } from '../world/tasks/task.ts';
 import { checkMove } from './placement.ts';
 import { requestMove } from './requests.ts';
 import { isHaManaged } from './service.ts';

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Caller } from '../access/permissions.ts';
 import { isChallengeTicket } from '../access/tickets.ts';
-import { ApiError } from '../endpoints/api-error.ts';
-import type { Call } from '../endpoints/route.ts';
+import { ApiError } from '../endpoints/common/api-error.ts';
+import type { Call } from '../endpoints/common/route.ts';
 import type { Profile } from '../scenario/profile.ts';
 
 type Credentials = Pick<Call, 'accounts' | 'tickets'>;

@@ -1,8 +1,8 @@
 import { shuffled } from '../../src/lib/random.ts';
 import type { Caller } from '../access/permissions.ts';
-import { ApiError, permissionError, serverError } from '../endpoints/api-error.ts';
-import { checkParameters } from '../endpoints/parameters.ts';
-import { type Call, isDelayed, type Route } from '../endpoints/route.ts';
+import { ApiError, permissionError, serverError } from '../endpoints/common/api-error.ts';
+import { checkParameters } from '../endpoints/common/parameters.ts';
+import { type Call, isDelayed, type Route } from '../endpoints/common/route.ts';
 import type { Node } from '../world/node.ts';
 import { fillIn, type Match, matchRoute } from './router.ts';
 

@@ -4,14 +4,14 @@ import type { Socket } from 'node:net';
 import type { Clock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Logger } from '../../src/lib/logger.ts';
-import { ApiError } from '../endpoints/api-error.ts';
-import { type ApiResponse, type Format, failure, send, success } from './answer.ts';
+import { ApiError } from '../endpoints/common/api-error.ts';
 import { ANONYMOUS, authenticate } from './authentication.ts';
 import { type DispatchContext, dispatch } from './dispatch.ts';
 import type { FaultEffect, Faults } from './faults.ts';
 import { malform, sendEndless } from './malformed.ts';
 import { checkHead, readParameters, splitTarget } from './request.ts';
 import type { RequestLog, RequestRecord } from './request-log.ts';
+import { type ApiResponse, type Format, failure, send, success } from './response.ts';
 
 export interface HandlerOptions {
   readonly context: DispatchContext;

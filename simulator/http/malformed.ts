@@ -1,7 +1,6 @@
 import type { ServerResponse } from 'node:http';
-
-import type { ApiResponse } from './answer.ts';
 import type { Malformation } from './faults.ts';
+import type { ApiResponse } from './response.ts';
 
 export function malform(response: ApiResponse, malformation: Exclude<Malformation, 'endless'>): ApiResponse {
   const body = response.body ?? '';

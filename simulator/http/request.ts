@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
-import { ApiError } from '../endpoints/api-error.ts';
-import type { Format } from './answer.ts';
+import { ApiError } from '../endpoints/common/api-error.ts';
+import type { Format } from './response.ts';
 
 const METHODS = ['GET', 'POST', 'PUT', 'DELETE'];
 const MAX_BODY_BYTES = 512 * 1024;

@@ -1,4 +1,4 @@
-import type { Route } from '../endpoints/route.ts';
+import type { Route } from '../endpoints/common/route.ts';
 import { routes } from '../endpoints/routes.ts';
 
 export interface Match {

@@ -2,8 +2,8 @@ import type { JudgeSpecification } from '../scenario/document.ts';
 import type { Cluster } from '../world/cluster.ts';
 import { type Guest, hostMemoryBytes } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
-import type { GuestMove } from '../world/task.ts';
-import { countViolations } from './breaches.ts';
+import type { GuestMove } from '../world/tasks/task.ts';
+import { countViolations } from './rule-violations.ts';
 
 /**
  * Starts the test oracle that a scenario's `judge` field configures. It checks the cluster after every change

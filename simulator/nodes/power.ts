@@ -1,12 +1,12 @@
-import { stopHaAgent } from '../ha/leave.ts';
+import { stopHaAgent } from '../ha/agent-shutdown.ts';
 import type { Cluster } from '../world/cluster.ts';
+import { delay, type Process, runProcess } from '../world/engine/process.ts';
 import { setStatus } from '../world/guest-changes.ts';
 import { updateLoadAverage } from '../world/load.ts';
 import type { Node } from '../world/node.ts';
 import { nextKernel } from '../world/node.ts';
-import { delay, type Process, runProcess } from '../world/process.ts';
-import { TaskFailure } from '../world/task.ts';
-import { waitForTasks } from '../world/tasks.ts';
+import { waitForTasks } from '../world/task-runner.ts';
+import { TaskFailure } from '../world/tasks/task.ts';
 import { requestStartAll, requestStopAll } from './startup.ts';
 
 export type PowerCommand = 'reboot' | 'shutdown';

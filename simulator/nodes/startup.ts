@@ -2,11 +2,11 @@ import { requestStart } from '../guests/start.ts';
 import { requestStop } from '../guests/stop.ts';
 import { isHaManaged } from '../ha/service.ts';
 import type { Cluster } from '../world/cluster.ts';
+import { delay, type Process } from '../world/engine/process.ts';
 import { type Guest, kindOf } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
-import { delay, type Process } from '../world/process.ts';
-import type { Task } from '../world/task.ts';
-import { waitForTasks } from '../world/tasks.ts';
+import { waitForTasks } from '../world/task-runner.ts';
+import type { Task } from '../world/tasks/task.ts';
 
 const USER = 'root@pam';
 /** Defaults of `startup`: seconds until the next VM starts, and until a guest that does not stop is killed. */

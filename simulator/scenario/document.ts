@@ -1,7 +1,7 @@
 import { EVENT } from './event-document.ts';
+import { derived, type Filled, list, or, record, unfilled, value, type Written } from './field-types.ts';
 import { GUEST, GUEST_GROUP } from './guest-document.ts';
 import { HA } from './ha-document.ts';
-import { derived, type Filled, list, or, record, unfilled, value, type Written } from './kinds.ts';
 import { ANY_TEXT, FLAG, KERNEL, NAME, OPTIONS, RELEASE, SIZE, TEXT, TIME, VMID } from './values.ts';
 
 const ACL = list(

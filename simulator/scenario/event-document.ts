@@ -1,4 +1,4 @@
-import { type Filled, or, record, value, type Written } from './kinds.ts';
+import { type Filled, or, record, value, type Written } from './field-types.ts';
 import { ANY_TEXT, FLAG, KERNEL, NAME, OPTIONS, SIZE, TEXT, TIME, VMID } from './values.ts';
 
 /** Injects a fault into the next `times` matching requests. */

@@ -1,6 +1,15 @@
 import { constantDemand, type Demand } from './demand.ts';
+import {
+  type FieldType,
+  type Filled,
+  fieldType,
+  list,
+  or,
+  record,
+  value,
+  type Written,
+} from './field-types.ts';
 import { HA_RESOURCE } from './ha-document.ts';
-import { type FieldType, type Filled, fieldType, list, or, record, value, type Written } from './kinds.ts';
 import { FLAG, NAME, SIZE, type Size, TEXT, TIME, VMID } from './values.ts';
 
 const CPUS = value({ type: 'number', exclusiveMinimum: 0, maximum: 8192 });

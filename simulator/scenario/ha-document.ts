@@ -1,4 +1,4 @@
-import { type Filled, fieldType, list, or, record, value, type Written } from './kinds.ts';
+import { type Filled, fieldType, list, or, record, value, type Written } from './field-types.ts';
 import { FLAG, TEXT } from './values.ts';
 
 const COUNT = value({ type: 'integer', minimum: 0, maximum: 10 });

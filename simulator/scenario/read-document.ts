@@ -2,7 +2,7 @@ import { Ajv, type ErrorObject } from 'ajv';
 import { parse } from 'yaml';
 
 import { messageOf, OperatorError } from '../../src/lib/errors.ts';
-import { trimEndOf } from '../../src/lib/trim-end.ts';
+import { trimEndOf } from '../../src/lib/text/trim-end.ts';
 import { SCENARIO, type ScenarioDocument } from './document.ts';
 import { checkReferences } from './references.ts';
 import { fillScenario, type Scenario } from './scenario.ts';

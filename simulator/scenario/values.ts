@@ -1,6 +1,6 @@
 import { parseBytes } from '../../src/lib/bytes.ts';
 import { parseDuration } from '../../src/lib/duration.ts';
-import { type FieldType, type Filled, fieldType, value } from './kinds.ts';
+import { type FieldType, type Filled, fieldType, value } from './field-types.ts';
 import { PROFILES, profileOf } from './profile.ts';
 
 export const NAME = value({ type: 'string', pattern: '^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?$' });

@@ -2,14 +2,14 @@ import type { NetworkSpecification, PoolSpecification, StorageSpecification } fr
 import type { StateAfterFailure } from '../scenario/event-document.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { type Ceph, createCeph } from './ceph.ts';
+import { createTimeline, type Timeline } from './engine/timeline.ts';
 import { createGuest, type Guest } from './guest.ts';
 import type { Ha } from './ha.ts';
 import { createNetwork, type Network } from './network.ts';
 import { createNode, type Node } from './node.ts';
 import { createOptions, type Options } from './options.ts';
 import { createReplication, type Replication } from './replication.ts';
-import { createTasks, type Tasks } from './tasks.ts';
-import { createTimeline, type Timeline } from './timeline.ts';
+import { createTasks, type Tasks } from './task-runner.ts';
 
 /** The complete state of a simulated cluster, independent of HTTP and authentication. */
 export interface Cluster {

@@ -1,5 +1,5 @@
-import type { Wait } from './process.ts';
-import type { Timeline } from './timeline.ts';
+import type { Wait } from './engine/process.ts';
+import type { Timeline } from './engine/timeline.ts';
 
 /** The migration network. Every node has one link, which its transfers share evenly. */
 export interface Network {

@@ -1,5 +1,5 @@
 import type { NodeSpecification } from '../scenario/scenario.ts';
-import type { RunningProcess } from './process.ts';
+import type { RunningProcess } from './engine/process.ts';
 
 /** A node in its present state. */
 export interface Node extends NodeSpecification {

@@ -1,5 +1,5 @@
 import type { HaResource } from '../scenario/ha-document.ts';
-import type { Task } from './task.ts';
+import type { Task } from './tasks/task.ts';
 
 /** The HA manager's state for one guest (docs/development/proxmox-api.md §4.11). */
 export interface Service {

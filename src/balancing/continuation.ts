@@ -1,4 +1,4 @@
-import type { Plan } from './plan.ts';
+import type { Plan } from './model/plan.ts';
 
 /**
  * Whether the next plan keeps balancing below the tolerance (`BalanceSettings.continues`). Continuation

@@ -1,5 +1,5 @@
-import type { Cluster } from './cluster.ts';
-import { type BalanceSettings, type Plan, targetsOf, withoutMigrations } from './plan.ts';
+import type { Cluster } from './model/cluster.ts';
+import { type BalanceSettings, type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
 
 /**
  * Plans within `remainingDailyMigrations`. Rules, drains and relief are exempt, so they get a plan of their

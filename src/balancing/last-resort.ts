@@ -1,5 +1,5 @@
-import type { Cluster } from './cluster.ts';
-import { type Plan, targetsOf } from './plan.ts';
+import type { Cluster } from './model/cluster.ts';
+import { type Plan, targetsOf } from './model/plan.ts';
 
 /**
  * Plans without the guests that are hard to migrate. If that leaves a requirement unmet or a full node without

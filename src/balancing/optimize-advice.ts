@@ -1,6 +1,6 @@
-import { countOf, present } from '../lib/listing.ts';
-import type { Imbalance, Plan } from './plan.ts';
-import { SPEC_TERMS } from './setting-terms.ts';
+import { countOf, present } from '../lib/text/listing.ts';
+import type { Imbalance, Plan } from './model/plan.ts';
+import { SPEC_TERMS } from './model/setting-terms.ts';
 
 /** Whether Cslb plans no migration although the load is uneven or a requirement is not met. */
 export function isCslbStuck({ strategy, migrations, undecided, exhausted, violations = [] }: Plan): boolean {

@@ -1,16 +1,16 @@
-import { withUrgentMemory } from './average-load.ts';
-import { keepFailoverCapacity } from './capacity/keep-room.ts';
+import { keepFailoverCapacity } from './capacity/keep-capacity.ts';
 import { evaluateNodeLoss } from './capacity/node-loss.ts';
-import type { Cluster } from './cluster.ts';
-import { planCslb } from './cslb.ts';
+import { planCslb } from './cslb/cslb.ts';
 import { planWithinDailyLimit } from './daily-limit.ts';
 import { planWithLastResort } from './last-resort.ts';
-import { withSwappedMemory } from './load.ts';
+import { withUrgentMemory } from './load/average-load.ts';
+import { withSwappedMemory } from './load/load.ts';
+import { withoutZfsCache } from './load/zfs-cache.ts';
+import type { Cluster } from './model/cluster.ts';
+import { sortCluster } from './model/order.ts';
+import type { BalanceSettings, Plan } from './model/plan.ts';
 import { planOptimize } from './optimize/optimize.ts';
-import type { TimeCheck } from './optimize/search.ts';
-import { sortCluster } from './order.ts';
-import type { BalanceSettings, Plan } from './plan.ts';
-import { withoutZfsCache } from './zfs-cache.ts';
+import type { TimeCheck } from './optimize/state/search-context.ts';
 
 /** The fraction of the planning timeout that the failover check may use. */
 const NODE_LOSS_TIME_FRACTION = 0.1;

@@ -1,6 +1,6 @@
 import { invalidInput, messageOf } from '../lib/errors.ts';
-import { abbreviateList } from '../lib/listing.ts';
 import { silentLogger } from '../lib/logger.ts';
+import { abbreviateList } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';

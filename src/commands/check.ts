@@ -1,14 +1,14 @@
 import { usageError } from '../lib/errors.ts';
+import { createCheckProgress } from './check/check-progress.ts';
+import { checkReport, formatCheck } from './check/check-table.ts';
+import { explainCheck } from './check/explained-check.ts';
 import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { outputFormat, parseOptions } from './option-table.ts';
 import { NODE_SIZE, PERCENTAGE, parseNodeSize, parsePercentage } from './option-values.ts';
-import { createCheckProgress } from './plan/check-progress.ts';
-import { checkReport, formatCheck } from './plan/check-table.ts';
 import { describeClusterOptions, inspectionOptions, withClusterAndSettings } from './plan/cluster-source.ts';
-import { explainCheck } from './plan/explained-check.ts';
 import { writeReport } from './plan/plan-report.ts';
-import { FAILOVER_RESULTS } from './terminal/failover-answer.ts';
+import { FAILOVER_RESULTS } from './terminal/failover-result.ts';
 import { styleFor } from './terminal/style.ts';
 
 const OUTPUT_FORMATS = ['table', 'json', 'yaml'] as const;

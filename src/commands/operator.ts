@@ -3,22 +3,26 @@ import { hostname } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { pino } from 'pino';
 import project from '../../package.json' with { type: 'json' };
-import { openTenantClient } from '../controllers/kubernetes-nodes/tenant-client.ts';
+import { openTenantClient } from '../controllers/kubernetes-nodes/access/tenant-client.ts';
 import { createOperator } from '../controllers/operator.ts';
-import { createApiClient } from '../kubernetes/api-client.ts';
+import { createApiClient } from '../kubernetes/client/api-client.ts';
 import { connectInline } from '../kubernetes/kubeconfig/inline-connection.ts';
 import type { KubeConnection } from '../kubernetes/kubeconfig/kube-connection.ts';
 import { loadKubeConfig } from '../kubernetes/kubeconfig/load-kubeconfig.ts';
-import { createLeaderElector } from '../kubernetes/leader-elector.ts';
+import { createLeaderElector } from '../kubernetes/leader/leader-elector.ts';
 import { whenAborted } from '../lib/abort.ts';
 import { systemClock as clock } from '../lib/clock.ts';
 import { isOperatorError } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
 import { createOperatorMetrics, type OperatorMetrics } from '../metrics/operator-metrics.ts';
-import { createThreadedPlanner } from '../planning/threaded-planner.ts';
-import { createCacheBudget, createMemoryBudget, type OpenAccount } from '../proxmox/answers/answer-memory.ts';
+import { createThreadedPlanner } from '../plan-worker/threaded-planner.ts';
 import { createProxmoxClient } from '../proxmox/client/client.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
+import {
+  createCacheBudget,
+  createMemoryBudget,
+  type OpenAccount,
+} from '../proxmox/responses/memory-budget.ts';
 import type { Command, CommandIo, TextSink } from './command.ts';
 import { FLAGS, type OperatorFlags, readFlags } from './operator/flags.ts';
 import { healthRoutes, monitorEventLoop } from './operator/health.ts';

@@ -1,6 +1,6 @@
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { messageOf, usageError } from '../lib/errors.ts';
-import { unquoted } from '../lib/unquoted.ts';
+import { unquoted } from '../lib/text/unquoted.ts';
 import { wrapWithPrefix } from './terminal/table.ts';
 
 /**

@@ -3,10 +3,10 @@ import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
 import { DISK_SIZE, MEMORY_SIZE, parseSize } from './option-values.ts';
+import { migrationsReport } from './place/capacity-migrations.ts';
+import { explainChoice, type PlaceRequest } from './place/explained-choice.ts';
+import { formatChoices, receivingNodes } from './place/place-table.ts';
 import { describeClusterOptions, inspectionOptions, withClusterAndSettings } from './plan/cluster-source.ts';
-import { explainChoice, type PlaceRequest } from './plan/explained-choice.ts';
-import { migrationsReport } from './plan/made-room.ts';
-import { formatChoices, receivingNodes } from './plan/place-table.ts';
 import { styleFor } from './terminal/style.ts';
 import { noteLines, printable } from './terminal/table.ts';
 

@@ -5,8 +5,8 @@ import { recordSnapshot } from '../proxmox/snapshots/record-snapshot.ts';
 import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS, connectionSettings } from './connection/connection-options.ts';
 import { withLiveCluster } from './connection/live-cluster.ts';
+import { anonymiseWithPolicy } from './files/anonymise-policy.ts';
 import { readPolicyFile } from './files/policy-file.ts';
-import { anonymiseWithPolicy } from './files/without-names.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
 
 const OPTIONS = {

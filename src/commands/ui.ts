@@ -14,7 +14,7 @@ import {
 import { type PlanOptions, readPlanOptions } from './plan/explained-plan.ts';
 import { examineInBackground, examineRecorded } from './ui/guest-examinations.ts';
 import { createPlanFeed, explainForPage, REFRESH_MS } from './ui/plan-feed.ts';
-import { PAGE_OPTIONS, type PageValues, portOf, showPage } from './ui/show-page.ts';
+import { PAGE_OPTIONS, type PageValues, portOf, showPage } from './ui/serve-ui.ts';
 
 const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...PAGE_OPTIONS } as const;
 

@@ -1,10 +1,10 @@
-import type { ApiClient } from '../kubernetes/api-client.ts';
+import type { ApiClient } from '../kubernetes/client/api-client.ts';
 import type {
   KubernetesObject,
   NamespacedName,
   NewKubernetesObject,
-} from '../kubernetes/kubernetes-object.ts';
-import type { OwnKind } from './resources.ts';
+} from '../kubernetes/client/kubernetes-object.ts';
+import type { OwnKind } from '../resources/kinds.ts';
 
 /**
  * The API client as the controllers get it. It can change only our own kinds, and cannot evict. Changing a Node,

@@ -1,25 +1,25 @@
+import { parseKey } from '../kubernetes/client/kubernetes-object.ts';
+import { createEventRecorder } from '../kubernetes/events/event-recorder.ts';
+import type { LeaderElector } from '../kubernetes/leader/leader-elector.ts';
 import {
   type ControllerObserver,
   type ControllerOptions,
   type Deadline,
   runController,
-} from '../kubernetes/controller.ts';
-import { createEventRecorder } from '../kubernetes/event-recorder.ts';
-import { parseKey } from '../kubernetes/kubernetes-object.ts';
-import type { LeaderElector } from '../kubernetes/leader-elector.ts';
-import { createWorkQueue, type WorkQueue, type WorkQueueObserver } from '../kubernetes/work-queue.ts';
+} from '../kubernetes/runtime/controller.ts';
+import { createWorkQueue, type WorkQueue, type WorkQueueObserver } from '../kubernetes/runtime/work-queue.ts';
 import { resolvesBeforeAbort } from '../lib/abort.ts';
 import type { Logger } from '../lib/logger.ts';
 import { SOLE_LEADERSHIP } from '../migrations/migration-context.ts';
 import type { MigrationObserver } from './balance-policy/migration-observer.ts';
-import { createNodeAccess, type NodeAccessOptions } from './kubernetes-nodes/node-access.ts';
-import { createMaintenanceMemories } from './node-maintenance/maintenance-memory.ts';
-import type { ProbedCluster } from './node-maintenance/orphaned-reboot.ts';
+import type { ControllerDependencies } from './dependencies.ts';
+import { createNodeAccess, type NodeAccessOptions } from './kubernetes-nodes/access/node-access.ts';
+import type { ProbedCluster } from './node-maintenance/reboot/orphaned-reboot.ts';
+import { createMaintenanceMemories } from './node-maintenance/state/maintenance-memory.ts';
 import { createObjectMemories } from './object-memory.ts';
 import { createClusterDirectory } from './physical-cluster/cluster-directory.ts';
-import { createClusterLocks } from './physical-cluster/cluster-holds.ts';
+import { createClusterLocks } from './physical-cluster/cluster-locks.ts';
 import type { OpenProxmox } from './pve-cluster/connections.ts';
-import type { ControllerDependencies } from './surroundings.ts';
 import type { Caches, DependentCache } from './triggers.ts';
 
 export interface OperatorOptions

@@ -1,5 +1,9 @@
-import type { KubernetesObject } from '../kubernetes/kubernetes-object.ts';
-import { createReflector, type ObjectChange, type ReflectorOptions } from '../kubernetes/reflector.ts';
+import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
+import {
+  createReflector,
+  type ObjectChange,
+  type ReflectorOptions,
+} from '../kubernetes/runtime/reflector.ts';
 
 export interface ObjectCacheOptions extends Omit<ReflectorOptions, 'namespace'> {
   /** The namespaces to watch. An empty list means all. */

@@ -1,5 +1,5 @@
 import { createMigrationMemory } from '../migrations/migration-memory.ts';
-import type { PolicyMemory } from './balance-policy/evaluation-context.ts';
+import type { PolicyMemory } from '../policy/evaluation/evaluation-context.ts';
 import { createReportCache, type ReportCache } from './guest-report/report-writer.ts';
 
 /** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */

@@ -1,13 +1,6 @@
-import { type KubernetesObject } from '../kubernetes/kubernetes-object.ts';
-import type { ResourceKind } from '../kubernetes/resource-kind.ts';
+import { type KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import { orAborted, resolvesBeforeAbort } from '../lib/abort.ts';
-import { createPolicyController } from './balance-policy/controller.ts';
-import { createSchemaAwareClient } from './fitted-client.ts';
-import { createKubernetesNodesController } from './kubernetes-nodes/controller.ts';
-import { createManager, type OperatorOptions, runControllers } from './manager.ts';
-import { createMaintenanceController } from './node-maintenance/controller.ts';
-import { createObjectCache } from './object-cache.ts';
-import { createClusterController } from './pve-cluster/controller.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
@@ -15,7 +8,14 @@ import {
   type StoredCluster,
   type StoredMaintenance,
   type StoredPolicy,
-} from './resources.ts';
+} from '../resources/kinds.ts';
+import { createPolicyController } from './balance-policy/controller.ts';
+import { createKubernetesNodesController } from './kubernetes-nodes/controller.ts';
+import { createManager, type OperatorOptions, runControllers } from './manager.ts';
+import { createMaintenanceController } from './node-maintenance/controller.ts';
+import { createObjectCache } from './object-cache.ts';
+import { createClusterController } from './pve-cluster/controller.ts';
+import { createSchemaAwareClient } from './schema-aware-client.ts';
 import { createServedSchemas, OLDER_CRD } from './served-schemas.ts';
 import { ANNOTATIONS, type Caches } from './triggers.ts';
 

@@ -2,7 +2,7 @@ import { API_VERSION } from '../api/resource.ts';
 import { KINDS, kindSchema } from '../api/validation/crd-schema.ts';
 import { missingFields } from '../api/validation/fit.ts';
 import type { StructuralSchema } from '../api/validation/structural-schema.ts';
-import type { ApiClient } from '../kubernetes/api-client.ts';
+import type { ApiClient } from '../kubernetes/client/api-client.ts';
 import type { Clock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import { fieldsOf, listOf, textOf } from '../lib/fields.ts';

@@ -1,12 +1,12 @@
+import { type ConditionUpdate, withConditions } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
-import type { ReconcileContext } from '../kubernetes/controller.ts';
-import type { KubernetesObject } from '../kubernetes/kubernetes-object.ts';
-import { persistStatusChange, statusEquals, writeStatus } from '../kubernetes/status-writer.ts';
+import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
+import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
+import { persistStatusChange, statusEquals, writeStatus } from '../kubernetes/runtime/status-writer.ts';
 import type { Clock } from '../lib/clock.ts';
 import { OperatorError } from '../lib/errors.ts';
-import { type ConditionUpdate, withConditions } from './conditions.ts';
-import { FIELD_MANAGER, type OwnKind } from './resources.ts';
-import type { ControllerDependencies } from './surroundings.ts';
+import { FIELD_MANAGER, type OwnKind } from '../resources/kinds.ts';
+import type { ControllerDependencies } from './dependencies.ts';
 
 export type StatusChangeOf<S> = (status: S) => S;
 

@@ -1,11 +1,11 @@
 import { APPROVE, REQUESTED_AT, RETRY_NODES } from '../api/resource.ts';
-import { objectKey } from '../kubernetes/kubernetes-object.ts';
-import type { ObjectChange } from '../kubernetes/reflector.ts';
-import type { WorkQueue } from '../kubernetes/work-queue.ts';
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import type { ObjectChange } from '../kubernetes/runtime/reflector.ts';
+import type { WorkQueue } from '../kubernetes/runtime/work-queue.ts';
+import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
 import type { ObjectCache } from './object-cache.ts';
 import type { ClusterDirectory } from './physical-cluster/cluster-directory.ts';
 import { clusterKeyOf } from './physical-cluster/find-cluster.ts';
-import type { StoredCluster, StoredMaintenance, StoredPolicy } from './resources.ts';
 
 /** The annotations that the operator reacts to. */
 export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES];

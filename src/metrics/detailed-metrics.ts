@@ -1,8 +1,8 @@
 import { Registry } from 'prom-client';
 import { BLOCK_REASONS } from '../api/block-reasons.ts';
 import type { BalancePolicyStatus, MigrationState } from '../api/generated/balance-policy.ts';
-import type { StoredCluster, StoredPolicy } from '../controllers/resources.ts';
 import type { Clock } from '../lib/clock.ts';
+import type { StoredCluster, StoredPolicy } from '../resources/kinds.ts';
 import { clusterGauges, conditionSamples } from './condition-metrics.ts';
 import { registerMigrationMetrics } from './migration-metrics.ts';
 import { countByState, isRuleConflict, POLICY_CONDITIONS } from './policy-metrics.ts';

@@ -1,6 +1,6 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-import type { ApiClientObserver } from '../kubernetes/api-client.ts';
-import type { LeaderObserver } from '../kubernetes/leader-elector.ts';
+import type { ApiClientObserver } from '../kubernetes/client/api-client.ts';
+import type { LeaderObserver } from '../kubernetes/leader/leader-elector.ts';
 
 const BUCKETS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60];
 const METHODS = ['GET', 'POST', 'PUT', 'PATCH'] as const;

@@ -1,8 +1,8 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
 import type { MigrationObserver } from '../controllers/balance-policy/migration-observer.ts';
-import type { StoredPolicy } from '../controllers/resources.ts';
-import { type NamespacedName, objectKey } from '../kubernetes/kubernetes-object.ts';
+import { type NamespacedName, objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import { OUTCOMES } from '../migrations/record/migration-record.ts';
+import type { StoredPolicy } from '../resources/kinds.ts';
 
 /** Duration buckets, in seconds. A small VM migrates in seconds; a large one with local disks takes hours. */
 const DURATION_BUCKETS_SECONDS = [5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400];

@@ -1,8 +1,8 @@
 import { Registry } from 'prom-client';
 import { CONTROLLERS, type OperatorObservers, WORKERS } from '../controllers/manager.ts';
-import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../controllers/resources.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ProxmoxClientObserver } from '../proxmox/client/client-observer.ts';
+import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
 import { clusterGauges, MAINTENANCE_GAUGES } from './condition-metrics.ts';
 import { createDetailedMetrics } from './detailed-metrics.ts';
 import { registerKubernetesClientMetrics, registerLeaderMetrics } from './kubernetes-metrics.ts';

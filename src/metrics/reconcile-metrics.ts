@@ -1,5 +1,5 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-import type { ControllerObserver, EndedReconcile } from '../kubernetes/controller.ts';
+import type { ControllerObserver, EndedReconcile } from '../kubernetes/runtime/controller.ts';
 
 /** The duration buckets of controller-runtime, in seconds. */
 const BUCKETS = [

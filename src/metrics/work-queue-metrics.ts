@@ -1,6 +1,6 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
-import { parseKey } from '../kubernetes/kubernetes-object.ts';
-import type { WorkQueueObserver } from '../kubernetes/work-queue.ts';
+import { parseKey } from '../kubernetes/client/kubernetes-object.ts';
+import type { WorkQueueObserver } from '../kubernetes/runtime/work-queue.ts';
 import type { Clock } from '../lib/clock.ts';
 import { registerGauges } from './read-gauge.ts';
 

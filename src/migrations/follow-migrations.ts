@@ -2,7 +2,7 @@ import type { OperatorError } from '../lib/errors.ts';
 import type { MigrationContext } from './migration-context.ts';
 import { settleMigrations } from './outcome/settle-migrations.ts';
 import { watchContainers } from './outcome/watch-containers.ts';
-import { continueRun } from './run/carry-on-run.ts';
+import { continueRun } from './run/continue-run.ts';
 import { endRunIfStopped, isBusy } from './run/run.ts';
 
 /**

@@ -5,8 +5,8 @@ import type { ClusterIdentity } from '../proxmox/access/identity.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import type { ProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import type { MigrationMemory, Run } from './migration-memory.ts';
+import type { ConcurrencyLimits } from './record/in-flight.ts';
 import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './record/migration-record.ts';
-import type { ConcurrencyLimits } from './record/under-way.ts';
 
 /**
  * The dependencies for executing plans during one reconcile. They are provided by the plan's owner: a

@@ -1,6 +1,6 @@
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
-import type { GuestExamination } from '../balancing/guest-examination.ts';
-import type { BalanceSettings, PlannedMigration } from '../balancing/plan.ts';
+import type { GuestExamination } from '../balancing/model/guest-examination.ts';
+import type { BalanceSettings, PlannedMigration } from '../balancing/model/plan.ts';
 import type { GuestMove } from './record/companions.ts';
 
 /**

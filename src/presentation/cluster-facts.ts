@@ -1,11 +1,6 @@
-import type { ReportContents } from '../controllers/guest-report/report-contents.ts';
-import type {
-  StoredCluster,
-  StoredMaintenance,
-  StoredPolicy,
-  StoredReport,
-} from '../controllers/resources.ts';
-import { objectKey, parseKey } from '../kubernetes/kubernetes-object.ts';
+import { objectKey, parseKey } from '../kubernetes/client/kubernetes-object.ts';
+import type { StoredCluster, StoredMaintenance, StoredPolicy, StoredReport } from '../resources/kinds.ts';
+import type { ReportContents } from '../resources/report-contents.ts';
 
 /** A policy's spec and status. The metadata is missing if the plan was made without Kubernetes. */
 export type PolicyFacts = Pick<StoredPolicy, 'spec' | 'status'> & Partial<Pick<StoredPolicy, 'metadata'>>;

@@ -1,5 +1,5 @@
-import { findCondition } from '../controllers/conditions.ts';
-import { countOf } from '../lib/listing.ts';
+import { findCondition } from '../api/condition-updates.ts';
+import { countOf } from '../lib/text/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type Problem, SEVERITY_INDICATORS } from './cluster-view.ts';
 import { findProblems } from './problems/find-problems.ts';

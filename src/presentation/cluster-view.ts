@@ -1,6 +1,6 @@
 import type { BlockedEntry, HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
-import type { LoadSeriesView } from './load-chart.ts';
-import type { NodesView } from './node-view.ts';
+import type { LoadSeriesView } from './charts/load-chart.ts';
+import type { NodesView } from './charts/node-view.ts';
 
 /**
  * The web UI's view model of one cluster, as plain JSON. The server builds it and the browser renders it.

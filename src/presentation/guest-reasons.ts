@@ -1,10 +1,10 @@
 import { meaningOf } from '../api/block-reasons.ts';
-import type { ExplainedGuest, ExplainedGuests } from '../balancing/explained-guests.ts';
-import { abbreviateList } from '../lib/listing.ts';
+import type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
+import { abbreviateList } from '../lib/text/listing.ts';
 
 export { meaningOf } from '../api/block-reasons.ts';
-export type { ExplainedGuest, ExplainedGuests } from '../balancing/explained-guests.ts';
-export { type ReportContents, readReports } from '../controllers/guest-report/report-contents.ts';
+export type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
+export { type ReportContents, readReports } from '../resources/report-contents.ts';
 
 /** A human-readable explanation of why a guest stays on its node. */
 export interface GuestExplanation {

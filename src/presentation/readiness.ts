@@ -1,8 +1,8 @@
+import { findCondition } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
-import { APPROVE_ADVICE } from '../controllers/balance-policy/status/activity.ts';
-import { findCondition } from '../controllers/conditions.ts';
-import type { StoredMaintenance } from '../controllers/resources.ts';
+import { APPROVE_ADVICE } from '../policy/status/activity.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { PolicyFacts } from './cluster-facts.ts';
 
 /** Returns the Ready condition, or a placeholder if no operator has reconciled the object. */

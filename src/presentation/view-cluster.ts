@@ -1,9 +1,10 @@
 import { stringify } from 'yaml';
-import { planAwaitingApproval } from '../controllers/balance-policy/evaluation/approval.ts';
-import { BALANCE_POLICIES, type StoredPolicy } from '../controllers/resources.ts';
-import { policyOf } from '../controllers/stored-policy.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { formatTime } from '../lib/timestamp.ts';
+import { planAwaitingApproval } from '../policy/evaluation/approval.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../resources/kinds.ts';
+import { policyOf } from '../resources/stored-policy.ts';
+import { viewLoadSeries } from './charts/view-load-series.ts';
 import {
   type ClusterFacts,
   groupByCluster,
@@ -13,11 +14,10 @@ import {
 } from './cluster-facts.ts';
 import { summarizeCluster } from './cluster-headline.ts';
 import type { ClusterView, PolicyView } from './cluster-view.ts';
-import { viewNodes } from './node-loads.ts';
 import { viewFailover } from './view-failover.ts';
-import { viewLoadSeries } from './view-load-series.ts';
 import { viewMaintenance } from './view-maintenance.ts';
 import { viewHistory, viewPlan } from './view-migrations.ts';
+import { viewNodes } from './view-nodes.ts';
 
 /** Returns a view for each policy and for each cluster without a policy, sorted by name. */
 export function viewClusters(objects: VisibleObjects, now: number): readonly ClusterView[] {

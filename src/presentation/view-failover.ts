@@ -1,8 +1,8 @@
+import { findCondition } from '../api/condition-updates.ts';
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
-import { findCondition } from '../controllers/conditions.ts';
+import type { NodeFailoverView } from './charts/node-view.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import type { FailoverView } from './cluster-view.ts';
-import type { NodeFailoverView } from './node-view.ts';
 import { stalenessProblems } from './problems/staleness.ts';
 import { nodesInMaintenance } from './view-maintenance.ts';
 

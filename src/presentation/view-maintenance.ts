@@ -1,7 +1,7 @@
+import { findCondition } from '../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
-import { findCondition } from '../controllers/conditions.ts';
-import type { StoredMaintenance } from '../controllers/resources.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 import {
   type Indicator,
   type MaintainedNodeView,

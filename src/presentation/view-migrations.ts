@@ -1,10 +1,10 @@
 import type { BalancePolicyStatus, HistoryEntry } from '../api/generated/balance-policy.ts';
-import type { StoredMaintenance } from '../controllers/resources.ts';
-import { countOf, present } from '../lib/listing.ts';
+import { countOf, present } from '../lib/text/listing.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { HistoryView, PastMigration, PlanView, StepView } from './cluster-view.ts';
-import { movesGuest, undoCommand } from './guest-in-policy.ts';
+import { movesGuest, undoCommand } from './guest-migrations.ts';
 
 type Owners = Pick<ClusterFacts, 'policy' | 'maintenances'>;
 

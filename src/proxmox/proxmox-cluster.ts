@@ -1,13 +1,10 @@
-import type { FailoverFacts } from '../balancing/cluster.ts';
-import type { CpuHistory } from '../balancing/cpu-history.ts';
-import type { GuestExamination } from '../balancing/guest-examination.ts';
-import type { LoadSample } from '../balancing/load-history.ts';
+import type { LoadSample } from '../balancing/load/load-history.ts';
+import type { FailoverFacts } from '../balancing/model/cluster.ts';
+import type { CpuHistory } from '../balancing/model/cpu-history.ts';
+import type { GuestExamination } from '../balancing/model/guest-examination.ts';
 import { whenAborted } from '../lib/abort.ts';
 import { missingPowerPrivileges, permissions, seesAllGuests } from './access/missing-privileges.ts';
 import { type ClusterProbe, probe } from './access/probe.ts';
-import { groupAccounts, MAX_CLUSTER_BYTES, type OpenAccount } from './answers/answer-memory.ts';
-import type { GuestOnNode } from './answers/guest-answers.ts';
-import { bind, type ProxmoxReader } from './answers/reader.ts';
 import type { Post, ProxmoxClient } from './client/client.ts';
 import { type DownCause, readDownCause } from './guests/down-cause.ts';
 import { type CachedExamination, createExaminationCache } from './guests/examination-cache.ts';
@@ -20,7 +17,7 @@ import { readVirtualMachines, type VirtualMachine } from './guests/virtual-machi
 import { createHostMemory } from './inventory/host-memory.ts';
 import { type Inventory, readInventory } from './inventory/inventory.ts';
 import { createUnusedFeatureCache } from './inventory/unused-features.ts';
-import { createLoadStore } from './loads/load-memory.ts';
+import { createLoadStore } from './loads/load-store.ts';
 import { withNodeHistories } from './loads/node-history.ts';
 import { createQDeviceLookup } from './nodes/configured-qdevice.ts';
 import { cacheFailoverFacts } from './nodes/failover-facts.ts';
@@ -28,7 +25,10 @@ import type { NodePower } from './nodes/node-power.ts';
 import { isShuttingDown, readInterfaces, readKernels, readUptime, rebootNode } from './nodes/reboot.ts';
 import { mayLockReboots, readRebootLock, releaseRebootLock, takeRebootLock } from './nodes/reboot-lock.ts';
 import { readOnbootGuests, readRestarts, readSystemUuid, startGuests } from './nodes/restart.ts';
-import { readShutdownImpact } from './nodes/stake.ts';
+import { readShutdownImpact } from './nodes/shutdown-impact.ts';
+import type { GuestOnNode } from './responses/guest-responses.ts';
+import { groupAccounts, MAX_CLUSTER_BYTES, type OpenAccount } from './responses/memory-budget.ts';
+import { bind, type ProxmoxReader } from './responses/reader.ts';
 import { createTargetCache } from './tasks/task-log.ts';
 import {
   listMigrateTasks,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { systemUuid } from '../../simulator/endpoints/guest-config.ts';
+import { systemUuid } from '../../simulator/endpoints/guests/guest-config.ts';
 import { type Simulator, startSimulator } from '../../simulator/simulator.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import { OPERATOR_IMAGE, PAUSE_IMAGE, TAGS } from '../support/cluster/images.ts';

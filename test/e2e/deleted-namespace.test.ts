@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CONFIG_MAPS, NODE_MAINTENANCES, PVE_CLUSTERS, SECRETS } from '../../src/controllers/resources.ts';
+import { CONFIG_MAPS, NODE_MAINTENANCES, PVE_CLUSTERS, SECRETS } from '../../src/resources/kinds.ts';
 import { OPERATOR_TOKEN } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { authority, credentials, nodeMaintenance, pveCluster } from '../support/lab/lab-objects.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CONFIG_MAPS, PVE_CLUSTERS, SECRETS } from '../../src/controllers/resources.ts';
+import { CONFIG_MAPS, PVE_CLUSTERS, SECRETS } from '../../src/resources/kinds.ts';
 import {
   DOCUMENTED_PRIVILEGES,
   type DocumentedAccess,

@@ -7,7 +7,7 @@ import {
   type StoredCluster,
   type StoredMaintenance,
   type StoredPolicy,
-} from '../../src/controllers/resources.ts';
+} from '../../src/resources/kinds.ts';
 import { AUDITOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';

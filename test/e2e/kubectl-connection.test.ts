@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
 import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
-import { createApiClient } from '../../src/kubernetes/api-client.ts';
+import { createApiClient } from '../../src/kubernetes/client/api-client.ts';
 import { loadKubeConfig } from '../../src/kubernetes/kubeconfig/load-kubeconfig.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { silentLogger } from '../../src/lib/logger.ts';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { API_VERSION } from '../../src/api/resource.ts';
 import { runCommandLine } from '../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
-import { NODE_MAINTENANCES } from '../../src/controllers/resources.ts';
+import { NODE_MAINTENANCES } from '../../src/resources/kinds.ts';
 import { recordedIo } from '../support/commands/command-io.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';
@@ -13,7 +13,7 @@ import { isAllowed } from '../support/control-plane/access-review.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { nodeMaintenance } from '../support/lab/lab-objects.ts';
-import { addUsers, type Person } from '../support/lab/people.ts';
+import { addUsers, type Person } from '../support/lab/users.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
 const PRINTED_COMMAND = /kubectl (?:cslb|get|annotate) [^\n]*/g;

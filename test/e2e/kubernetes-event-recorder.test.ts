@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createEventRecorder, type EventRecorder } from '../../src/kubernetes/event-recorder.ts';
+import { createEventRecorder, type EventRecorder } from '../../src/kubernetes/events/event-recorder.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { createRecordingLogger, type RecordingLogger } from '../support/commands/recording-logger.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { systemUuid } from '../../simulator/endpoints/guest-config.ts';
-import { drainAuthority, listNodes } from '../../src/controllers/kubernetes-nodes/node-api.ts';
-import { KUBERNETES_SECRET_TYPE as SECRET_TYPE } from '../../src/controllers/kubernetes-nodes/other-clusters.ts';
-import { NODE_MAINTENANCES, SECRETS } from '../../src/controllers/resources.ts';
-import type { KubernetesObject } from '../../src/kubernetes/kubernetes-object.ts';
+import { systemUuid } from '../../simulator/endpoints/guests/guest-config.ts';
+import { drainAuthority, listNodes } from '../../src/controllers/kubernetes-nodes/access/node-api.ts';
+import { KUBERNETES_SECRET_TYPE as SECRET_TYPE } from '../../src/controllers/kubernetes-nodes/access/other-clusters.ts';
+import type { KubernetesObject } from '../../src/kubernetes/client/kubernetes-object.ts';
+import { NODE_MAINTENANCES, SECRETS } from '../../src/resources/kinds.ts';
 import { connectWith } from '../support/crds/widget-crd.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';

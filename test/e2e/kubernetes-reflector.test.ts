@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createReflector, type Reflector } from '../../src/kubernetes/reflector.ts';
+import { createReflector, type Reflector } from '../../src/kubernetes/runtime/reflector.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { createRecordingLogger } from '../support/commands/recording-logger.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';

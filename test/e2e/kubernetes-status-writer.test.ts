@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { persistStatusChange, writeStatus } from '../../src/kubernetes/status-writer.ts';
+import { persistStatusChange, writeStatus } from '../../src/kubernetes/runtime/status-writer.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { isOperatorError } from '../../src/lib/errors.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';

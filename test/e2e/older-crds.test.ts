@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BALANCE_POLICIES, type StoredPolicy } from '../../src/controllers/resources.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { applyCrds } from '../support/crds/install-crds.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BALANCE_POLICIES, CONFIG_MAPS, PVE_CLUSTERS, SECRETS } from '../../src/controllers/resources.ts';
+import { BALANCE_POLICIES, CONFIG_MAPS, PVE_CLUSTERS, SECRETS } from '../../src/resources/kinds.ts';
 import { BAD_INPUTS, type BadInput, type Place } from '../support/crds/bad-inputs.ts';
 import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { StoredCluster, StoredPolicy } from '../../src/controllers/resources.ts';
+import type { StoredCluster, StoredPolicy } from '../../src/resources/kinds.ts';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';
 import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';

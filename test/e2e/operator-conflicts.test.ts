@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { BALANCE_POLICIES, FIELD_MANAGER, type StoredPolicy } from '../../src/controllers/resources.ts';
-import { writeStatus } from '../../src/kubernetes/status-writer.ts';
+import { writeStatus } from '../../src/kubernetes/runtime/status-writer.ts';
 import { isOperatorError } from '../../src/lib/errors.ts';
+import { BALANCE_POLICIES, FIELD_MANAGER, type StoredPolicy } from '../../src/resources/kinds.ts';
 import { connectAsAdmin } from '../support/crds/widget-crd.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { StoredPolicy } from '../../src/controllers/resources.ts';
+import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';
 import { parseSamples } from '../support/commands/scrape.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';

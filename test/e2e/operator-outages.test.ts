@@ -1,5 +1,5 @@
 import { REQUESTED_AT } from '../../src/api/resource.ts';
-import { BALANCE_POLICIES, PVE_CLUSTERS } from '../../src/controllers/resources.ts';
+import { BALANCE_POLICIES, PVE_CLUSTERS } from '../../src/resources/kinds.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../simulator/scenario/guest-document.ts';
 import type { HaDocument } from '../../simulator/scenario/ha-document.ts';
-import type { StoredPolicy } from '../../src/controllers/resources.ts';
+import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance } from '../../src/controllers/resources.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../src/resources/kinds.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { installCrds } from '../support/crds/install-crds.ts';
 import { connectAsAdmin } from '../support/crds/widget-crd.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BALANCE_POLICIES, type StoredPolicy } from '../../src/controllers/resources.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { isObserved, type PolicySpec, stateOf } from '../support/lab/lab-objects.ts';

@@ -6,10 +6,10 @@ import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import { COMMANDS } from '../../src/commands/commands.ts';
 import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts';
-import { pageAssets } from '../../src/commands/ui/page-assets.ts';
-import { savedDocument } from '../../src/commands/ui/page-document.ts';
-import { BALANCE_POLICIES, type StoredCluster } from '../../src/controllers/resources.ts';
+import { pageAssets } from '../../src/commands/ui/assets.ts';
+import { savedDocument } from '../../src/commands/ui/document.ts';
 import { viewClusters } from '../../src/presentation/view-cluster.ts';
+import { BALANCE_POLICIES, type StoredCluster } from '../../src/resources/kinds.ts';
 import { accessibilityFaults, startBrowser } from '../support/browser/browser.ts';
 import { largeReports, largeState } from '../support/browser/large-cluster.ts';
 import { type ShownPage, showPage } from '../support/browser/shown-page.ts';
@@ -17,7 +17,7 @@ import { SKEWED } from '../support/commands/plan-folder.ts';
 import { runCslb } from '../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
-import { addUsers, type Person } from '../support/lab/people.ts';
+import { addUsers, type Person } from '../support/lab/users.ts';
 
 describe('the web UI, in a real browser,', () => {
   let browser: Browser;

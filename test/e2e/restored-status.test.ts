@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { FIELD_MANAGER, NODE_MAINTENANCES, type StoredMaintenance } from '../../src/controllers/resources.ts';
-import { writeStatus } from '../../src/kubernetes/status-writer.ts';
+import { writeStatus } from '../../src/kubernetes/runtime/status-writer.ts';
+import { FIELD_MANAGER, NODE_MAINTENANCES, type StoredMaintenance } from '../../src/resources/kinds.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { installCrds } from '../support/crds/install-crds.ts';

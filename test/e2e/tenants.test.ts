@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Simulator } from '../../simulator/simulator.ts';
-import { BALANCE_POLICIES, CONFIG_MAPS, PVE_CLUSTERS, SECRETS } from '../../src/controllers/resources.ts';
+import { BALANCE_POLICIES, CONFIG_MAPS, PVE_CLUSTERS, SECRETS } from '../../src/resources/kinds.ts';
 import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import {

@@ -1,4 +1,6 @@
 import { expect } from 'chai';
+import type { KubernetesObject } from '../../src/kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../src/kubernetes/client/resource-kind.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
@@ -6,9 +8,7 @@ import {
   type StoredCluster,
   type StoredMaintenance,
   type StoredPolicy,
-} from '../../src/controllers/resources.ts';
-import type { KubernetesObject } from '../../src/kubernetes/kubernetes-object.ts';
-import type { ResourceKind } from '../../src/kubernetes/resource-kind.ts';
+} from '../../src/resources/kinds.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { applyCrds } from '../support/crds/install-crds.ts';

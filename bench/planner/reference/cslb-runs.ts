@@ -1,7 +1,7 @@
-import { planCslb } from '../../../src/balancing/cslb.ts';
+import { planCslb } from '../../../src/balancing/cslb/cslb.ts';
 import type { PlannerCase } from '../case.ts';
-import { createAdditiveCluster } from '../judge/additive-cluster.ts';
-import type { OracleMigration } from '../judge/verdict.ts';
+import { createAdditiveCluster } from '../oracle/additive-cluster.ts';
+import type { OracleMigration } from '../oracle/verdict.ts';
 
 /** After this many runs it is taken to go on forever. */
 const MAX_RUNS = 200;

@@ -1,5 +1,5 @@
-import type { Guest, OnlineNode } from '../../../src/balancing/cluster.ts';
-import { matchesAnyGlob } from '../../../src/lib/glob.ts';
+import type { Guest, OnlineNode } from '../../../src/balancing/model/cluster.ts';
+import { matchesAnyGlob } from '../../../src/lib/text/glob.ts';
 import type { PlannerCase } from '../case.ts';
 import {
   busyCpusTaken,
@@ -7,11 +7,11 @@ import {
   createAdditiveCluster,
   isOnline,
   memoryTaken,
-} from '../judge/additive-cluster.ts';
-import { whyItMustNotEnter } from '../judge/may-enter.ts';
-import { whyItMustStay } from '../judge/may-leave.ts';
-import { requiredRules, violationsOf } from '../judge/placement-rules.ts';
-import type { OracleMigration } from '../judge/verdict.ts';
+} from '../oracle/additive-cluster.ts';
+import { whyItMustNotEnter } from '../oracle/may-enter.ts';
+import { whyItMustStay } from '../oracle/may-leave.ts';
+import { requiredRules, violationsOf } from '../oracle/placement-rules.ts';
+import type { OracleMigration } from '../oracle/verdict.ts';
 
 interface Shares {
   memory: number;

@@ -3,7 +3,7 @@ import { COMMANDS } from '../../../src/commands/commands.ts';
 import { CONNECTION_OPTIONS } from '../../../src/commands/connection/connection-options.ts';
 import { INIT_OPTIONS } from '../../../src/commands/init/init-options.ts';
 import { KUBECTL_COMMANDS } from '../../../src/commands/kubectl/kubectl-commands.ts';
-import { SHARED_OPTIONS } from '../../../src/commands/kubectl/policy-command.ts';
+import { SHARED_OPTIONS } from '../../../src/commands/kubectl/shared/policy-command.ts';
 import { type OptionTable, usageOf, variableOf } from '../../../src/commands/option-table.ts';
 import type { GeneratedFile } from '../generated-file.ts';
 import { code, table } from './table.ts';

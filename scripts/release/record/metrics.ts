@@ -1,4 +1,4 @@
-import { NODE_MAINTENANCES } from '../../../src/controllers/resources.ts';
+import { NODE_MAINTENANCES } from '../../../src/resources/kinds.ts';
 import { skewedCluster } from '../../../test/support/lab/balance-scenario.ts';
 import { openLab } from '../../../test/support/lab/lab.ts';
 import { nodeMaintenance } from '../../../test/support/lab/lab-objects.ts';

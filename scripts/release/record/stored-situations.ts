@@ -1,7 +1,7 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
-import { SECRETS } from '../../../src/controllers/resources.ts';
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import { SECRETS } from '../../../src/resources/kinds.ts';
 import type { ControlPlane } from '../../../test/support/control-plane/control-plane.ts';
 import {
   createTestNamespace,

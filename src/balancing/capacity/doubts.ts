@@ -1,10 +1,10 @@
-import { abbreviateList, countOf } from '../../lib/listing.ts';
-import { examined, type Guest } from '../cluster.ts';
-import type { FailoverProblem } from '../failover-verdict.ts';
-import type { FailoverModel } from './known-cluster.ts';
-import type { Loss } from './loss.ts';
-import { hiddenStorage } from './restart.ts';
-import type { LossPlacement, Restart } from './verdict.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { examined, type Guest } from '../model/cluster.ts';
+import type { FailoverProblem } from '../model/failover-verdict.ts';
+import type { FailoverModel } from './model/failover-model.ts';
+import type { Loss } from './model/loss.ts';
+import type { LossPlacement, Restart } from './model/verdict.ts';
+import { hiddenStorage } from './recovery/restart.ts';
 
 function doubt(message: string, remedy?: string): FailoverProblem {
   return { answer: 'Unknown', cause: 'Data', message, remedy };

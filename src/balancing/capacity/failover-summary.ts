@@ -1,11 +1,11 @@
 import { formatBytes } from '../../lib/bytes.ts';
-import { abbreviateList, countOf, present } from '../../lib/listing.ts';
-import type { Guest } from '../cluster.ts';
-import type { FailoverProblem } from '../failover-verdict.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import type { Guest } from '../model/cluster.ts';
+import type { FailoverProblem } from '../model/failover-verdict.ts';
 import { type Failover, stopsCluster } from './failover.ts';
-import { type FailoverModel, runningOn } from './known-cluster.ts';
-import { isDomain, isPair, type Loss } from './loss.ts';
-import type { LossVerdict, PriorMigration, WaitingGuest } from './verdict.ts';
+import { type FailoverModel, runningOn } from './model/failover-model.ts';
+import { isDomain, isPair, type Loss } from './model/loss.ts';
+import type { LossVerdict, PriorMigration, WaitingGuest } from './model/verdict.ts';
 
 const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
   LocalDisk: 'with local disks',

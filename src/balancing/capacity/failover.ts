@@ -1,16 +1,16 @@
 import { formatBytes } from '../../lib/bytes.ts';
-import { abbreviateList, countOf } from '../../lib/listing.ts';
-import { requiredMemoryBytes } from '../cluster.ts';
-import type { FailoverAnswer, FailoverProblem } from '../failover-verdict.ts';
-import type { TimeCheck } from '../optimize/search.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { requiredMemoryBytes } from '../model/cluster.ts';
+import type { FailoverAnswer, FailoverProblem } from '../model/failover-verdict.ts';
+import type { TimeCheck } from '../optimize/state/search-context.ts';
 import { assessOutage, type ClusterServices } from '../outage/assess-outage.ts';
 import { findDoubts } from './doubts.ts';
-import { type FailoverModel, runningOn } from './known-cluster.ts';
-import { isPair, type Loss } from './loss.ts';
+import { type FailoverModel, runningOn } from './model/failover-model.ts';
+import { isPair, type Loss } from './model/loss.ts';
+import { type LossPlacement, type LossVerdict, type UnplacedGuest, worstAnswer } from './model/verdict.ts';
+import { placeAfterLoss } from './recovery/place-after-loss.ts';
+import { boundBy } from './recovery/restart.ts';
 import { describeShortage, findRemedy } from './remedy.ts';
-import { boundBy } from './restart.ts';
-import { placeAfterLoss } from './survive-loss.ts';
-import { type LossPlacement, type LossVerdict, type UnplacedGuest, worstAnswer } from './verdict.ts';
 
 /** The result of checking a cluster against a list of losses. */
 export interface Failover {

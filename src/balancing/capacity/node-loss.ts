@@ -1,8 +1,8 @@
-import { present } from '../../lib/listing.ts';
-import type { Cluster } from '../cluster.ts';
-import type { NodeVerdict } from '../failover-verdict.ts';
-import type { TimeCheck } from '../optimize/search.ts';
-import type { BalanceSettings, NodeLoss } from '../plan.ts';
+import { present } from '../../lib/text/listing.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { NodeVerdict } from '../model/failover-verdict.ts';
+import type { BalanceSettings, NodeLoss } from '../model/plan.ts';
+import type { TimeCheck } from '../optimize/state/search-context.ts';
 import { assessFailover, type Failover } from './failover.ts';
 import {
   describeBooting,
@@ -10,11 +10,11 @@ import {
   summarizeFailover,
   summarizeLoss,
 } from './failover-summary.ts';
-import { buildFailoverModel } from './known-cluster.ts';
-import { isDomain, isPair, type Loss, policyLosses } from './loss.ts';
-import type { Sizing } from './sizing.ts';
-import { placeAfterLoss } from './survive-loss.ts';
-import type { LossPlacement } from './verdict.ts';
+import { buildFailoverModel } from './model/failover-model.ts';
+import { isDomain, isPair, type Loss, policyLosses } from './model/loss.ts';
+import type { Sizing } from './model/sizing.ts';
+import type { LossPlacement } from './model/verdict.ts';
+import { placeAfterLoss } from './recovery/place-after-loss.ts';
 
 /** The failover capacity that a cluster has, and that a change should not use up. */
 export interface FailoverCapacity {

@@ -1,12 +1,12 @@
-import { abbreviateList } from '../../lib/listing.ts';
-import { requiredMemoryBytes } from '../cluster.ts';
-import { memoryDemandBytes } from '../load.ts';
-import { placementTargetBlock } from '../placement-block.ts';
-import type { FailoverModel } from './known-cluster.ts';
-import { openNodes, staticObstacle } from './quick-placement.ts';
-import { asRestarted, boundBy } from './restart.ts';
-import { placeAfterLoss } from './survive-loss.ts';
-import type { LossPlacement, UnplacedGuest } from './verdict.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { placementTargetBlock } from '../constraints/placement-block.ts';
+import { memoryDemandBytes } from '../load/load.ts';
+import { requiredMemoryBytes } from '../model/cluster.ts';
+import type { FailoverModel } from './model/failover-model.ts';
+import type { LossPlacement, UnplacedGuest } from './model/verdict.ts';
+import { placeAfterLoss } from './recovery/place-after-loss.ts';
+import { openNodes, staticObstacle } from './recovery/quick-placement.ts';
+import { asRestarted, boundBy } from './recovery/restart.ts';
 
 /**
  * Returns the cheapest known fix for the unplaced guests. Changing a setting is preferred to adding memory.

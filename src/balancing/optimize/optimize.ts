@@ -1,27 +1,36 @@
-import type { Cluster, OnlineNode } from '../cluster.ts';
-import { indexCluster } from '../cluster-index.ts';
-import { memoryDemandBytes } from '../load.ts';
-import { partitionGuests } from '../movable-guests.ts';
-import { assessNodes, type NodeOutcome } from '../node-assessment.ts';
-import { whyDrainImpossible } from '../node-problems.ts';
-import { compareNames } from '../order.ts';
-import { findPlacementProblems } from '../placement-problems.ts';
-import type { BalanceSettings, FullNode, Imbalance, Plan, PlannedMigration, Resource } from '../plan.ts';
-import { findUnreportedPressure } from '../pressure.ts';
-import { describeMissingStats } from '../sufficiency.ts';
-import { type Assignment, currentAssignment } from './assignment.ts';
+import { partitionGuests } from '../constraints/movable-guests.ts';
+import { describeMissingStats } from '../diagnostics/missing-stats.ts';
+import { assessNodes, type NodeOutcome } from '../diagnostics/node-assessment.ts';
+import { whyDrainImpossible } from '../diagnostics/node-problems.ts';
+import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
+import { memoryDemandBytes } from '../load/load.ts';
+import { findUnreportedPressure } from '../load/pressure.ts';
+import type { Cluster, OnlineNode } from '../model/cluster.ts';
+import { compareNames } from '../model/order.ts';
+import type {
+  BalanceSettings,
+  FullNode,
+  Imbalance,
+  Plan,
+  PlannedMigration,
+  Resource,
+} from '../model/plan.ts';
+import { indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment } from './cpu/cpu-assessment.ts';
 import { contendedNodes } from './cpu/cpu-migrations.ts';
-import { describeExhaustion } from './exhaustion.ts';
-import { fullNodes } from './full-nodes.ts';
-import type { Migration } from './migration-order.ts';
-import { describeMigrations } from './migration-reasons.ts';
-import { countStuckGuests, countUndrainedGuests } from './must-leave.ts';
-import { type Score, scoreOf } from './objective.ts';
-import { overfillProblems } from './overfilled-nodes.ts';
-import { buildProblem, type Problem } from './problem.ts';
-import type { TimeCheck } from './search.ts';
+import { describeExhaustion } from './explain/exhaustion.ts';
+import { describeMigrations } from './explain/migration-reasons.ts';
+import { overfillProblems } from './explain/overfilled-nodes.ts';
+import { explainStayingGuests } from './explain/staying-guests.ts';
+import type { Migration } from './order/migration-order.ts';
+import { countStuckGuests, countUndrainedGuests } from './problem/must-leave.ts';
+import { buildProblem, type Problem } from './problem/problem.ts';
+import { formUnits } from './problem/unit.ts';
 import { type Solution, solve } from './solution.ts';
+import { type Assignment, currentAssignment } from './state/assignment.ts';
+import { fullNodes } from './state/full-nodes.ts';
+import { type Score, scoreOf } from './state/objective.ts';
+import type { TimeCheck } from './state/search-context.ts';
 import {
   isIdle,
   isWithinTolerance,
@@ -29,9 +38,7 @@ import {
   spreadImbalance,
   utilizationOf,
   wasWellWithinTolerance,
-} from './spread.ts';
-import { explainStayingGuests } from './staying-guests.ts';
-import { formUnits } from './unit.ts';
+} from './state/spread.ts';
 
 /**
  * Plans the cheapest migrations that repair rules, drain nodes, relieve full nodes and bring all weighted

@@ -1,16 +1,16 @@
-import { describeSlightGain, isBelowMinimumGain } from '../minimum-gain.ts';
-import type { BalanceSettings, FullNode } from '../plan.ts';
-import { type Assignment, currentAssignment } from './assignment.ts';
-import { type FoundAssignment, findBestAssignment } from './best-assignment.ts';
+import { describeSlightGain, isBelowMinimumGain } from '../load/minimum-gain.ts';
+import type { BalanceSettings, FullNode } from '../model/plan.ts';
 import { type CpuAssessment, withPeaks } from './cpu/cpu-assessment.ts';
 import { contendedNodes, narrowLastingGaps, relieveContention } from './cpu/cpu-migrations.ts';
 import type { Timeline } from './cpu/timeline.ts';
-import { withoutSlightRelief, withoutSmallGuests, withRelaxedTargets } from './eased-problem.ts';
-import { fullNodes } from './full-nodes.ts';
-import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './objective.ts';
-import type { Problem } from './problem.ts';
-import { createSearch, type TimeCheck } from './search.ts';
-import { isIdle, searchedImbalance } from './spread.ts';
+import type { Problem } from './problem/problem.ts';
+import { type FoundAssignment, findBestAssignment } from './search/best-assignment.ts';
+import { withoutSlightRelief, withoutSmallGuests, withRelaxedTargets } from './search/relaxed-problem.ts';
+import { type Assignment, currentAssignment } from './state/assignment.ts';
+import { fullNodes } from './state/full-nodes.ts';
+import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
+import { createSearch, type TimeCheck } from './state/search-context.ts';
+import { isIdle, searchedImbalance } from './state/spread.ts';
 
 /** The migrations of a plan, and the problem that they solve. */
 export interface Solution {

@@ -1,4 +1,4 @@
-import { abbreviateList } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import { replicasLeft } from './ceph-replicas.ts';
 import { type CephDaemon, type CephPool, type CephState, daemonsOn } from './ceph-state.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';

@@ -1,4 +1,4 @@
-import { abbreviateList } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';
 
 /** A Kubernetes cluster that has nodes among the guests. */

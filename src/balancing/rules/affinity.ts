@@ -1,6 +1,6 @@
-import type { CountMove } from '../even-counts.ts';
-import type { BoundRule } from '../placement.ts';
+import type { BoundRule } from '../model/placement.ts';
 import type { ConflictContext, ProposedMove, RuleIndex, TogetherBehavior } from './rule-behavior.ts';
+import type { CountMove } from './skew.ts';
 
 /** An `Affinity` wants all of its guests on the same node. */
 export const affinity: TogetherBehavior = {

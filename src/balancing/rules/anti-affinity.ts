@@ -1,4 +1,4 @@
-import type { BoundRule } from '../placement.ts';
+import type { BoundRule } from '../model/placement.ts';
 import { domainBlock, groupByDomain } from './domains.ts';
 import type { ApartBehavior, ConflictContext } from './rule-behavior.ts';
 

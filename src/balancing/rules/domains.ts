@@ -1,5 +1,5 @@
-import type { TargetBlock } from '../block.ts';
-import type { BoundRule } from '../placement.ts';
+import type { TargetBlock } from '../model/block.ts';
+import type { BoundRule } from '../model/placement.ts';
 import type { PlacedGuest, ProposedMove } from './rule-behavior.ts';
 
 /**

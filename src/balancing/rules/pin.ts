@@ -1,5 +1,5 @@
-import { abbreviateList } from '../../lib/listing.ts';
-import type { BoundRule } from '../placement.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { BoundRule } from '../model/placement.ts';
 import type { ConflictContext, NodesBehavior } from './rule-behavior.ts';
 
 /** A `Pin` wants each of its guests on one of the rule's nodes. */

@@ -1,8 +1,8 @@
-import type { TargetBlock } from '../block.ts';
-import type { Cluster, Guest } from '../cluster.ts';
-import type { CountMove } from '../even-counts.ts';
-import type { HaRule } from '../high-availability.ts';
-import type { BoundRule, DomainOfNode } from '../placement.ts';
+import type { TargetBlock } from '../model/block.ts';
+import type { Cluster, Guest } from '../model/cluster.ts';
+import type { HaRule } from '../model/high-availability.ts';
+import type { BoundRule, DomainOfNode } from '../model/placement.ts';
+import type { CountMove } from './skew.ts';
 
 /**
  * Everything that depends on the type of a placement rule. No member is optional, so the compiler makes a new

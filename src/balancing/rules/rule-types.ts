@@ -1,4 +1,4 @@
-import type { BoundRule, PlacementRule, RuleType } from '../placement.ts';
+import type { BoundRule, PlacementRule, RuleType } from '../model/placement.ts';
 import { affinity } from './affinity.ts';
 import { antiAffinity } from './anti-affinity.ts';
 import { pin } from './pin.ts';

@@ -1,8 +1,8 @@
-import { abbreviateList } from '../../lib/listing.ts';
-import { countUneven, staysEven, unevenChange } from '../even-counts.ts';
-import type { BoundRule } from '../placement.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { BoundRule } from '../model/placement.ts';
 import { domainBlock, groupByDomain } from './domains.ts';
 import type { ApartBehavior, ConflictContext, ProposedMove, RuleIndex } from './rule-behavior.ts';
+import { countUneven, staysEven, unevenChange } from './skew.ts';
 
 /** A `Spread` wants the guest counts of any two nodes or failure domains to differ by at most `maxSkew`. */
 export const spread: ApartBehavior = {

@@ -1,4 +1,4 @@
-import { TIE_KINDS } from '../../balancing/guest-examination.ts';
+import { TIE_KINDS } from '../../balancing/model/guest-examination.ts';
 import type { CommandIo } from '../command.ts';
 import {
   CONNECTION_OPTIONS,

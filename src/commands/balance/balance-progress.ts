@@ -1,18 +1,18 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import type { Plan } from '../../balancing/plan.ts';
-import type { SettingTerms } from '../../balancing/setting-terms.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import type { Logger } from '../../lib/logger.ts';
+import { formatPercent } from '../../lib/percent.ts';
+import { describeNotConverging } from '../../migrations/record/downtime.ts';
+import type { MigrationEnd } from '../../migrations/record/migration-record.ts';
 import {
   createPolicyAnnouncer,
   describeEnd,
   describeLongDowntime,
   describeMigration,
   type PolicyAnnouncer,
-} from '../../controllers/balance-policy/policy-announcer.ts';
-import { describeSpecWarnings } from '../../controllers/balance-policy/status/placement-sentences.ts';
-import type { Logger } from '../../lib/logger.ts';
-import { formatPercent } from '../../lib/percent.ts';
-import { describeNotConverging } from '../../migrations/record/downtime.ts';
-import type { MigrationEnd } from '../../migrations/record/migration-record.ts';
+} from '../../policy/policy-announcer.ts';
+import { describeSpecWarnings } from '../../policy/status/placement-messages.ts';
 import type { TextSink } from '../command.ts';
 import { printable } from '../terminal/table.ts';
 

@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus, MigrationEntry } from '../../api/generated/balance-policy.ts';
-import type { PolicyStore } from '../../controllers/balance-policy/policy.ts';
-import { countOf, present } from '../../lib/listing.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
+import type { PolicyStore } from '../../policy/policy.ts';
 import { planReport } from '../plan/plan-report.ts';
 import type { BalanceProgress } from './balance-progress.ts';
 

@@ -1,4 +1,4 @@
-import type { PolicyStore } from '../../controllers/balance-policy/policy.ts';
+import type { PolicyStore } from '../../policy/policy.ts';
 import type { CommandIo } from '../command.ts';
 import { nodeTable } from '../terminal/dashboard.ts';
 import { createLiveScreen, type View } from '../terminal/live-screen.ts';

@@ -1,7 +1,7 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { API_VERSION } from '../../api/resource.ts';
 import { validatePolicy } from '../../api/validation/validate-manifest.ts';
-import { TIE_KINDS } from '../../balancing/guest-examination.ts';
+import { TIE_KINDS } from '../../balancing/model/guest-examination.ts';
 import { usageError } from '../../lib/errors.ts';
 import { mergeOptions } from '../option-table.ts';
 import { BALANCE_OPTIONS, type BalanceOptions, type BalanceValues } from './balance-options.ts';

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { readPolicyStatus } from '../../api/validation/validate-manifest.ts';
-import { type Policy, type PolicyStore, withInFlightCount } from '../../controllers/balance-policy/policy.ts';
-import { statusEquals } from '../../kubernetes/status-writer.ts';
+import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { parseFields } from '../../lib/fields.ts';
+import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 
 /** Where a record is kept between two runs. */
 export interface RecordStore {

@@ -1,13 +1,13 @@
 import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import { API_VERSION } from '../../api/resource.ts';
 import { validatePolicy } from '../../api/validation/validate-manifest.ts';
-import type { Cluster } from '../../balancing/cluster.ts';
-import type { Exclusions } from '../../balancing/plan.ts';
-import { misspelledExclusions } from '../../balancing/unmatched-exclusions.ts';
-import { windowProblem } from '../../controllers/windows.ts';
+import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { Exclusions } from '../../balancing/model/plan.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { abbreviateList } from '../../lib/listing.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { windowProblem } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
 import { nameOf, readManifestFile } from './manifest-file.ts';
 

@@ -1,4 +1,4 @@
-import { abbreviateList, present } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { type Accounts, pveumCommand, userOfToken } from '../../proxmox/access/account.ts';
 import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';

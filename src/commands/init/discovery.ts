@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { invalidInput } from '../../lib/errors.ts';
-import { abbreviateList, present } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { ClusterCertificates, NodeCertificate } from '../../proxmox/access/node-certificates.ts';
 import { endpointOf } from '../connection/connection.ts';
 

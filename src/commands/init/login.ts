@@ -1,8 +1,8 @@
 import { isOperatorError, OperatorError, usageError } from '../../lib/errors.ts';
 import { permissions } from '../../proxmox/access/missing-privileges.ts';
-import { bind } from '../../proxmox/answers/reader.ts';
 import { ProxmoxError } from '../../proxmox/client/proxmox-error.ts';
 import { inspectCertificate } from '../../proxmox/client/tls-agent.ts';
+import { bind } from '../../proxmox/responses/reader.ts';
 import type { CommandIo } from '../command.ts';
 import { endpointOf, portOf, readConnection } from '../connection/connection.ts';
 import { backendOf } from '../connection/connection-options.ts';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
-import { present } from '../../lib/listing.ts';
+import { present } from '../../lib/text/listing.ts';
 import {
   type AccountChange,
   applyChange,
@@ -18,11 +18,11 @@ import {
   permissions,
 } from '../../proxmox/access/missing-privileges.ts';
 import { readClusterCertificates } from '../../proxmox/access/node-certificates.ts';
-import { type ClusterStatusEntry, isQuorate, readClusterStatus } from '../../proxmox/answers/cluster.ts';
-import { type BoundReader, bind, unlessError } from '../../proxmox/answers/reader.ts';
-import { ANYTHING, list } from '../../proxmox/answers/schema.ts';
 import { checkCaCertificates } from '../../proxmox/client/settings.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
+import { type ClusterStatusEntry, isQuorate, readClusterStatus } from '../../proxmox/responses/cluster.ts';
+import { type BoundReader, bind, unlessError } from '../../proxmox/responses/reader.ts';
+import { ANYTHING, list } from '../../proxmox/responses/schema.ts';
 import type { CommandIo } from '../command.ts';
 import { backendOf } from '../connection/connection-options.ts';
 import { openHttpsClient } from '../connection/live-cluster.ts';

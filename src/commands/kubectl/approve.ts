@@ -1,9 +1,9 @@
 import { APPROVE } from '../../api/resource.ts';
-import { planAwaitingApproval } from '../../controllers/balance-policy/evaluation/approval.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
-import { policyOf } from '../../controllers/stored-policy.ts';
 import { invalidInput } from '../../lib/errors.ts';
-import { policyCommand, reportOf, titleOf } from './policy-command.ts';
+import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
+import type { StoredPolicy } from '../../resources/kinds.ts';
+import { policyOf } from '../../resources/stored-policy.ts';
+import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
 
 export const approve = policyCommand({
   name: 'approve',

@@ -1,10 +1,10 @@
-import { worstAnswer } from '../../balancing/capacity/verdict.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
+import { worstAnswer } from '../../balancing/capacity/model/verdict.ts';
 import { factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import { failoverHeadline, viewFailover } from '../../presentation/view-failover.ts';
-import { FAILOVER_RESULTS } from '../terminal/failover-answer.ts';
+import type { StoredPolicy } from '../../resources/kinds.ts';
+import { FAILOVER_RESULTS } from '../terminal/failover-result.ts';
 import { printable } from '../terminal/table.ts';
-import { outputPerPolicy, policyCommand } from './policy-command.ts';
+import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
 
 const NOT_CONFIGURED = {
   answer: 'Unknown',

@@ -1,15 +1,15 @@
-import type { StoredMaintenance, StoredPolicy } from '../../controllers/resources.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
 import type { PastMigration } from '../../presentation/cluster-view.ts';
 import { DAY_MS, durationOf } from '../../presentation/relative-time.ts';
 import { clusterHistory } from '../../presentation/view-migrations.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import { outcomeOf } from '../terminal/migration-table.ts';
 import type { Style } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf } from '../terminal/table.ts';
-import { unreadableNotes } from './cluster-reader.ts';
-import { joinSections, policyCommand, reportOf, titleOf } from './policy-command.ts';
+import { unreadableNotes } from './shared/cluster-reader.ts';
+import { joinSections, policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
 
 export const history = policyCommand({
   name: 'history',

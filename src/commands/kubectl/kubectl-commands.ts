@@ -10,7 +10,7 @@ export const KUBECTL_CSLB: Program = {
 export const KUBECTL_COMMANDS = commandEntries({
   init: {
     summary: 'connects a Proxmox VE cluster, and shows the first plan',
-    load: async () => (await import('../init/kubectl-init.ts')).kubectlInit,
+    load: async () => (await import('../init/kubernetes/kubectl-init.ts')).kubectlInit,
   },
   status: {
     summary: 'shows problems, node loads and migrations',
@@ -26,7 +26,7 @@ export const KUBECTL_COMMANDS = commandEntries({
   },
   plan: {
     summary: 'shows the current plan, and which guests may not migrate',
-    load: async () => (await import('./present-plan.ts')).currentPlan,
+    load: async () => (await import('./plan.ts')).currentPlan,
   },
   check: {
     summary: 'reports whether the cluster survives a node loss',

@@ -1,7 +1,7 @@
 import { REQUESTED_AT, RETRY_NODES } from '../../api/resource.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
-import { present } from '../../lib/listing.ts';
-import { policyCommand, reportOf, titleOf } from './policy-command.ts';
+import { present } from '../../lib/text/listing.ts';
+import type { StoredPolicy } from '../../resources/kinds.ts';
+import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
 
 export const run = policyCommand({
   name: 'run',

@@ -1,4 +1,3 @@
-import type { StoredPolicy } from '../../controllers/resources.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { isOperatorError, usageError } from '../../lib/errors.ts';
 import {
@@ -13,6 +12,7 @@ import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
 import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
+import type { StoredPolicy } from '../../resources/kinds.ts';
 import { dashboard } from '../terminal/dashboard.ts';
 import { canRedraw, createLiveScreen, type ScreenSize } from '../terminal/live-screen.ts';
 import { type Observation, observe } from '../terminal/observation.ts';
@@ -24,7 +24,7 @@ import {
   policyCommand,
   reportOf,
   titleOf,
-} from './policy-command.ts';
+} from './shared/policy-command.ts';
 
 const OPTIONS = {
   watch: { short: 'w', help: 'keep the screen up to date until Ctrl-C' },

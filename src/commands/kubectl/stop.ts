@@ -1,7 +1,7 @@
-import type { StoredMaintenance, StoredPolicy } from '../../controllers/resources.ts';
 import { usageError } from '../../lib/errors.ts';
-import { type PolicyRequest, policyCommand } from './policy-command.ts';
-import { setSuspendOnAll } from './suspend-all.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
+import { type PolicyRequest, policyCommand } from './shared/policy-command.ts';
+import { setSuspendOnAll } from './shared/suspend-all.ts';
 import { gitAdvice, inFlightLines, rebootLines, suspensionReport } from './suspension.ts';
 
 const OPTIONS = {

@@ -1,7 +1,7 @@
-import { findCondition } from '../../controllers/conditions.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance, type StoredPolicy } from '../../controllers/resources.ts';
+import { findCondition } from '../../api/condition-updates.ts';
 import { invalidInput, isOperatorError, usageError } from '../../lib/errors.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance, type StoredPolicy } from '../../resources/kinds.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import { type ItemColumn, tableOf } from '../terminal/table.ts';
 import {
@@ -10,8 +10,8 @@ import {
   policyCommand,
   reportOf,
   titleOf,
-} from './policy-command.ts';
-import { setSuspendOnAll } from './suspend-all.ts';
+} from './shared/policy-command.ts';
+import { setSuspendOnAll } from './shared/suspend-all.ts';
 
 const OPTIONS = {
   maintenance: { value: 'NAME', help: 'act on this NodeMaintenance instead of a policy' },

@@ -1,20 +1,20 @@
 import { loadKubeConfig } from '../../kubernetes/kubeconfig/load-kubeconfig.ts';
-import type { ActionResult, PageAction } from '../../presentation/page-data.ts';
+import type { ActionResult, PageAction } from '../../presentation/ui-data.ts';
 import type { Command, CommandEntry, CommandIo } from '../command.ts';
 import { runCommandLine } from '../command-line.ts';
 import { describeOptions, parseOptions } from '../option-table.ts';
 import { createKubernetesFeed } from '../ui/kubernetes-feed.ts';
-import { PAGE_OPTIONS, portOf, showPage } from '../ui/show-page.ts';
+import { PAGE_OPTIONS, portOf, showPage } from '../ui/serve-ui.ts';
 import { approve } from './approve.ts';
+import { run } from './run.ts';
 import {
   type CommandClient,
   KUBERNETES_OPTIONS,
   type KubernetesValues,
   withKubernetes,
-} from './kubernetes-options.ts';
-import { run } from './run.ts';
+} from './shared/kubernetes-options.ts';
+import { INCOMPLETE_WARNING } from './shared/suspend-all.ts';
 import { stop } from './stop.ts';
-import { INCOMPLETE_WARNING } from './suspend-all.ts';
 import { resume, suspend } from './suspension.ts';
 
 const OPTIONS = { ...PAGE_OPTIONS, ...KUBERNETES_OPTIONS } as const;

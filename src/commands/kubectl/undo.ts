@@ -1,15 +1,15 @@
-import { IGNORE_TAG } from '../../balancing/exclusions.ts';
+import { IGNORE_TAG } from '../../balancing/model/exclusions.ts';
 import { invalidInput } from '../../lib/errors.ts';
-import { present } from '../../lib/listing.ts';
+import { present } from '../../lib/text/listing.ts';
 import type { StoredClusterFacts } from '../../presentation/cluster-facts.ts';
 import type { PastMigration } from '../../presentation/cluster-view.ts';
-import { movesGuest, undoCommand } from '../../presentation/guest-in-policy.ts';
+import { movesGuest, undoCommand } from '../../presentation/guest-migrations.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { OptionTable } from '../option-table.ts';
-import { unreadableNotes } from './cluster-reader.ts';
-import { findVmid, isReported } from './find-guest.ts';
-import { type PolicyRequest, policyCommand, reportOf } from './policy-command.ts';
+import { unreadableNotes } from './shared/cluster-reader.ts';
+import { findVmid, isReported } from './shared/find-guest.ts';
+import { type PolicyRequest, policyCommand, reportOf } from './shared/policy-command.ts';
 
 export const undo = policyCommand({
   name: 'undo',

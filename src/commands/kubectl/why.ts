@@ -1,20 +1,20 @@
 import { meaningOf } from '../../api/block-reasons.ts';
+import { findCondition } from '../../api/condition-updates.ts';
 import type {
   BalancePolicyStatus,
   HistoryEntry,
   PlanEntry,
   PlanStatus,
 } from '../../api/generated/balance-policy.ts';
-import { findCondition } from '../../controllers/conditions.ts';
 import { invalidInput } from '../../lib/errors.ts';
-import { abbreviateList, present } from '../../lib/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
-import { movesGuest } from '../../presentation/guest-in-policy.ts';
+import { movesGuest } from '../../presentation/guest-migrations.ts';
 import { type ExplainedGuest, type ExplainedGuests, explainGuest } from '../../presentation/guest-reasons.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
-import { findVmid, isReported } from './find-guest.ts';
-import { outputPerPolicy, policyCommand } from './policy-command.ts';
+import { findVmid, isReported } from './shared/find-guest.ts';
+import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
 
 export const why = policyCommand({
   name: 'why',

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { type NodeLabels, ZONES } from '../../controllers/kubernetes-nodes/node-labels.ts';
-import { DEFAULT_LEASE_TIMING } from '../../kubernetes/lease-timing.ts';
+import { type NodeLabels, ZONES } from '../../controllers/kubernetes-nodes/model/node-labels.ts';
+import { DEFAULT_LEASE_TIMING } from '../../kubernetes/leader/lease-timing.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
 import { type Environment, type Option, parseArguments } from '../option-table.ts';

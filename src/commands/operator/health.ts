@@ -1,5 +1,5 @@
 import type { Operator } from '../../controllers/operator.ts';
-import type { LeaderElector } from '../../kubernetes/leader-elector.ts';
+import type { LeaderElector } from '../../kubernetes/leader/leader-elector.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { type HttpReply, type HttpRoutes, text } from './http-server.ts';
 

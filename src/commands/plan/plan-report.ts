@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import type { Plan } from '../../balancing/plan.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
 import type { CommandIo } from '../command.ts';
 import { noteLines } from '../terminal/table.ts';
 

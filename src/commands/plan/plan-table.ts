@@ -1,8 +1,8 @@
-import { describeFullNodes, describeIdleness } from '../../balancing/load-sentences.ts';
-import type { Imbalance, NodeAssessment, Plan, PlannedMigration } from '../../balancing/plan.ts';
+import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
+import type { Imbalance, NodeAssessment, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
-import { abbreviateList, countOf, present } from '../../lib/listing.ts';
 import { formatPercent } from '../../lib/percent.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { GUEST, LOADS, NAME } from '../terminal/guest-columns.ts';
 import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
 import {

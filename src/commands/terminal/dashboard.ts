@@ -1,5 +1,5 @@
+import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, NodeEntry } from '../../api/generated/balance-policy.ts';
-import { findCondition } from '../../controllers/conditions.ts';
 import { markedBar } from './bar.ts';
 import type { View } from './live-screen.ts';
 import { migrationTable } from './migration-table.ts';

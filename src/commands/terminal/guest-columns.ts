@@ -1,4 +1,4 @@
-import type { Utilization } from '../../balancing/plan.ts';
+import type { Utilization } from '../../balancing/model/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { type ItemColumn, printable } from './table.ts';
 

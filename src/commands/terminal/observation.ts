@@ -1,6 +1,6 @@
 import type { PlanEntry } from '../../api/generated/balance-policy.ts';
-import type { StoredPolicy } from '../../controllers/resources.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
+import type { StoredPolicy } from '../../resources/kinds.ts';
 
 /** A policy's latest state, plus values accumulated from its earlier states. */
 export interface Observation<P = StoredPolicy> {

@@ -1,5 +1,5 @@
 import { styleText } from 'node:util';
-import type { NodeRole } from '../../balancing/plan.ts';
+import type { NodeRole } from '../../balancing/model/plan.ts';
 
 export type Format = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { oneLine } from '../../lib/foreign-text.ts';
+import { oneLine } from '../../lib/text/untrusted-text.ts';
 import { plainStyle } from './style.ts';
 
 export interface Column {

@@ -1,5 +1,5 @@
-import { oneLine } from '../../lib/foreign-text.ts';
 import type { Logger } from '../../lib/logger.ts';
+import { oneLine } from '../../lib/text/untrusted-text.ts';
 import type { TextSink } from '../command.ts';
 
 /** Returns a logger with human-readable lines: `Called the Proxmox API (method: GET, path: /version)`. */

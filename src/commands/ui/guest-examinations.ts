@@ -1,4 +1,4 @@
-import type { GuestExamination } from '../../balancing/guest-examination.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { createExaminationCache } from '../../proxmox/guests/examination-cache.ts';
 import type { LoadedCluster } from '../plan/cluster-source.ts';
 

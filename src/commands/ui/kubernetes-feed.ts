@@ -1,4 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
+import { type KubernetesObject, objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../kubernetes/client/resource-kind.ts';
+import { createReflector } from '../../kubernetes/runtime/reflector.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { messageOf, OperatorError } from '../../lib/errors.ts';
+import { silentLogger } from '../../lib/logger.ts';
+import { groupByCluster, type VisibleObjects } from '../../presentation/cluster-facts.ts';
+import { permissionKey } from '../../presentation/ui-data.ts';
+import { viewClusters } from '../../presentation/view-cluster.ts';
 import {
   BALANCE_POLICIES,
   GUEST_REPORTS,
@@ -8,21 +18,11 @@ import {
   type StoredMaintenance,
   type StoredPolicy,
   type StoredReport,
-} from '../../controllers/resources.ts';
-import { ApiError } from '../../kubernetes/api-error.ts';
-import { type KubernetesObject, objectKey } from '../../kubernetes/kubernetes-object.ts';
-import { createReflector } from '../../kubernetes/reflector.ts';
-import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
-import type { Clock } from '../../lib/clock.ts';
-import { messageOf, OperatorError } from '../../lib/errors.ts';
-import { silentLogger } from '../../lib/logger.ts';
-import { groupByCluster, type VisibleObjects } from '../../presentation/cluster-facts.ts';
-import { permissionKey } from '../../presentation/page-data.ts';
-import { viewClusters } from '../../presentation/view-cluster.ts';
-import type { CommandClient, KubernetesValues } from '../kubectl/kubernetes-options.ts';
-import { readOperatorLease } from '../kubectl/operator-lease.ts';
-import { describeMissingPermission, explainAuthError } from '../kubectl/refusal.ts';
-import { type PageFeed, publishState } from './page-feed.ts';
+} from '../../resources/kinds.ts';
+import { describeMissingPermission, explainAuthError } from '../kubectl/shared/auth-errors.ts';
+import type { CommandClient, KubernetesValues } from '../kubectl/shared/kubernetes-options.ts';
+import { readOperatorLease } from '../kubectl/shared/operator-lease.ts';
+import { type PageFeed, publishState } from './feed.ts';
 
 /** How often to probe the API server. A broken watch looks the same as an idle one for minutes. */
 const PROBE_INTERVAL_MS = 5_000;

@@ -1,30 +1,26 @@
+import { type ConditionUpdate, withConditions } from '../../api/condition-updates.ts';
 import { nodeVerdicts } from '../../balancing/capacity/node-loss.ts';
-import type { NodeVerdict } from '../../balancing/failover-verdict.ts';
-import type { GuestExamination } from '../../balancing/guest-examination.ts';
-import { drainedCondition } from '../../controllers/balance-policy/status/drained-condition.ts';
-import { appendLoadSample } from '../../controllers/balance-policy/status/load-series.ts';
-import { nodeFailoverStatus } from '../../controllers/balance-policy/status/node-loss-condition.ts';
-import {
-  dataProblem,
-  evaluatedConditions,
-  summarize,
-} from '../../controllers/balance-policy/status/policy-conditions.ts';
-import { planStatusFields } from '../../controllers/balance-policy/status/policy-figures.ts';
-import { type ConditionUpdate, withConditions } from '../../controllers/conditions.ts';
-import { type ReportContents, reportContents } from '../../controllers/guest-report/report-contents.ts';
-import { present } from '../../lib/listing.ts';
+import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
+import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { drainedCondition } from '../../policy/status/drained-condition.ts';
+import { appendLoadSample } from '../../policy/status/load-series.ts';
+import { nodeFailoverStatus } from '../../policy/status/node-loss-condition.ts';
+import { planStatusFields } from '../../policy/status/plan-status.ts';
+import { dataProblem, evaluatedConditions, summarize } from '../../policy/status/policy-conditions.ts';
+import type { NodeView } from '../../presentation/charts/node-view.ts';
+import { viewLoadSeries } from '../../presentation/charts/view-load-series.ts';
 import { withoutRepeats } from '../../presentation/cluster-headline.ts';
 import type { ClusterView, FailoverView } from '../../presentation/cluster-view.ts';
-import type { NodeView } from '../../presentation/node-view.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';
-import { viewLoadSeries } from '../../presentation/view-load-series.ts';
+import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
+import { explainCheck } from '../check/explained-check.ts';
 import { type LoadedCluster, settingsFor } from '../plan/cluster-source.ts';
-import { explainCheck } from '../plan/explained-check.ts';
 import { type ExplainedPlan, explainPlan, type PlanOptions } from '../plan/explained-plan.ts';
-import { pageAssets } from './page-assets.ts';
-import { savedDocument } from './page-document.ts';
-import { type PageFeed, publishState } from './page-feed.ts';
+import { pageAssets } from './assets.ts';
+import { savedDocument } from './document.ts';
+import { type PageFeed, publishState } from './feed.ts';
 
 export type ShownPlan = ExplainedPlan & {
   readonly failover?: FailoverView | undefined;

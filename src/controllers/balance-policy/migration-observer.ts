@@ -1,8 +1,8 @@
-import type { NamespacedName } from '../../kubernetes/kubernetes-object.ts';
+import type { NamespacedName } from '../../kubernetes/client/kubernetes-object.ts';
 import { parseBytes } from '../../lib/bytes.ts';
 import type { Outcome } from '../../migrations/record/migration-record.ts';
+import type { PolicyAnnouncer } from '../../policy/policy-announcer.ts';
 import type { Downtime } from '../../proxmox/tasks/migration-log.ts';
-import type { PolicyAnnouncer } from './policy-announcer.ts';
 
 /** Is notified of every finished migration. */
 export interface MigrationObserver {

@@ -1,34 +1,34 @@
-import type { ReconcileContext, ReconcileResult } from '../../kubernetes/controller.ts';
-import { parseKey } from '../../kubernetes/kubernetes-object.ts';
+import { type ConditionUpdate, failedConditions, initialConditions } from '../../api/condition-updates.ts';
+import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, type OperatorError } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
-import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../migrations/run/carry-on-run.ts';
+import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
-import { type ConditionUpdate, failedConditions, initialConditions } from '../conditions.ts';
-import type { ReportWriter } from '../guest-report/report-writer.ts';
-import { findCluster, REQUEUE_UNTIL_PROBED } from '../physical-cluster/find-cluster.ts';
-import { peerKeyOf, policyPeer } from '../physical-cluster/peers.ts';
-import { runReconcile, storeFailure } from '../reconcile-frame.ts';
-import { BALANCE_POLICIES, type StoredPolicy } from '../resources.ts';
-import type { ControllerDependencies } from '../surroundings.ts';
-import { backfillSpecDigest } from './evaluation/approval.ts';
-import { evaluatePolicy, mayAdopt } from './evaluation/evaluate-policy.ts';
-import { type MigrationObserver, withObserver } from './migration-observer.ts';
-import { createPolicyAnnouncer } from './policy-announcer.ts';
-import { createPolicyContext, type PolicyContext } from './policy-cycle.ts';
-import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
-import { evaluationDelayMs } from './schedule.ts';
-import { withDrained } from './status/drained-condition.ts';
-import { withUnknownNodeLoss } from './status/node-loss-condition.ts';
+import { backfillSpecDigest } from '../../policy/evaluation/approval.ts';
+import { evaluatePolicy, mayAdopt } from '../../policy/evaluation/evaluate-policy.ts';
+import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
+import { createPolicyAnnouncer } from '../../policy/policy-announcer.ts';
+import { withDrained } from '../../policy/status/drained-condition.ts';
+import { withUnknownNodeLoss } from '../../policy/status/node-loss-condition.ts';
 import {
   migratingConditions,
   nothingStartedConditions,
   POLICY_CONDITION_TYPES,
   settlingConditions,
-} from './status/policy-conditions.ts';
+} from '../../policy/status/policy-conditions.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
+import type { ControllerDependencies } from '../dependencies.ts';
+import type { ReportWriter } from '../guest-report/report-writer.ts';
+import { findCluster, REQUEUE_UNTIL_PROBED } from '../physical-cluster/find-cluster.ts';
+import { peerKeyOf, policyPeer } from '../physical-cluster/peers.ts';
+import { runReconcile, storeFailure } from '../run-reconcile.ts';
+import { type MigrationObserver, withObserver } from './migration-observer.ts';
+import { createPolicyContext, type PolicyContext } from './policy-context.ts';
+import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
 
 export interface PolicyReconcilerOptions extends ControllerDependencies {
   readonly observer?: MigrationObserver;

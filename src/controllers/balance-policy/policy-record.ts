@@ -1,10 +1,10 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
+import { type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
+import { policyOf } from '../../resources/stored-policy.ts';
 import type { ObjectMemory } from '../object-memory.ts';
-import { BALANCE_POLICIES, type StoredPolicy } from '../resources.ts';
 import { createStatusRecord, type RecordDependencies, type StatusRecord } from '../status-record.ts';
-import { policyOf } from '../stored-policy.ts';
-import { type PolicyStore, withInFlightCount } from './policy.ts';
 
 export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & PolicyStore;
 

@@ -1,4 +1,4 @@
-import type { ExplainedGuest } from '../../balancing/explained-guests.ts';
+import type { ExplainedGuest } from '../../balancing/diagnostics/explained-guests.ts';
 
 /** The maximum number of guests per report, as enforced by the CRD. */
 export const MAX_GUESTS_PER_REPORT = 1_000;

@@ -3,23 +3,23 @@ import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { API_VERSION, BALANCE_POLICY, POLICY_LABEL } from '../../api/resource.ts';
 import { kindSchema } from '../../api/validation/crd-schema.ts';
 import { fitToSchema } from '../../api/validation/fit.ts';
-import type { Cluster } from '../../balancing/cluster.ts';
 import {
   type ExplainedGuest,
   explainNodes,
   explainOneByOne,
   type GuestDecisions,
-} from '../../balancing/explained-guests.ts';
-import type { BalanceSettings } from '../../balancing/plan.ts';
-import { ApiError } from '../../kubernetes/api-error.ts';
-import type { NewKubernetesObject, ObjectMeta } from '../../kubernetes/kubernetes-object.ts';
+} from '../../balancing/diagnostics/explained-guests.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
+import type { NewKubernetesObject, ObjectMeta } from '../../kubernetes/client/kubernetes-object.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
+import { GUEST_REPORTS, type StoredPolicy } from '../../resources/kinds.ts';
+import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
+import { policyLabel, rangeStartOf, reportName } from '../../resources/report-names.ts';
 import type { ControllerClient } from '../controller-client.ts';
-import { GUEST_REPORTS, type StoredPolicy } from '../resources.ts';
-import { type ReportContents, reportContents } from './report-contents.ts';
-import { policyLabel, rangeStartOf, reportName } from './report-names.ts';
 import { MAX_GUESTS_PER_REPORT, type ReportRange, reportRanges } from './report-ranges.ts';
 
 /** Updates GuestReports in the background. Reconciles never depend on the reports. */

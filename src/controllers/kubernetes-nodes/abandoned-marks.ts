@@ -1,13 +1,13 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
-import type { ReconcileContext, ReconcileResult } from '../../kubernetes/controller.ts';
-import { objectKey, parseKey } from '../../kubernetes/kubernetes-object.ts';
+import { objectKey, parseKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { RequestFailure } from './api-server.ts';
-import type { KubernetesNodesOptions } from './find-nodes.ts';
-import { describeNode, type KubernetesNode } from './kubernetes-node.ts';
-import { holderOf } from './machine.ts';
-import type { NodeSource, OtherNodes } from './node-access.ts';
-import { hasForeignMark, releaseAdvice, releaseNode } from './release-nodes.ts';
+import { RequestFailure } from './access/api-server.ts';
+import type { NodeSource, OtherNodes } from './access/node-access.ts';
+import type { KubernetesNodesOptions } from './discovery/find-nodes.ts';
+import { hasForeignMark, releaseAdvice, releaseNode } from './drain/release-nodes.ts';
+import { describeNode, type KubernetesNode } from './model/kubernetes-node.ts';
+import { holderOf } from './model/machine.ts';
 
 /**
  * The options of the periodic cleanup. A maintenance normally releases its own Kubernetes nodes. The cleanup

@@ -1,10 +1,10 @@
-import type { ReconcileContext, ReconcileResult } from '../../kubernetes/controller.ts';
-import { parseKey } from '../../kubernetes/kubernetes-object.ts';
+import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
-import { orFailure } from './api-server.ts';
-import { findNodes, type KubernetesNodesOptions } from './find-nodes.ts';
-import type { NodeMatch } from './match-nodes.ts';
-import { labelChange, MACHINE_LABELS, maySetForeignZone, NODE_LABELS } from './node-labels.ts';
+import { orFailure } from './access/api-server.ts';
+import { findNodes, type KubernetesNodesOptions } from './discovery/find-nodes.ts';
+import type { NodeMatch } from './discovery/match-nodes.ts';
+import { labelChange, MACHINE_LABELS, maySetForeignZone, NODE_LABELS } from './model/node-labels.ts';
 
 /** The poll interval for labelled nodes, short enough to update a label seconds after a migration. */
 const LABEL_POLL_MS = 5_000;

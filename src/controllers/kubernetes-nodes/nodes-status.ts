@@ -1,8 +1,8 @@
 import type { PveClusterStatus } from '../../api/generated/pve-cluster.ts';
-import { shorten } from '../../lib/shortened-text.ts';
-import { type KnownNodes, NODE_GONE } from './find-nodes.ts';
-import { describeNode } from './kubernetes-node.ts';
-import type { NodeMatch } from './match-nodes.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import { type KnownNodes, NODE_GONE } from './discovery/find-nodes.ts';
+import type { NodeMatch } from './discovery/match-nodes.ts';
+import { describeNode } from './model/kubernetes-node.ts';
 
 // The CRD's bounds.
 const MAX_NODES = 300;

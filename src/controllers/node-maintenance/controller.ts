@@ -2,7 +2,7 @@ import { isOperatorError } from '../../lib/errors.ts';
 import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../manager.ts';
 import { watchDependents } from '../triggers.ts';
 import { reconcileMaintenance } from './maintenance-reconciler.ts';
-import { adoptOrphan } from './orphaned-reboot.ts';
+import { adoptOrphan } from './reboot/orphaned-reboot.ts';
 
 /** Wires the controller that drains and reboots the nodes of each NodeMaintenance. */
 export function createMaintenanceController(manager: Manager): Controller {

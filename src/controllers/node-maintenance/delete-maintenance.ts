@@ -1,15 +1,15 @@
+import { failedConditions } from '../../api/condition-updates.ts';
 import { REBOOT } from '../../api/resource.ts';
-import type { ReconcileResult } from '../../kubernetes/controller.ts';
-import { objectKey } from '../../kubernetes/kubernetes-object.ts';
-import { failedConditions } from '../conditions.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
 import { maintenancePeer, peerKeyOf } from '../physical-cluster/peers.ts';
-import { releaseKubernetesNodes } from './kubernetes-drain.ts';
-import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './maintenance-cycle.ts';
-import { activeNode, inState, unfinishedReboot, withNode } from './node-entries.ts';
-import { clusterOfReboot } from './orphaned-reboot.ts';
-import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './poll-intervals.ts';
-import { isReleaseOverdue, releaseHold } from './release-hold.ts';
+import { releaseKubernetesNodes } from './drain/kubernetes-drain.ts';
+import { isReleaseOverdue, releaseHold } from './drain/release-hold.ts';
+import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
+import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './state/maintenance-context.ts';
+import { activeNode, inState, unfinishedReboot, withNode } from './state/node-entries.ts';
+import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 
 /** Releases what a deleted maintenance holds, and then removes its finalizer. */
 export async function finishDeletion(context: BaseMaintenanceContext): Promise<ReconcileResult> {

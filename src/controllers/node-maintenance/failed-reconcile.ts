@@ -1,16 +1,16 @@
-import type { ReconcileResult } from '../../kubernetes/controller.ts';
+import { failedConditions } from '../../api/condition-updates.ts';
+import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
-import { present } from '../../lib/listing.ts';
+import { present } from '../../lib/text/listing.ts';
 import { dropRun } from '../../migrations/run/run.ts';
-import { failedConditions } from '../conditions.ts';
 import { maintenancePeer } from '../physical-cluster/peers.ts';
-import { storeFailure } from '../reconcile-frame.ts';
-import { asSentence, howToStart } from './maintenance-conditions.ts';
-import { type BaseMaintenanceContext, timeoutOf } from './maintenance-cycle.ts';
-import { activeNode, rebootingNode } from './node-entries.ts';
-import { clusterOfReboot } from './orphaned-reboot.ts';
-import { REBOOT_POLL_MS } from './poll-intervals.ts';
-import { releaseHold } from './release-hold.ts';
+import { storeFailure } from '../run-reconcile.ts';
+import { releaseHold } from './drain/release-hold.ts';
+import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
+import { type BaseMaintenanceContext, timeoutOf } from './state/maintenance-context.ts';
+import { activeNode, rebootingNode } from './state/node-entries.ts';
+import { REBOOT_POLL_MS } from './state/poll-intervals.ts';
+import { asSentence, howToStart } from './status/maintenance-conditions.ts';
 
 /**
  * Stores the error that ended a reconcile. The steps cannot enforce their timeouts while reconciles fail, so

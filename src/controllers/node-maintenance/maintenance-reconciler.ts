@@ -1,12 +1,14 @@
+import { initialConditions } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { isKnownAction } from '../../api/maintenance-actions.ts';
 import { REBOOT, RETRY_NODES } from '../../api/resource.ts';
-import type { ReconcileContext, ReconcileResult } from '../../kubernetes/controller.ts';
-import { parseKey } from '../../kubernetes/kubernetes-object.ts';
+import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
-import { initialConditions } from '../conditions.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
+import { requestAnnotation } from '../../resources/request-annotation.ts';
 import {
   clusterKeyOf,
   findCluster,
@@ -14,24 +16,22 @@ import {
   REQUEUE_UNTIL_PROBED,
 } from '../physical-cluster/find-cluster.ts';
 import { peerKeyOf } from '../physical-cluster/peers.ts';
-import { runReconcile } from '../reconcile-frame.ts';
-import { requestAnnotation } from '../request-annotation.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources.ts';
+import { runReconcile } from '../run-reconcile.ts';
 import { createStatusRecord } from '../status-record.ts';
-import { bootedOldKernel } from './candidates.ts';
-import { withoutCordons } from './cordon-record.ts';
 import { finishDeletion, forget } from './delete-maintenance.ts';
+import { withoutCordons } from './drain/cordon-record.ts';
+import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
-import { createMaintenanceAnnouncer } from './maintenance-announcer.ts';
+import { clusterOfReboot, followOrphan } from './reboot/orphaned-reboot.ts';
+import { takeMaintenanceSteps } from './reconcile-steps.ts';
+import { bootedOldKernel } from './state/candidates.ts';
+import { createMaintenanceAnnouncer } from './state/maintenance-announcer.ts';
 import type {
   MaintenanceContext,
   MaintenanceReconcilerOptions,
   MaintenanceRecord,
-} from './maintenance-cycle.ts';
-import { createMaintenanceContext } from './maintenance-migrations.ts';
-import { activeNode, inState, isRebooting, rebootingNode, withNode } from './node-entries.ts';
-import { clusterOfReboot, followOrphan } from './orphaned-reboot.ts';
-import { takeMaintenanceSteps } from './take-steps.ts';
+} from './state/maintenance-context.ts';
+import { activeNode, inState, isRebooting, rebootingNode, withNode } from './state/node-entries.ts';
 
 /** Takes the next step of one NodeMaintenance. Reads the object from the API server, not from the cache. */
 export async function reconcileMaintenance(

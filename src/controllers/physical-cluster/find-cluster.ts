@@ -1,6 +1,6 @@
-import type { ReconcileResult } from '../../kubernetes/controller.ts';
+import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { OperatorError } from '../../lib/errors.ts';
-import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../resources.ts';
+import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import type { ClusterDirectory, ReachableCluster } from './cluster-directory.ts';
 
 /** Finds the physical cluster that a policy or a maintenance is for. */

@@ -1,8 +1,8 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, isKnownAction } from '../../api/maintenance-actions.ts';
-import type { Cluster } from '../../balancing/cluster.ts';
-import { objectKey } from '../../kubernetes/kubernetes-object.ts';
-import type { StoredMaintenance } from '../resources.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
 
 /** A node that a NodeMaintenance has taken out of balancing. */
 export interface HeldNode {

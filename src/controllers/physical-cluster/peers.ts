@@ -1,10 +1,10 @@
 import type { BalancePolicyStatus, MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { type ObjectMeta, objectKey } from '../../kubernetes/kubernetes-object.ts';
+import { type ObjectMeta, objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
+import { windowState } from '../../policy/windows.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
-import type { StoredMaintenance, StoredPolicy } from '../resources.ts';
-import { windowState } from '../windows.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { type ClusterSource, clusterKeyOf } from './find-cluster.ts';
 
 /** A BalancePolicy or a NodeMaintenance, as others on the same physical cluster see it. */

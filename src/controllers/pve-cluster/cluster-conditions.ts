@@ -1,8 +1,8 @@
+import { type ConditionUpdate, failedConditions } from '../../api/condition-updates.ts';
+import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { describeMissing } from '../../proxmox/access/missing-privileges.ts';
 import type { ClusterProbe } from '../../proxmox/access/probe.ts';
-import { type ConditionUpdate, failedConditions } from '../conditions.ts';
-import { outcomeOfError } from '../error-outcomes.ts';
 
 /**
  * The conditions of a PveCluster after a probe that succeeded, and after one that failed. A failed probe

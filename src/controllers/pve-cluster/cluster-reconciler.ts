@@ -1,9 +1,16 @@
+import {
+  type ConditionUpdate,
+  findCondition,
+  initialConditions,
+  withConditions,
+} from '../../api/condition-updates.ts';
+import { outcomeOfError } from '../../api/error-outcomes.ts';
 import type { PveClusterStatus } from '../../api/generated/pve-cluster.ts';
 import { REQUESTED_AT } from '../../api/resource.ts';
-import type { ReconcileContext, ReconcileResult } from '../../kubernetes/controller.ts';
-import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
-import { parseKey } from '../../kubernetes/kubernetes-object.ts';
-import { statusEquals } from '../../kubernetes/status-writer.ts';
+import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
+import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
+import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { withJitter } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { parseDuration } from '../../lib/duration.ts';
@@ -11,18 +18,16 @@ import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
-import { type ConditionUpdate, findCondition, initialConditions, withConditions } from '../conditions.ts';
+import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
+import { requestAnnotation } from '../../resources/request-annotation.ts';
 import type { ControllerClient } from '../controller-client.ts';
-import { outcomeOfError } from '../error-outcomes.ts';
-import type { ProbedCluster } from '../node-maintenance/orphaned-reboot.ts';
+import type { ProbedCluster } from '../node-maintenance/reboot/orphaned-reboot.ts';
 import type {
   ClusterDirectory,
   ClusterState,
   ReachableCluster,
 } from '../physical-cluster/cluster-directory.ts';
-import { runReconcile } from '../reconcile-frame.ts';
-import { requestAnnotation } from '../request-annotation.ts';
-import { PVE_CLUSTERS, type StoredCluster } from '../resources.ts';
+import { runReconcile } from '../run-reconcile.ts';
 import { createStatusRecord, type StatusRecord } from '../status-record.ts';
 import {
   CLUSTER_CONDITION_TYPES,

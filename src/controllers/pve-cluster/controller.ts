@@ -1,5 +1,5 @@
-import { objectKey } from '../../kubernetes/kubernetes-object.ts';
-import { findNodes } from '../kubernetes-nodes/find-nodes.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { findNodes } from '../kubernetes-nodes/discovery/find-nodes.ts';
 import { nodesStatus } from '../kubernetes-nodes/nodes-status.ts';
 import { type Controller, createQueue, type Manager, PROBE_DEADLINE } from '../manager.ts';
 import { watchClusters } from '../triggers.ts';

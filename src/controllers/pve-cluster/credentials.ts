@@ -1,12 +1,12 @@
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
-import type { ApiClient } from '../../kubernetes/api-client.ts';
-import type { Json, KubernetesObject, NamespacedName } from '../../kubernetes/kubernetes-object.ts';
-import type { ResourceKind } from '../../kubernetes/resource-kind.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { Json, KubernetesObject, NamespacedName } from '../../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../kubernetes/client/resource-kind.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Credentials } from '../../proxmox/client/settings.ts';
-import { CONFIG_MAPS, SECRETS, type StoredCluster } from '../resources.ts';
+import { CONFIG_MAPS, SECRETS, type StoredCluster } from '../../resources/kinds.ts';
+import { credentialsIn, decode, invalid, type SecretData } from '../../resources/secret-data.ts';
 import { type BoundTrust, boundTrust } from './secret-binding.ts';
-import { credentialsIn, decode, invalid, type SecretData } from './secret-data.ts';
 
 /** The type of Secret we accept. The content of any other Secret is never sent to an endpoint. */
 export const SECRET_TYPE = 'pve-cslb.io/credentials';

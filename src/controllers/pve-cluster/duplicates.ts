@@ -1,8 +1,8 @@
-import { objectKey } from '../../kubernetes/kubernetes-object.ts';
+import { findCondition } from '../../api/condition-updates.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
-import { findCondition } from '../conditions.ts';
-import { compareAge } from '../physical-cluster/cluster-holds.ts';
-import type { StoredCluster } from '../resources.ts';
+import type { StoredCluster } from '../../resources/kinds.ts';
+import { compareAge } from '../physical-cluster/cluster-locks.ts';
 
 /**
  * Returns the key of the oldest PveCluster that this one duplicates, if any. Those being deleted are ignored.

@@ -1,7 +1,7 @@
 import { PVE_CLUSTER_SETTINGS, type SettingNames } from '../../proxmox/client/settings.ts';
 import { isFingerprint, type TlsTrust } from '../../proxmox/client/tls-agent.ts';
-import type { StoredCluster } from '../resources.ts';
-import { decode, invalid, type SecretData } from './secret-data.ts';
+import type { StoredCluster } from '../../resources/kinds.ts';
+import { decode, invalid, type SecretData } from '../../resources/secret-data.ts';
 
 export interface BoundTrust extends TlsTrust {
   readonly settingNames?: SettingNames;

@@ -3,7 +3,7 @@ import { type Dispatcher, request } from 'undici';
 import { isMap, parseDocument } from 'yaml';
 import { messageOf } from '../../lib/errors.ts';
 import { type Fields, fieldsOf, listOf, parseFields, textOf } from '../../lib/fields.ts';
-import { trimEndOf } from '../../lib/trim-end.ts';
+import { trimEndOf } from '../../lib/text/trim-end.ts';
 import type { KubeConnectionSettings, KubeUser } from './kubeconfig.ts';
 import { PooledKubeConfig } from './pooled-kube-config.ts';
 

@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto';
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { type Guest, requiredMemoryBytes } from '../../balancing/cluster.ts';
-import { indexCluster } from '../../balancing/cluster-index.ts';
-import { MAX_COMPANIONS } from '../../balancing/guest-block.ts';
-import { NO_PLACEMENT } from '../../balancing/placement.ts';
+import { MAX_COMPANIONS } from '../../balancing/constraints/guest-block.ts';
+import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { OperatorError } from '../../lib/errors.ts';
-import { shorten } from '../../lib/shortened-text.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { isRequestToHa } from '../../proxmox/answers/upid.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
+import { isRequestToHa } from '../../proxmox/responses/upid.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { companionsField } from '../record/companions.ts';
+import { untrackedMigrations } from '../record/in-flight.ts';
 import { MAX_NAME_LENGTH, withAdopted } from '../record/migration-record.ts';
-import { untrackedMigrations } from '../record/under-way.ts';
 
 /** A task logs its target within this time, or not at all. */
 const LOG_DELAY_MS = 10_000;

@@ -1,5 +1,5 @@
-import type { GuestOnNode } from '../../proxmox/answers/guest-answers.ts';
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
+import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { MigrationContext } from '../migration-context.ts';
 
 /**

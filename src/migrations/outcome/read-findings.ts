@@ -1,11 +1,11 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import { tasksNewerThan } from '../../proxmox/answers/upid.ts';
+import { tasksNewerThan } from '../../proxmox/responses/upid.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { entryMemory } from '../migration-memory.ts';
 import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
 import { migrationStartTime, STOPPED_GUEST_MEMORY } from '../record/migration-record.ts';
 import { readArrival } from './arrival.ts';
-import type { GuestFindings, HaRequest, RequestEnd } from './judge-guest.ts';
+import type { GuestFindings, HaRequest, RequestEnd } from './evaluate-guest.ts';
 
 /** Reads the location and state of one guest of a migration. */
 export async function readGuestFindings(

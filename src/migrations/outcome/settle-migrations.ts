@@ -1,19 +1,19 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
-import { isLocalError } from '../../lib/local-fault.ts';
+import { isLocalError } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { isRequestToHa, tasksNewerThan } from '../../proxmox/answers/upid.ts';
+import { isRequestToHa, tasksNewerThan } from '../../proxmox/responses/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { entryMemory } from '../migration-memory.ts';
 import { movedGuests, onSource } from '../record/companions.ts';
 import { formatDowntime, worstImpact } from '../record/downtime.ts';
 import { withTask } from '../record/migration-record.ts';
-import { evaluateGuest, haRejection, hasArrived, type RequestEnd, type Verdict } from './judge-guest.ts';
-import { evaluateMigration } from './judge-migration.ts';
+import { evaluateGuest, haRejection, hasArrived, type RequestEnd, type Verdict } from './evaluate-guest.ts';
+import { evaluateMigration } from './evaluate-migration.ts';
+import { evaluateLostResponse } from './lost-response.ts';
 import { readGuestFindings, readHaFindings } from './read-findings.ts';
 import { type Progress, recordEnd, recordProgress, steadyProxmoxTime } from './record-outcome.ts';
-import { evaluateLostResponse } from './unanswered.ts';
 
 /**
  * Polls every in-flight migration and stores its progress or outcome. An entry stays in flight while its

@@ -1,5 +1,5 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-import { isLocalError } from '../../lib/local-fault.ts';
+import { isLocalError } from '../../lib/local-error.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory } from '../migration-memory.ts';
 import { movedGuests } from '../record/companions.ts';

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Cluster, type Guest, withExaminations } from '../../balancing/cluster.ts';
-import { indexCluster } from '../../balancing/cluster-index.ts';
-import { isDrained } from '../../balancing/exclusions.ts';
-import { guestBlock } from '../../balancing/guest-block.ts';
-import type { GuestExamination } from '../../balancing/guest-examination.ts';
-import { withTieWarnings } from '../../balancing/node-ties.ts';
-import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/plan.ts';
+import { guestBlock } from '../../balancing/constraints/guest-block.ts';
+import { withTieWarnings } from '../../balancing/constraints/node-ties.ts';
+import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
+import { isDrained } from '../../balancing/model/exclusions.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
+import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/model/plan.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { orAborted, withTimeout } from '../../lib/abort.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';

@@ -1,8 +1,8 @@
-import type { Cluster, Guest } from '../../balancing/cluster.ts';
-import { mayHideHugepages, withExaminations } from '../../balancing/cluster.ts';
-import type { GuestExamination } from '../../balancing/guest-examination.ts';
-import type { BalanceSettings, Plan } from '../../balancing/plan.ts';
-import { isConfirmed } from '../../balancing/recheck.ts';
+import { isConfirmed } from '../../balancing/constraints/recheck.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { mayHideHugepages, withExaminations } from '../../balancing/model/cluster.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
+import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
 import { movedGuests } from '../record/companions.ts';
 
 /** Limits how many guests one evaluation examines. */

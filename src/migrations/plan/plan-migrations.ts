@@ -1,16 +1,16 @@
-import { withAverageLoads } from '../../balancing/average-load.ts';
-import { type Cluster, withExaminations } from '../../balancing/cluster.ts';
-import type { BalanceSettings, Plan } from '../../balancing/plan.ts';
+import { withAverageLoads } from '../../balancing/load/average-load.ts';
+import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
+import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { Planner } from '../../planning/planner.ts';
+import type { Planner } from '../../plan-worker/planner.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { movedGuests } from '../record/companions.ts';
 import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { liveDepartures } from '../record/departures.ts';
 import { withFailingTargets } from '../record/failing-targets.ts';
+import { withIncomingMemory } from '../record/in-flight.ts';
 import type { MigrationRestrictions } from '../record/migration-record.ts';
-import { withIncomingMemory } from '../record/under-way.ts';
 import { makeCachedPlan } from './cached-plan.ts';
 
 /** The inputs of `planMigrations`. */

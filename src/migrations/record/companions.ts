@@ -1,8 +1,8 @@
 import type { HistoryEntry, MigrationEntry, PlanEntry } from '../../api/generated/balance-policy.ts';
-import type { GuestType } from '../../balancing/cluster.ts';
-import type { PlannedMigration } from '../../balancing/plan.ts';
-import { shorten } from '../../lib/shortened-text.ts';
-import type { GuestOnNode } from '../../proxmox/answers/guest-answers.ts';
+import type { GuestType } from '../../balancing/model/cluster.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 
 /** Companions are the guests that Proxmox HA moves together with the requested guest. */
 

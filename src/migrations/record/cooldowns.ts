@@ -1,5 +1,5 @@
 import type { CooldownEntry, MigrationEntry } from '../../api/generated/balance-policy.ts';
-import type { Guest } from '../../balancing/cluster.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationRecord, Outcome } from './migration-record.ts';

@@ -1,6 +1,6 @@
 import type { FailingTarget } from '../../api/generated/balance-policy.ts';
-import type { Cluster } from '../../balancing/cluster.ts';
-import { type SettingTerms, SPEC_TERMS } from '../../balancing/setting-terms.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationEnd, MigrationRecord } from './migration-record.ts';

@@ -1,5 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import type { Cluster } from '../../balancing/cluster.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { movedGuests } from './companions.ts';
 import { isLongDowntime } from './downtime.ts';

@@ -5,9 +5,9 @@ import type {
   HistoryEntry,
   MigrationEntry,
 } from '../../api/generated/balance-policy.ts';
-import type { PlannedMigration } from '../../balancing/plan.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
-import { shorten } from '../../lib/shortened-text.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import type { PlannedMigration } from '../../balancing/plan.ts';
-import { newestUpid } from '../../proxmox/answers/upid.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { newestUpid } from '../../proxmox/responses/upid.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { entryMemory } from '../migration-memory.ts';
 import { recordEnd } from '../outcome/record-outcome.ts';
@@ -8,7 +8,7 @@ import { onSource } from '../record/companions.ts';
 import { withDailyMigration } from '../record/daily-migrations.ts';
 import { entryId, withIntent, withTask } from '../record/migration-record.ts';
 import { sendOnce } from '../send-once.ts';
-import { type PreflightResult, plannedStatus } from './last-look.ts';
+import { type PreflightResult, plannedStatus } from './preflight.ts';
 
 /**
  * Proxmox responds within 30 s. After this timeout the operator searches for the task instead, so that a

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
-import type { PlannedMigration } from '../../balancing/plan.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory, Run } from '../migration-memory.ts';
 import { guestMovesOf } from '../record/companions.ts';

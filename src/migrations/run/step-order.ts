@@ -1,5 +1,5 @@
-import type { ClusterIndex } from '../../balancing/cluster-index.ts';
-import type { PlannedMigration } from '../../balancing/plan.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { dependsOnOtherGuests, isExclusive, keepsTogether } from '../../balancing/rules/rule-types.ts';
 import type { EndedMove } from '../migration-memory.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';

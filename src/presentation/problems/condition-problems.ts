@@ -1,9 +1,9 @@
+import { findCondition } from '../../api/condition-updates.ts';
 import type { Condition } from '../../api/generated/condition.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { findCondition } from '../../controllers/conditions.ts';
-import type { StoredMaintenance } from '../../controllers/resources.ts';
-import { matchesAnyGlob } from '../../lib/glob.ts';
-import { abbreviateList, countOf } from '../../lib/listing.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
 import { severityOf } from './severity.ts';

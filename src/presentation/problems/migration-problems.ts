@@ -1,9 +1,9 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-import { abbreviateList, countOf } from '../../lib/listing.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
-import { guestLabel, movesGuest } from '../guest-in-policy.ts';
+import { guestLabel, movesGuest } from '../guest-migrations.ts';
 import { clusterHistory, statusesOf } from '../view-migrations.ts';
 
 /** The minimum time for which a failed migration is reported, unless a retry succeeds. */

@@ -1,11 +1,11 @@
+import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { findCondition } from '../../controllers/conditions.ts';
-import { matchesAnyGlob } from '../../lib/glob.ts';
-import { abbreviateList, countOf } from '../../lib/listing.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
-import { guestLabel } from '../guest-in-policy.ts';
+import { guestLabel } from '../guest-migrations.ts';
 import { readReports } from '../guest-reasons.ts';
 
 const ADVICE = 'Run `pvecm status` on another node.';

@@ -1,4 +1,4 @@
-import { findCondition } from '../../controllers/conditions.ts';
+import { findCondition } from '../../api/condition-updates.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';

@@ -1,5 +1,8 @@
 import { messageOf, OperatorError } from '../../lib/errors.ts';
-import { apiPath, type BoundReader, type Query } from '../answers/reader.ts';
+import type { ProxmoxClient } from '../client/client.ts';
+import { envelopeOf } from '../client/http-response.ts';
+import { commandLine } from '../pvesh/node-shell.ts';
+import { apiPath, type BoundReader, type Query } from '../responses/reader.ts';
 import {
   ANYTHING,
   anyOf,
@@ -11,10 +14,7 @@ import {
   object,
   record,
   text,
-} from '../answers/schema.ts';
-import type { ProxmoxClient } from '../client/client.ts';
-import { envelopeOf } from '../client/http-answer.ts';
-import { commandLine } from '../pvesh/node-shell.ts';
+} from '../responses/schema.ts';
 
 /** One write to the cluster's roles, users, tokens or ACL. */
 export type AccountChange =

@@ -1,6 +1,6 @@
 import { createHash, X509Certificate } from 'node:crypto';
-import { type BoundReader, type ProxmoxResponse, unlessError } from '../answers/reader.ts';
-import { list, object, partial, text } from '../answers/schema.ts';
+import { type BoundReader, type ProxmoxResponse, unlessError } from '../responses/reader.ts';
+import { list, object, partial, text } from '../responses/schema.ts';
 
 const FINGERPRINT = text({ pattern: '^([A-Fa-f0-9]{2}:){31}[A-Fa-f0-9]{2}$' });
 /** GET /nodes/{node}/certificates/info. */

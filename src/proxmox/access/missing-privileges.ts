@@ -1,5 +1,5 @@
 import { OperatorError } from '../../lib/errors.ts';
-import { type Infer, oneOf, record } from '../answers/schema.ts';
+import { type Infer, oneOf, record } from '../responses/schema.ts';
 
 export type Permissions = Infer<typeof permissions>;
 

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
-import type { ClusterStatusEntry } from '../answers/cluster.ts';
-import { apiPath, type BoundReader, unlessError } from '../answers/reader.ts';
-import { unexpectedResponse } from '../answers/schema.ts';
+import type { ClusterStatusEntry } from '../responses/cluster.ts';
+import { apiPath, type BoundReader, unlessError } from '../responses/reader.ts';
+import { unexpectedResponse } from '../responses/schema.ts';
 import { certificates, parsePem } from './identity.ts';
 
 export interface NodeCertificate {

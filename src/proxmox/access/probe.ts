@@ -1,10 +1,10 @@
 import { isOperatorError } from '../../lib/errors.ts';
-import { isQuorate, readClusterStatus } from '../answers/cluster.ts';
-import { clusterResources, isGuest } from '../answers/cluster-resources.ts';
-import { bind, type ProxmoxReader } from '../answers/reader.ts';
-import { object, text } from '../answers/schema.ts';
 import type { HostMemory } from '../inventory/host-memory.ts';
-import { observeLoads } from '../loads/load-memory.ts';
+import { observeLoads } from '../loads/load-store.ts';
+import { isQuorate, readClusterStatus } from '../responses/cluster.ts';
+import { clusterResources, isGuest } from '../responses/cluster-resources.ts';
+import { bind, type ProxmoxReader } from '../responses/reader.ts';
+import { object, text } from '../responses/schema.ts';
 import { readIdentity } from './identity.ts';
 import {
   LOCK_PRIVILEGES,

@@ -1,11 +1,11 @@
 import { isOperatorError } from '../../lib/errors.ts';
-import { clusterResources } from '../answers/cluster-resources.ts';
-import { type GuestConfig, type VmPrecondition, vmConfig } from '../answers/guest-answers.ts';
-import type { ProxmoxReader, ProxmoxResponse } from '../answers/reader.ts';
-import { validateResponse } from '../answers/schema.ts';
 import { keysOf } from '../guests/ties/guest-options.ts';
 import { DRIVES, volumesIn } from '../guests/volume-value.ts';
 import { storagesOf } from '../inventory/cluster-reads.ts';
+import { clusterResources } from '../responses/cluster-resources.ts';
+import { type GuestConfig, type VmPrecondition, vmConfig } from '../responses/guest-responses.ts';
+import type { ProxmoxReader, ProxmoxResponse } from '../responses/reader.ts';
+import { validateResponse } from '../responses/schema.ts';
 
 export const WITHOUT_VM_MIGRATE =
   'Without VM.Migrate, Proxmox VE does not report where each guest may go: HA rules, mapped devices and snapshots may forbid more.';

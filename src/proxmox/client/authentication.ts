@@ -3,7 +3,7 @@ import { exponentialBackoff, withJitter } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { type Infer, object, schema, text } from '../answers/schema.ts';
+import { type Infer, object, schema, text } from '../responses/schema.ts';
 import type { Redaction } from './redaction.ts';
 
 /** Authenticates each request (docs/development/proxmox-api.md §2). */

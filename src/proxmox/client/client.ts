@@ -7,9 +7,9 @@ import {
   type MemoryAccount,
   type OpenAccount,
   openWriteAccount,
-} from '../answers/answer-memory.ts';
-import { nodeOfPath, type ProxmoxReader, type ProxmoxResponse, type Query } from '../answers/reader.ts';
-import { describeMismatch, matches } from '../answers/schema.ts';
+} from '../responses/memory-budget.ts';
+import { nodeOfPath, type ProxmoxReader, type ProxmoxResponse, type Query } from '../responses/reader.ts';
+import { describeMismatch, matches } from '../responses/schema.ts';
 import {
   type Authentication,
   createLoginBackoff,
@@ -20,7 +20,6 @@ import {
   type TicketResponse,
   ticketResponse,
 } from './authentication.ts';
-import { type ConnectionOptions, createHttpsTransport, type Transport } from './exchange.ts';
 import { type Call, createFailover, type FailoverOptions, NotSentError } from './failover.ts';
 import {
   contentOf,
@@ -29,7 +28,7 @@ import {
   isFromProxmox,
   isSuccess,
   notProxmoxError,
-} from './http-answer.ts';
+} from './http-response.ts';
 import { errorOf } from './proxmox-error.ts';
 import { createRedaction, type Redaction } from './redaction.ts';
 import {
@@ -41,6 +40,7 @@ import {
   type SettingNames,
 } from './settings.ts';
 import { isUnverified } from './tls-agent.ts';
+import { type ConnectionOptions, createHttpsTransport, type Transport } from './transport.ts';
 
 /** The Proxmox API, over HTTPS or through `pvesh`. */
 export interface ProxmoxClient extends ProxmoxReader {

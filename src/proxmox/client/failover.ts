@@ -1,13 +1,13 @@
 import type { Clock } from '../../lib/clock.ts';
 import { type ErrorCode, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { nodeOfPath } from '../answers/reader.ts';
+import { nodeOfPath } from '../responses/reader.ts';
 import type { ProxmoxClientObserver } from './client-observer.ts';
 import { createConcurrencyLimit } from './concurrency-limit.ts';
-import { endpointFailure } from './connection-fault.ts';
-import { createEndpointSelector } from './endpoint-choice.ts';
-import type { Exchange, ExchangeRequest, Transport } from './exchange.ts';
-import { type HttpResponse, isSuccess } from './http-answer.ts';
+import { endpointFailure } from './connection-failure.ts';
+import { createEndpointSelector } from './endpoint-selector.ts';
+import { type HttpResponse, isSuccess } from './http-response.ts';
+import type { Exchange, ExchangeRequest, Transport } from './transport.ts';
 
 /** A request to whichever endpoint works. */
 export interface Call extends Omit<ExchangeRequest, 'endpoint'> {

@@ -5,7 +5,7 @@ import {
   type HttpResponse,
   hasProxmoxServerHeader,
   notProxmoxError,
-} from './http-answer.ts';
+} from './http-response.ts';
 
 /** An error response of Proxmox VE itself, with the details by which callers distinguish errors. */
 export class ProxmoxError extends OperatorError {

@@ -1,4 +1,4 @@
-import { oneLine } from '../../lib/foreign-text.ts';
+import { oneLine } from '../../lib/text/untrusted-text.ts';
 
 /**
  * How many tickets and CSRF tokens are remembered. They are renewed hourly and valid for two hours, so any

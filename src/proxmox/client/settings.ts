@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../lib/errors.ts';
-import { trimEndOf } from '../../lib/trim-end.ts';
+import { trimEndOf } from '../../lib/text/trim-end.ts';
 
 /**
  * Normalises an endpoint to `https://host:8006`, without a trailing slash or the API path. Throws

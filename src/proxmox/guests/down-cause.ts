@@ -1,7 +1,7 @@
-import { isRunning } from '../answers/cluster.ts';
-import type { GuestOnNode } from '../answers/guest-answers.ts';
-import type { BoundReader } from '../answers/reader.ts';
-import { parseUpid } from '../answers/upid.ts';
+import { isRunning } from '../responses/cluster.ts';
+import type { GuestOnNode } from '../responses/guest-responses.ts';
+import type { BoundReader } from '../responses/reader.ts';
+import { parseUpid } from '../responses/upid.ts';
 import { failureCause } from '../tasks/failure-cause.ts';
 import { readLogTail } from '../tasks/task-log.ts';
 import { readTaskList, succeeded } from '../tasks/tasks.ts';

@@ -1,15 +1,15 @@
 import { hash } from 'node:crypto';
-import { type Cluster, type Guest, onlineNodes } from '../../balancing/cluster.ts';
-import type { ExaminedGuest, GuestExamination } from '../../balancing/guest-examination.ts';
-import { groupPairs } from '../../balancing/order.ts';
+import { type Cluster, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import type { ExaminedGuest, GuestExamination } from '../../balancing/model/guest-examination.ts';
+import { groupPairs } from '../../balancing/model/order.ts';
+import type { GuestOnNode } from '../responses/guest-responses.ts';
 import {
   MAX_RESPONSE_BYTES,
   type OpenAccount,
   type Reservation,
   reserveMemory,
-} from '../answers/answer-memory.ts';
-import type { GuestOnNode } from '../answers/guest-answers.ts';
-import { SHORT_TTL_MS } from './remembered-answers.ts';
+} from '../responses/memory-budget.ts';
+import { SHORT_TTL_MS } from './response-cache.ts';
 
 /** The latest successful examination of a guest. */
 export interface CachedExamination {

@@ -1,14 +1,14 @@
-import type { GuestExamination, GuestVolume } from '../../balancing/guest-examination.ts';
-import { compareNames } from '../../balancing/order.ts';
-import { isLocalOrForbidden } from '../../lib/local-fault.ts';
+import type { GuestExamination, GuestVolume } from '../../balancing/model/guest-examination.ts';
+import { compareNames } from '../../balancing/model/order.ts';
+import { isLocalOrForbidden } from '../../lib/local-error.ts';
+import { ProxmoxError } from '../client/proxmox-error.ts';
 import {
   containerConfig,
   containerPrecondition,
   type GuestConfig,
   guestPath,
-} from '../answers/guest-answers.ts';
-import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../answers/reader.ts';
-import { ProxmoxError } from '../client/proxmox-error.ts';
+} from '../responses/guest-responses.ts';
+import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../responses/reader.ts';
 import { examineVm } from './examine-vm.ts';
 import type { GuestToExamine } from './guest.ts';
 import { refusalsOf } from './node-refusals.ts';

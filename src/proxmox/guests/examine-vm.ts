@@ -1,5 +1,5 @@
-import type { GuestCpu, HardwareRequirements } from '../../balancing/guest-examination.ts';
-import { ifNodeResponds } from '../../lib/local-fault.ts';
+import type { GuestCpu, HardwareRequirements } from '../../balancing/model/guest-examination.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
 import {
   type GuestConfig,
   guestPath,
@@ -7,14 +7,14 @@ import {
   type VmPrecondition,
   vmConfig,
   vmPrecondition,
-} from '../answers/guest-answers.ts';
-import { compareVersions, isSet } from '../answers/lenient.ts';
-import { apiPath, type BoundReader, unlessError } from '../answers/reader.ts';
-import { partial, text } from '../answers/schema.ts';
+} from '../responses/guest-responses.ts';
+import { compareVersions, isSet } from '../responses/lenient.ts';
+import { apiPath, type BoundReader, unlessError } from '../responses/reader.ts';
+import { partial, text } from '../responses/schema.ts';
 import type { GuestToExamine } from './guest.ts';
 import { mappedDevicesOf } from './mapped-devices.ts';
-import { machineVersion } from './node-lacks.ts';
 import { refusalsOf } from './node-refusals.ts';
+import { machineVersion } from './start-requirements.ts';
 import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
 /** GET .../status/current. Only a running VM has a machine: `pc-q35-10.1+pve0`. */

@@ -1,8 +1,8 @@
-import { removedSince } from '../answers/cluster.ts';
-import { type GuestOnNode, guestPath } from '../answers/guest-answers.ts';
-import type { BoundReader } from '../answers/reader.ts';
-import { BYTES, FLAG, object, oneOf, text, textOrNull, VMID } from '../answers/schema.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
+import { removedSince } from '../responses/cluster.ts';
+import { type GuestOnNode, guestPath } from '../responses/guest-responses.ts';
+import type { BoundReader } from '../responses/reader.ts';
+import { BYTES, FLAG, object, oneOf, text, textOrNull, VMID } from '../responses/schema.ts';
 
 export interface GuestToExamine extends GuestOnNode {
   /** The node that the guest is about to migrate to. */

@@ -1,6 +1,6 @@
-import type { ExaminedGuest } from '../../balancing/guest-examination.ts';
+import type { ExaminedGuest } from '../../balancing/model/guest-examination.ts';
 import { listOf } from '../../lib/fields.ts';
-import type { GuestConfig, VmPrecondition } from '../answers/guest-answers.ts';
+import type { GuestConfig, VmPrecondition } from '../responses/guest-responses.ts';
 
 /** Finds the devices that a VM takes from resource mappings (docs/development/proxmox-api.md §6.1). */
 export function mappedDevicesOf(

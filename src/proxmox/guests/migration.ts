@@ -1,8 +1,8 @@
-import { type GuestOnNode, guestPath } from '../answers/guest-answers.ts';
-import { apiPath, type BoundReader, bind } from '../answers/reader.ts';
-import { FLAG, partial } from '../answers/schema.ts';
-import { guestTypeOfTask, isMigrateTask, parseUpid, type Upid } from '../answers/upid.ts';
 import { type ProxmoxClient, toWriteResult, type WriteResult } from '../client/client.ts';
+import { type GuestOnNode, guestPath } from '../responses/guest-responses.ts';
+import { apiPath, type BoundReader, bind } from '../responses/reader.ts';
+import { FLAG, partial } from '../responses/schema.ts';
+import { guestTypeOfTask, isMigrateTask, parseUpid, type Upid } from '../responses/upid.ts';
 
 export interface MigrationRequest extends GuestOnNode {
   readonly target: string;

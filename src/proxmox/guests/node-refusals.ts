@@ -1,6 +1,6 @@
-import type { NodeRejection } from '../../balancing/guest-examination.ts';
-import type { VmPrecondition } from '../answers/guest-answers.ts';
-import { ownValue } from '../answers/lenient.ts';
+import type { NodeRejection } from '../../balancing/model/guest-examination.ts';
+import type { VmPrecondition } from '../responses/guest-responses.ts';
+import { ownValue } from '../responses/lenient.ts';
 
 /** Converts PVE's reasons for rejecting nodes to messages. An empty object means that the node is allowed. */
 export function refusalsOf(refused: VmPrecondition['not_allowed_nodes'] = {}): readonly NodeRejection[] {

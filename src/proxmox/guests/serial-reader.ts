@@ -1,4 +1,4 @@
-import type { ProxmoxReader } from '../answers/reader.ts';
+import type { ProxmoxReader } from '../responses/reader.ts';
 
 /**
  * A reader with one request in flight at most, so that a hanging node leaves connections for other callers.

@@ -1,6 +1,6 @@
-import { clusterResources, guestResource } from '../answers/cluster-resources.ts';
-import type { BoundReader } from '../answers/reader.ts';
-import { matches } from '../answers/schema.ts';
+import { clusterResources, guestResource } from '../responses/cluster-resources.ts';
+import type { BoundReader } from '../responses/reader.ts';
+import { matches } from '../responses/schema.ts';
 
 /** A virtual machine and its current node. */
 export type VirtualMachine = Awaited<ReturnType<typeof readVirtualMachines>>[number];

@@ -1,5 +1,5 @@
-import type { GuestVolume } from '../../balancing/guest-examination.ts';
-import type { GuestConfig, LocalDisk } from '../answers/guest-answers.ts';
+import type { GuestVolume } from '../../balancing/model/guest-examination.ts';
+import type { GuestConfig, LocalDisk } from '../responses/guest-responses.ts';
 
 /** A drive of a VM or a mount point of a container, from its configuration. */
 export interface VolumeValue {

@@ -1,11 +1,11 @@
-import type { ClusterStorage } from '../../balancing/cluster.ts';
-import { compareNames } from '../../balancing/order.ts';
+import type { ClusterStorage } from '../../balancing/model/cluster.ts';
+import { compareNames } from '../../balancing/model/order.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { datacenterOptions, readClusterStatus, replicationJobs, taskList } from '../answers/cluster.ts';
-import { clusterResources, type ResourceEntry, storageResource } from '../answers/cluster-resources.ts';
-import { haEntries, haManagerStatus, haResource, haResources } from '../answers/ha.ts';
-import { type BoundReader, type ProxmoxResponse, unlessError } from '../answers/reader.ts';
-import { matches } from '../answers/schema.ts';
+import { datacenterOptions, readClusterStatus, replicationJobs, taskList } from '../responses/cluster.ts';
+import { clusterResources, type ResourceEntry, storageResource } from '../responses/cluster-resources.ts';
+import { haEntries, haManagerStatus, haResource, haResources } from '../responses/ha.ts';
+import { type BoundReader, type ProxmoxResponse, unlessError } from '../responses/reader.ts';
+import { matches } from '../responses/schema.ts';
 import { type HaPlacement, placementOfGroups, placementOfRules, vmidOfSid } from './ha-rules.ts';
 import { readHa, withoutStaleStates } from './ha-state.ts';
 

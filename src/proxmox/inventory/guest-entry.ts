@@ -1,14 +1,14 @@
-import type { Cluster, ClusterNode, Guest, UnreadableGuest } from '../../balancing/cluster.ts';
-import type { TaskEntry } from '../answers/cluster.ts';
+import type { Cluster, ClusterNode, Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
+import type { TaskEntry } from '../responses/cluster.ts';
 import {
   type GuestResource,
   guestIdentity,
   guestResource,
   isGuest,
   type ResourceEntry,
-} from '../answers/cluster-resources.ts';
-import { describeMismatch, matches } from '../answers/schema.ts';
-import { isMigrateTask, parseVmid } from '../answers/upid.ts';
+} from '../responses/cluster-resources.ts';
+import { describeMismatch, matches } from '../responses/schema.ts';
+import { isMigrateTask, parseVmid } from '../responses/upid.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { activeTasks } from './running-migration.ts';
 

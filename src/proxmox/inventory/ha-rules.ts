@@ -1,7 +1,7 @@
-import type { HaRule, NodeAffinity } from '../../balancing/high-availability.ts';
-import { haGroup, haRule, haRuleResources } from '../answers/ha.ts';
-import { describeMismatch, matches } from '../answers/schema.ts';
-import { parseVmid } from '../answers/upid.ts';
+import type { HaRule, NodeAffinity } from '../../balancing/model/high-availability.ts';
+import { haGroup, haRule, haRuleResources } from '../responses/ha.ts';
+import { describeMismatch, matches } from '../responses/schema.ts';
+import { parseVmid } from '../responses/upid.ts';
 
 /** HA's placement rules, and the guests whose rules could not be read. */
 export interface HaPlacement {

@@ -1,11 +1,11 @@
-import type { ClusterNode } from '../../balancing/cluster.ts';
-import type { ClusterHa, HaSchedulerName, HaService } from '../../balancing/high-availability.ts';
+import type { ClusterNode } from '../../balancing/model/cluster.ts';
+import type { ClusterHa, HaSchedulerName, HaService } from '../../balancing/model/high-availability.ts';
 import { type Fields, fieldsOf } from '../../lib/fields.ts';
-import type { DatacenterOptions } from '../answers/cluster.ts';
-import type { ResourceEntry } from '../answers/cluster-resources.ts';
-import { type HaManagerStatus, haResource } from '../answers/ha.ts';
-import { isSet, textOf } from '../answers/lenient.ts';
-import { describeMismatch, matches } from '../answers/schema.ts';
+import type { DatacenterOptions } from '../responses/cluster.ts';
+import type { ResourceEntry } from '../responses/cluster-resources.ts';
+import { type HaManagerStatus, haResource } from '../responses/ha.ts';
+import { isSet, textOf } from '../responses/lenient.ts';
+import { describeMismatch, matches } from '../responses/schema.ts';
 import { type HaPlacement, vmidOfSid } from './ha-rules.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
-import { guestResource, type ResourceEntry } from '../answers/cluster-resources.ts';
-import { apiPath, type BoundReader } from '../answers/reader.ts';
-import { anyOf, BYTES, DIGITS, list, matches, object, VMID } from '../answers/schema.ts';
+import { guestResource, type ResourceEntry } from '../responses/cluster-resources.ts';
+import { apiPath, type BoundReader } from '../responses/reader.ts';
+import { anyOf, BYTES, DIGITS, list, matches, object, VMID } from '../responses/schema.ts';
 
 /**
  * GET /nodes/{node}/qemu. Without `full`, `mem` comes from the QEMU process and not from the balloon driver.

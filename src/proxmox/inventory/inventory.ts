@@ -1,9 +1,9 @@
-import type { Cluster, ClusterNode } from '../../balancing/cluster.ts';
+import type { Cluster, ClusterNode } from '../../balancing/model/cluster.ts';
 import { OperatorError } from '../../lib/errors.ts';
-import { isQuorate, MAX_NODES, type TaskEntry } from '../answers/cluster.ts';
-import { isGuest } from '../answers/cluster-resources.ts';
-import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../answers/reader.ts';
-import { parseUpid } from '../answers/upid.ts';
+import { isQuorate, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
+import { isGuest } from '../responses/cluster-resources.ts';
+import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
+import { parseUpid } from '../responses/upid.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf } from './cluster-reads.ts';
 import { readGuests } from './guest-entry.ts';

@@ -1,12 +1,12 @@
-import type { ClusterNode, NodeStats, UnavailableNode } from '../../balancing/cluster.ts';
+import type { ClusterNode, NodeStats, UnavailableNode } from '../../balancing/model/cluster.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { isRecord } from '../../lib/is-record.ts';
-import { type NodeResource, nodeIdentity, nodeResource } from '../answers/cluster-resources.ts';
-import type { HaManagerStatus } from '../answers/ha.ts';
-import { isSet, ownValue } from '../answers/lenient.ts';
-import { type NodeStatus, nodeStatus } from '../answers/node-status.ts';
-import { apiPath, type BoundReader } from '../answers/reader.ts';
-import { describeMismatch, matches, validateResponse } from '../answers/schema.ts';
+import { type NodeResource, nodeIdentity, nodeResource } from '../responses/cluster-resources.ts';
+import type { HaManagerStatus } from '../responses/ha.ts';
+import { isSet, ownValue } from '../responses/lenient.ts';
+import { type NodeStatus, nodeStatus } from '../responses/node-status.ts';
+import { apiPath, type BoundReader } from '../responses/reader.ts';
+import { describeMismatch, matches, validateResponse } from '../responses/schema.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 
 /**

@@ -4,10 +4,10 @@ import {
   type GuestType,
   type IncomingMemory,
   requiredMemoryBytes,
-} from '../../balancing/cluster.ts';
-import { type ClusterStatusEntry, isRunning, type TaskEntry } from '../answers/cluster.ts';
-import type { ResourceEntry } from '../answers/cluster-resources.ts';
-import { guestTypeOfTask, isMigrateTask, parseUpid, parseVmid } from '../answers/upid.ts';
+} from '../../balancing/model/cluster.ts';
+import { type ClusterStatusEntry, isRunning, type TaskEntry } from '../responses/cluster.ts';
+import type { ResourceEntry } from '../responses/cluster-resources.ts';
+import { guestTypeOfTask, isMigrateTask, parseUpid, parseVmid } from '../responses/upid.ts';
 import type { MigrateTask } from '../tasks/tasks.ts';
 
 /** A running migrate task of any user. */

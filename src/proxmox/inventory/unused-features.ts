@@ -1,5 +1,5 @@
 import { listOf } from '../../lib/fields.ts';
-import type { ProxmoxReader, ProxmoxResponse } from '../answers/reader.ts';
+import type { ProxmoxReader, ProxmoxResponse } from '../responses/reader.ts';
 import { hasCaseSensitiveTags } from './cluster-reads.ts';
 
 /** The maximum age is below a policy's default interval, so only frequent evaluations reuse a response. */

@@ -1,6 +1,11 @@
-import { type CpuHistory, type CpuSeries, DAY_INTERVALS, INTERVAL_MS } from '../../balancing/cpu-history.ts';
-import { averageLoads, type LoadKey, type LoadSample } from '../../balancing/load-history.ts';
-import { type OpenAccount, type Reservation, reserveMemory } from '../answers/answer-memory.ts';
+import { averageLoads, type LoadKey, type LoadSample } from '../../balancing/load/load-history.ts';
+import {
+  type CpuHistory,
+  type CpuSeries,
+  DAY_INTERVALS,
+  INTERVAL_MS,
+} from '../../balancing/model/cpu-history.ts';
+import { type OpenAccount, type Reservation, reserveMemory } from '../responses/memory-budget.ts';
 
 /** The average CPU use in the period that ends at `time`, which is Proxmox time in milliseconds. */
 export interface CpuReading {

@@ -1,7 +1,7 @@
-import type { Guest } from '../../balancing/cluster.ts';
-import { DAY_INTERVALS, INTERVAL_MS, LASTING_INTERVALS } from '../../balancing/cpu-history.ts';
-import { apiPath, type BoundReader, ifReadable } from '../answers/reader.ts';
-import { CPU_FRACTION, type Infer, integer, list, number, object } from '../answers/schema.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
+import { DAY_INTERVALS, INTERVAL_MS, LASTING_INTERVALS } from '../../balancing/model/cpu-history.ts';
+import { apiPath, type BoundReader, ifReadable } from '../responses/reader.ts';
+import { CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
 import type { CpuReading, CpuRecorder } from './cpu-recorder.ts';
 
 /**

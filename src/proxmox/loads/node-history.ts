@@ -1,8 +1,8 @@
-import type { Cluster, NodeStats, OnlineNode } from '../../balancing/cluster.ts';
-import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../answers/reader.ts';
-import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../answers/schema.ts';
+import type { Cluster, NodeStats, OnlineNode } from '../../balancing/model/cluster.ts';
 import { type Inventory, onlineNodes, readInventory } from '../inventory/inventory.ts';
 import { withIoWait } from '../inventory/node-availability.ts';
+import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
+import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
 
 /** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
 export type NodeMinute = Infer<typeof nodeMinutes>[number];

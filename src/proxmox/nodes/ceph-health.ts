@@ -1,5 +1,5 @@
 import type { CephHealthIssue } from '../../balancing/outage/ceph-state.ts';
-import { type Infer, integer, list, object, oneOf, partial, record, text } from '../answers/schema.ts';
+import { type Infer, integer, list, object, oneOf, partial, record, text } from '../responses/schema.ts';
 
 const TEXT = text({ maxLength: 10_000 });
 const MESSAGE = object({ message: TEXT });

@@ -1,9 +1,10 @@
 import { type CephState, daemonsOn, type Osd, type StopCheck } from '../../balancing/outage/ceph-state.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { isRecord } from '../../lib/is-record.ts';
-import { isRunning, taskList } from '../answers/cluster.ts';
-import { isSet } from '../answers/lenient.ts';
-import { apiPath, type BoundReader } from '../answers/reader.ts';
+import { ProxmoxError } from '../client/proxmox-error.ts';
+import { isRunning, taskList } from '../responses/cluster.ts';
+import { isSet } from '../responses/lenient.ts';
+import { apiPath, type BoundReader } from '../responses/reader.ts';
 import {
   DECIMAL,
   FLAG,
@@ -15,8 +16,7 @@ import {
   text,
   textOrNull,
   unexpectedResponse,
-} from '../answers/schema.ts';
-import { ProxmoxError } from '../client/proxmox-error.ts';
+} from '../responses/schema.ts';
 import { type CephStatus, cephStatus, healthIssues } from './ceph-health.ts';
 import { parseCrushRules } from './crush-rules.ts';
 import { toReading } from './reading.ts';

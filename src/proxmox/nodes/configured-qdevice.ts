@@ -2,9 +2,9 @@ import type { Reading } from '../../balancing/outage/outage.ts';
 import type { QDevice } from '../../balancing/outage/quorum.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { readClusterStatus } from '../answers/cluster.ts';
-import { apiPath, type BoundReader } from '../answers/reader.ts';
-import { text, unexpectedResponse } from '../answers/schema.ts';
+import { readClusterStatus } from '../responses/cluster.ts';
+import { apiPath, type BoundReader } from '../responses/reader.ts';
+import { text, unexpectedResponse } from '../responses/schema.ts';
 import { toReading } from './reading.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Cluster, FailoverFacts } from '../../balancing/cluster.ts';
+import type { Cluster, FailoverFacts } from '../../balancing/model/cluster.ts';
 import type { CephState } from '../../balancing/outage/ceph-state.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
-import type { BoundReader } from '../answers/reader.ts';
 import type { Inventory } from '../inventory/inventory.ts';
+import type { BoundReader } from '../responses/reader.ts';
 import { readCeph, readCephRevision } from './ceph.ts';
 import { createQDeviceLookup, type QDeviceLookup } from './configured-qdevice.ts';
 import { readQuorum, readRunningQDevice } from './quorum.ts';

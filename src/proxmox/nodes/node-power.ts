@@ -1,6 +1,6 @@
 import type { ClusterServices } from '../../balancing/outage/assess-outage.ts';
-import type { GuestOnNode } from '../answers/guest-answers.ts';
 import type { WriteResult } from '../client/client.ts';
+import type { GuestOnNode } from '../responses/guest-responses.ts';
 
 /**
  * The Proxmox requests that a node maintenance needs in addition to the inventory. `proxmoxTime` is the

@@ -1,6 +1,6 @@
 import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
-import { type BoundReader, unlessError } from '../answers/reader.ts';
-import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } from '../answers/schema.ts';
+import { type BoundReader, unlessError } from '../responses/reader.ts';
+import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } from '../responses/schema.ts';
 import type { QDeviceLookup } from './configured-qdevice.ts';
 
 /** GET /cluster/config/nodes. Empty on a standalone host. */

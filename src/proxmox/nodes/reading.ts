@@ -1,6 +1,6 @@
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { isLocalError } from '../../lib/local-fault.ts';
+import { isLocalError } from '../../lib/local-error.ts';
 
 /** Turns a failed read into `Unreadable`. Errors of the whole connection are thrown. */
 export async function toReading<T>(read: Promise<T>): Promise<Reading<T>> {

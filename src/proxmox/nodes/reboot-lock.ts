@@ -1,9 +1,9 @@
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { LOCK_PRIVILEGES, type Permissions } from '../access/missing-privileges.ts';
-import type { ProxmoxReader, Query } from '../answers/reader.ts';
-import { unexpectedResponse } from '../answers/schema.ts';
 import type { PostOutcome, ProxmoxClient } from '../client/client.ts';
+import type { ProxmoxReader, Query } from '../responses/reader.ts';
+import { unexpectedResponse } from '../responses/schema.ts';
 import type { LockResponse, RebootHolder } from './node-power.ts';
 
 /**

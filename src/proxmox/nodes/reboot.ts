@@ -1,8 +1,8 @@
-import { compareVersions, isSet } from '../answers/lenient.ts';
-import { nodeStatus } from '../answers/node-status.ts';
-import { apiPath, type BoundReader } from '../answers/reader.ts';
-import { anyOf, FLAG, list, object, text } from '../answers/schema.ts';
 import { type Post, toWriteResult, UNEXPECTED_RESPONSE_TEXT, type WriteResult } from '../client/client.ts';
+import { compareVersions, isSet } from '../responses/lenient.ts';
+import { nodeStatus } from '../responses/node-status.ts';
+import { apiPath, type BoundReader } from '../responses/reader.ts';
+import { anyOf, FLAG, list, object, text } from '../responses/schema.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import type { NodeInterfaces, NodeKernels } from './node-power.ts';
 

@@ -1,10 +1,10 @@
 import { fieldsOf } from '../../lib/fields.ts';
-import { isRunning, type TaskEntry } from '../answers/cluster.ts';
-import { type GuestOnNode, guestPath, vmConfig } from '../answers/guest-answers.ts';
-import { isSet } from '../answers/lenient.ts';
-import { apiPath, type BoundReader } from '../answers/reader.ts';
-import { parseUpid } from '../answers/upid.ts';
 import { type Post, toWriteResult, UNEXPECTED_RESPONSE_TEXT, type WriteResult } from '../client/client.ts';
+import { isRunning, type TaskEntry } from '../responses/cluster.ts';
+import { type GuestOnNode, guestPath, vmConfig } from '../responses/guest-responses.ts';
+import { isSet } from '../responses/lenient.ts';
+import { apiPath, type BoundReader } from '../responses/reader.ts';
+import { parseUpid } from '../responses/upid.ts';
 import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
 import type { Restart, StoppedGuests } from './node-power.ts';
 

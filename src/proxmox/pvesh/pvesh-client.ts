@@ -1,16 +1,16 @@
 import { OperatorError } from '../../lib/errors.ts';
-import { type ClusterStatusEntry, clusterStatus } from '../answers/cluster.ts';
-import { nodeOfPath, type Query } from '../answers/reader.ts';
-import { matches, validateResponse } from '../answers/schema.ts';
 import { type ClientOptions, createClient, type ProxmoxClient } from '../client/client.ts';
-import { endpointFailure, responseFailure } from '../client/connection-fault.ts';
-import type { Exchange, Transport } from '../client/exchange.ts';
-import { envelopeOf, isSuccess } from '../client/http-answer.ts';
+import { endpointFailure, responseFailure } from '../client/connection-failure.ts';
+import { envelopeOf, isSuccess } from '../client/http-response.ts';
 import { createRedaction } from '../client/redaction.ts';
+import type { Exchange, Transport } from '../client/transport.ts';
+import { type ClusterStatusEntry, clusterStatus } from '../responses/cluster.ts';
+import { nodeOfPath, type Query } from '../responses/reader.ts';
+import { matches, validateResponse } from '../responses/schema.ts';
 import { startScript, UNKNOWN_EXIT_CODE } from './detached-start.ts';
 import { type OtherNode, runScript, type ScriptOutcome } from './node-script.ts';
 import { commandLine, lastLine, type NodeShell } from './node-shell.ts';
-import { type PveshRequest, toHttpResponse } from './pvesh-answer.ts';
+import { type PveshRequest, toHttpResponse } from './pvesh-response.ts';
 import { createReadBatches } from './read-batches.ts';
 
 const WRITE_COMMANDS = { POST: 'create', PUT: 'set', DELETE: 'delete' } as const;

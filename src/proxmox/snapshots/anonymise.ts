@@ -1,8 +1,8 @@
-import { compareNames } from '../../balancing/order.ts';
-import { parseProxlbTag, pinnedNodes } from '../../balancing/proxlb-tags.ts';
-import { apiPath } from '../answers/reader.ts';
-import { anonymousUpid, scrubberFor } from './answer-forms.ts';
-import type { NameKind, Rename } from './form.ts';
+import { compareNames } from '../../balancing/model/order.ts';
+import { parseProxlbTag, pinnedNodes } from '../../balancing/rules/proxlb-tags.ts';
+import { apiPath } from '../responses/reader.ts';
+import { anonymousUpid, scrubberFor } from './response-scrubbers.ts';
+import type { NameKind, Rename } from './scrubber.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 
 export interface AnonymousSnapshot {

@@ -1,6 +1,5 @@
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
 import { createReadOnlyUser } from '../access/read-only-user.ts';
-import { bind, type ProxmoxReader } from '../answers/reader.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { examineGuest } from '../guests/examine-guest.ts';
 import { createTargetChecks } from '../guests/target-checks.ts';
@@ -8,6 +7,7 @@ import { onlineNodes } from '../inventory/inventory.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
 import { reduceReport } from '../nodes/configured-qdevice.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
+import { bind, type ProxmoxReader } from '../responses/reader.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 
 /**

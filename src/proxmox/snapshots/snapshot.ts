@@ -1,5 +1,7 @@
 import { OperatorError } from '../../lib/errors.ts';
-import type { ProxmoxReader } from '../answers/reader.ts';
+import { REQUEST_FAILURES } from '../client/client-observer.ts';
+import { ProxmoxError } from '../client/proxmox-error.ts';
+import type { ProxmoxReader } from '../responses/reader.ts';
 import {
   ANYTHING,
   describeMismatch,
@@ -12,9 +14,7 @@ import {
   record,
   schema,
   text,
-} from '../answers/schema.ts';
-import { REQUEST_FAILURES } from '../client/client-observer.ts';
-import { ProxmoxError } from '../client/proxmox-error.ts';
+} from '../responses/schema.ts';
 
 export interface SnapshotReader extends ProxmoxReader {
   /** Whether the snapshot has the response for this path. */

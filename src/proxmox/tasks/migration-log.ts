@@ -1,4 +1,4 @@
-import type { GuestType } from '../../balancing/cluster.ts';
+import type { GuestType } from '../../balancing/model/cluster.ts';
 import { parseBytes } from '../../lib/bytes.ts';
 
 /** The threshold above which a VM's downtime counts as long. Proxmox VE's default target is 100 ms. */

@@ -1,6 +1,6 @@
-import { apiPath, type BoundReader, ifReadable } from '../answers/reader.ts';
-import { INTEGER, list, object, text } from '../answers/schema.ts';
-import { parseUpid } from '../answers/upid.ts';
+import { apiPath, type BoundReader, ifReadable } from '../responses/reader.ts';
+import { INTEGER, list, object, text } from '../responses/schema.ts';
+import { parseUpid } from '../responses/upid.ts';
 
 /** GET /nodes/{node}/tasks/{upid}/log (docs/development/proxmox-api.md §7.3). */
 const taskLog = list(object({ n: INTEGER, t: text() }));

@@ -1,10 +1,10 @@
 import { OperatorError } from '../../lib/errors.ts';
-import { isRunning, removedSince, type TaskEntry, taskList } from '../answers/cluster.ts';
-import type { GuestOnNode } from '../answers/guest-answers.ts';
-import { apiPath, type BoundReader, type Query } from '../answers/reader.ts';
-import { object, oneOf, TIME, text } from '../answers/schema.ts';
-import { isMigrateTask, parseUpid } from '../answers/upid.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
+import { isRunning, removedSince, type TaskEntry, taskList } from '../responses/cluster.ts';
+import type { GuestOnNode } from '../responses/guest-responses.ts';
+import { apiPath, type BoundReader, type Query } from '../responses/reader.ts';
+import { object, oneOf, TIME, text } from '../responses/schema.ts';
+import { isMigrateTask, parseUpid } from '../responses/upid.ts';
 import { failureCause } from './failure-cause.ts';
 import { impactOf, progressOf } from './migration-log.ts';
 import { readLogTail } from './task-log.ts';

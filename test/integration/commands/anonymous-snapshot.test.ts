@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { anonymiseWithPolicy } from '../../../src/commands/files/anonymise-policy.ts';
 import { readPolicyFile } from '../../../src/commands/files/policy-file.ts';
-import { anonymiseWithPolicy } from '../../../src/commands/files/without-names.ts';
 import { anonymise } from '../../../src/proxmox/snapshots/anonymise.ts';
-import type { NameKind } from '../../../src/proxmox/snapshots/form.ts';
+import type { NameKind } from '../../../src/proxmox/snapshots/scrubber.ts';
 import type { Snapshot } from '../../../src/proxmox/snapshots/snapshot.ts';
 import { cslbVectors, policyOf } from '../../support/balancing/cslb-vectors.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';

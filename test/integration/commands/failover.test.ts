@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { withExaminations } from '../../../src/balancing/cluster.ts';
+import { withExaminations } from '../../../src/balancing/model/cluster.ts';
 import { assessOutage } from '../../../src/balancing/outage/assess-outage.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { checkPolicy } from '../../../src/commands/files/policy-file.ts';
-import { balanceSettings } from '../../../src/controllers/balance-policy/settings.ts';
+import { balanceSettings } from '../../../src/policy/settings.ts';
 import { failoverHeadline } from '../../../src/presentation/view-failover.ts';
 import { createProxmoxCluster, type ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { SavedPage } from '../../../src/presentation/page-data.ts';
+import type { SavedPage } from '../../../src/presentation/ui-data.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { placement, policyWith } from '../../support/policies/cluster-states.ts';

@@ -3,10 +3,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type ApiClient, createApiClient } from '../../../src/kubernetes/api-client.ts';
-import { ApiError } from '../../../src/kubernetes/api-error.ts';
+import { type ApiClient, createApiClient } from '../../../src/kubernetes/client/api-client.ts';
+import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
+import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 import type { KubeConnection } from '../../../src/kubernetes/kubeconfig/kube-connection.ts';
-import type { ResourceKind } from '../../../src/kubernetes/resource-kind.ts';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import {

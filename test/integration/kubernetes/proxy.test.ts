@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createApiClient } from '../../../src/kubernetes/api-client.ts';
+import { createApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import { connectTo } from '../../support/kubernetes/connect-to.ts';

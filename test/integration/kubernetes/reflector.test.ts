@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { createApiClient } from '../../../src/kubernetes/api-client.ts';
+import { createApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { KubeConnection } from '../../../src/kubernetes/kubeconfig/kube-connection.ts';
-import { createReflector } from '../../../src/kubernetes/reflector.ts';
+import { createReflector } from '../../../src/kubernetes/runtime/reflector.ts';
 import { type Clock, scaledClock, systemClock } from '../../../src/lib/clock.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import {

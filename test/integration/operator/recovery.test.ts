@@ -8,7 +8,7 @@ import {
   openOutageWorld,
   putCredentials,
 } from '../../support/outages/outage-world.ts';
-import { readyFractions } from '../../support/outages/ready-share.ts';
+import { readyFractions } from '../../support/outages/ready-fraction.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { StrategyName } from '../../../src/balancing/plan.ts';
+import type { StrategyName } from '../../../src/balancing/model/plan.ts';
 import { type FieldResponse, planFieldCase } from '../../support/commands/field-case.ts';
 
 interface FieldCase {

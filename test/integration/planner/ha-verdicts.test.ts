@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import type { Guest } from '../../../src/balancing/cluster.ts';
-import { type ClusterIndex, indexCluster } from '../../../src/balancing/cluster-index.ts';
-import { haNodeBlock } from '../../../src/balancing/ha-placement.ts';
-import { NO_PLACEMENT } from '../../../src/balancing/placement.ts';
-import type { BalanceSettings, PlannedMigration } from '../../../src/balancing/plan.ts';
-import { whyNoLongerPossible } from '../../../src/balancing/recheck.ts';
+import { whyNoLongerPossible } from '../../../src/balancing/constraints/recheck.ts';
+import type { Guest } from '../../../src/balancing/model/cluster.ts';
+import { NO_PLACEMENT } from '../../../src/balancing/model/placement.ts';
+import type { BalanceSettings, PlannedMigration } from '../../../src/balancing/model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../../../src/balancing/rules/cluster-index.ts';
+import { haNodeBlock } from '../../../src/balancing/rules/ha-placement.ts';
 import { settings } from '../../support/balancing/cluster-model.ts';
 import {
   type HaRecordedGuest,

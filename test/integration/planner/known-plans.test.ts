@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createAdditiveCluster } from '../../../bench/planner/judge/additive-cluster.ts';
+import { createAdditiveCluster } from '../../../bench/planner/oracle/additive-cluster.ts';
 import { type KnownPlan, readKnownPlans } from '../../../bench/planner/shared-cases.ts';
 import { scoreRecordedCase } from '../../../bench/planner/shared-results.ts';
 

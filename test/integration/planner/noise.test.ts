@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { findFamily } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';
-import { noise as noisyCourse } from '../../../bench/time/load-course.ts';
+import { noise as noisyCourse } from '../../../bench/time/load-profile.ts';
 import { policyBalancer } from '../../../bench/time/policy-balancer.ts';
 import { replay } from '../../../bench/time/replay.ts';
-import type { Cluster } from '../../../src/balancing/cluster.ts';
+import type { Cluster } from '../../../src/balancing/model/cluster.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { readInventory } from '../../../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../../../src/proxmox/snapshots/snapshot.ts';

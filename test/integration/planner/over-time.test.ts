@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { dailyRhythm, noise } from '../../../bench/time/load-course.ts';
+import { dailyRhythm, noise } from '../../../bench/time/load-profile.ts';
 import { policyBalancer } from '../../../bench/time/policy-balancer.ts';
 import { countReturns, countRuns, hoursAbove, replay } from '../../../bench/time/replay.ts';
 

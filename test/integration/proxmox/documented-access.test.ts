@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Release } from '../../../simulator/scenario/profile.ts';
-import type { GuestOnNode } from '../../../src/proxmox/answers/guest-answers.ts';
 import { createProxmoxCluster, type ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import type { GuestOnNode } from '../../../src/proxmox/responses/guest-responses.ts';
 import {
   type DocumentedAccess,
   documentedAccess,

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import { withExaminations } from '../../../src/balancing/cluster.ts';
-import { explainGuests } from '../../../src/balancing/explained-guests.ts';
+import { explainGuests } from '../../../src/balancing/diagnostics/explained-guests.ts';
+import { withExaminations } from '../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
-import { readReports, reportContents } from '../../../src/controllers/guest-report/report-contents.ts';
 import { makeCachedPlan } from '../../../src/migrations/plan/cached-plan.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import { readReports, reportContents } from '../../../src/resources/report-contents.ts';
 import { type SettingsTraits, settings } from '../../support/balancing/cluster-model.ts';
 import { fixtureError } from '../../support/proxmox-api/fake-reader.ts';
 import { testClient } from '../../support/proxmox-api/proxmox-client.ts';

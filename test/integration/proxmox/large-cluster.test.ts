@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { startSimulator } from '../../../simulator/simulator.ts';
-import { createMemoryBudget, MAX_CLUSTER_BYTES } from '../../../src/proxmox/answers/answer-memory.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import { createMemoryBudget, MAX_CLUSTER_BYTES } from '../../../src/proxmox/responses/memory-budget.ts';
 import { operatorError, testClient } from '../../support/proxmox-api/proxmox-client.ts';
 import { labScenario, OPERATOR_TOKEN, START } from '../../support/simulator/scenarios.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';

@@ -4,7 +4,7 @@ import { leastCostProblem } from '../../../bench/planner/exact/least-cost-proble
 import { solve } from '../../../bench/planner/exact/solve.ts';
 import { FAMILIES } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';
-import { evaluatePlan, type OracleMigration } from '../../../bench/planner/judge/verdict.ts';
+import { evaluatePlan, type OracleMigration } from '../../../bench/planner/oracle/verdict.ts';
 import { isWithinTolerance } from '../../../bench/planner/score.ts';
 
 const GIB = 2 ** 30;

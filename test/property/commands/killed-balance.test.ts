@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { type BalanceWorld, createBalanceWorld } from '../../support/commands/balance-world.ts';
-import type { CrashPoint } from '../../support/policies/mortal-calls.ts';
+import type { CrashPoint } from '../../support/policies/killable-calls.ts';
 
 /** Runs until one has come to its end and found the cluster balanced, as cron would. */
 async function untilBalanced(crash?: CrashPoint): Promise<BalanceWorld> {

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { probe } from '../../../src/proxmox/access/probe.ts';
-import type { ProxmoxReader } from '../../../src/proxmox/answers/reader.ts';
-import { bind } from '../../../src/proxmox/answers/reader.ts';
 import { examineGuest } from '../../../src/proxmox/guests/examine-guest.ts';
 import { readGuest } from '../../../src/proxmox/guests/guest.ts';
 import { readInventory } from '../../../src/proxmox/inventory/inventory.ts';
+import type { ProxmoxReader } from '../../../src/proxmox/responses/reader.ts';
+import { bind } from '../../../src/proxmox/responses/reader.ts';
 import { listMigrateTasks, readTask } from '../../../src/proxmox/tasks/tasks.ts';
 import { clusterResponses, fixtureData } from '../../support/proxmox-api/proxmox-fixture.ts';
 

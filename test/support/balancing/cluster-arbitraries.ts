@@ -5,11 +5,11 @@ import type {
   ClusterStorage,
   Guest,
   NodeStats,
-} from '../../../src/balancing/cluster.ts';
-import type { GuestExamination } from '../../../src/balancing/guest-examination.ts';
-import type { ClusterHa, HaRule, HaService } from '../../../src/balancing/high-availability.ts';
-import { NO_PLACEMENT, type Placement } from '../../../src/balancing/placement.ts';
-import type { BalanceSettings } from '../../../src/balancing/plan.ts';
+} from '../../../src/balancing/model/cluster.ts';
+import type { GuestExamination } from '../../../src/balancing/model/guest-examination.ts';
+import type { ClusterHa, HaRule, HaService } from '../../../src/balancing/model/high-availability.ts';
+import { NO_PLACEMENT, type Placement } from '../../../src/balancing/model/placement.ts';
+import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 import { gib } from './cluster-model.ts';
 
 /** Figures as clusters have them, or anything that the model allows: finite and not negative. */

@@ -4,15 +4,15 @@ import type {
   NodeStats,
   OnlineNode,
   UnavailableNode,
-} from '../../../src/balancing/cluster.ts';
+} from '../../../src/balancing/model/cluster.ts';
 import type {
   ExaminedGuest,
   GuestVolume,
   HardwareRequirements,
-} from '../../../src/balancing/guest-examination.ts';
-import { type HaService, NO_HA } from '../../../src/balancing/high-availability.ts';
-import { NO_PLACEMENT } from '../../../src/balancing/placement.ts';
-import type { BalanceSettings } from '../../../src/balancing/plan.ts';
+} from '../../../src/balancing/model/guest-examination.ts';
+import { type HaService, NO_HA } from '../../../src/balancing/model/high-availability.ts';
+import { NO_PLACEMENT } from '../../../src/balancing/model/placement.ts';
+import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 
 const GIB = 2 ** 30;
 export const gib = (count: number): number => Math.round(count * GIB);

@@ -1,4 +1,4 @@
-import type { Cluster } from '../../../src/balancing/cluster.ts';
+import type { Cluster } from '../../../src/balancing/model/cluster.ts';
 import type { CephState } from '../../../src/balancing/outage/ceph-state.ts';
 import type { Reading } from '../../../src/balancing/outage/outage.ts';
 import type { Quorum } from '../../../src/balancing/outage/quorum.ts';

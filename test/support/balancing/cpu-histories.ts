@@ -1,7 +1,7 @@
-import { type Cluster, onlineNodes } from '../../../src/balancing/cluster.ts';
-import { type CpuHistory, HOUR_INTERVALS } from '../../../src/balancing/cpu-history.ts';
-import { currentLoad, currentNodeLoad } from '../../../src/balancing/load.ts';
-import { splitLoads } from '../../../src/balancing/load-history.ts';
+import { currentLoad, currentNodeLoad } from '../../../src/balancing/load/load.ts';
+import { splitLoads } from '../../../src/balancing/load/load-history.ts';
+import { type Cluster, onlineNodes } from '../../../src/balancing/model/cluster.ts';
+import { type CpuHistory, HOUR_INTERVALS } from '../../../src/balancing/model/cpu-history.ts';
 
 /** Returns the history of a cluster whose loads have not changed for an hour. */
 export function steadyCpuHistory(cluster: Cluster): CpuHistory {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { GuestType } from '../../../src/balancing/cluster.ts';
+import type { GuestType } from '../../../src/balancing/model/cluster.ts';
 import type { Responses } from '../proxmox-api/recorded-inventory.ts';
 
 /** A state recorded with what pve-cslb 1.4.0 computed for it. */

@@ -1,4 +1,4 @@
-import type { Cluster, Guest } from '../../../src/balancing/cluster.ts';
+import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
 import { cluster, gib, guest, node } from './cluster-model.ts';
 
 /** A VM of so many GiB and busy CPUs. */

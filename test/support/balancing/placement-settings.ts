@@ -1,5 +1,5 @@
-import type { Placement, PlacementRule } from '../../../src/balancing/placement.ts';
-import type { BalanceSettings } from '../../../src/balancing/plan.ts';
+import type { Placement, PlacementRule } from '../../../src/balancing/model/placement.ts';
+import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 import { type SettingsTraits, settings } from './cluster-model.ts';
 
 export interface OptimizeTraits extends Omit<SettingsTraits, 'placement'> {

@@ -1,6 +1,6 @@
-import { createAdditiveCluster } from '../../../bench/planner/judge/additive-cluster.ts';
-import type { Cluster, Guest } from '../../../src/balancing/cluster.ts';
-import type { BalanceSettings, PlannedMigration } from '../../../src/balancing/plan.ts';
+import { createAdditiveCluster } from '../../../bench/planner/oracle/additive-cluster.ts';
+import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
+import type { BalanceSettings, PlannedMigration } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 

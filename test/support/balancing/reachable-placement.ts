@@ -1,6 +1,6 @@
 import type { PlannerCase } from '../../../bench/planner/case.ts';
-import { createAdditiveCluster } from '../../../bench/planner/judge/additive-cluster.ts';
-import { evaluatePlan, type OracleMigration } from '../../../bench/planner/judge/verdict.ts';
+import { createAdditiveCluster } from '../../../bench/planner/oracle/additive-cluster.ts';
+import { evaluatePlan, type OracleMigration } from '../../../bench/planner/oracle/verdict.ts';
 import { isWithinTolerance } from '../../../bench/planner/score.ts';
 
 /**

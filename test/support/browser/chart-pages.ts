@@ -1,6 +1,6 @@
 import type { NodeEntry } from '../../../src/api/generated/balance-policy.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
-import type { SavedPage } from '../../../src/presentation/page-data.ts';
+import type { SavedPage } from '../../../src/presentation/ui-data.ts';
 import { viewClusters } from '../../../src/presentation/view-cluster.ts';
 import { demoPolicy, endedEntry, runningEntry } from '../policies/demo-policy.ts';
 import { loadReading, loadSeriesOf, START_MS } from '../policies/load-readings.ts';

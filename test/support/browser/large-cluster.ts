@@ -1,6 +1,6 @@
 import type { NodeEntry } from '../../../src/api/generated/balance-policy.ts';
 import type { ReportContents } from '../../../src/presentation/guest-reasons.ts';
-import type { PageState } from '../../../src/presentation/page-data.ts';
+import type { PageState } from '../../../src/presentation/ui-data.ts';
 import { viewClusters } from '../../../src/presentation/view-cluster.ts';
 import { demoPolicy } from '../policies/demo-policy.ts';
 

@@ -6,7 +6,7 @@ import { runBalance } from '../../../src/commands/balance/run-balance.ts';
 import { createRunRecord, type RecordStore } from '../../../src/commands/balance/run-record.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
-import { createKillableCalls, type KillableCalls } from '../policies/mortal-calls.ts';
+import { createKillableCalls, type KillableCalls } from '../policies/killable-calls.ts';
 import { PROXMOX_CALLS } from '../policies/proxmox-calls.ts';
 import { requestViolations } from '../policies/request-violations.ts';
 import {

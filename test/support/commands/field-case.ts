@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { StrategyName } from '../../../src/balancing/plan.ts';
+import type { StrategyName } from '../../../src/balancing/model/plan.ts';
 import { runPlan } from './plan-folder.ts';
 
 /** What `cslb plan` answers to a case of `test/fixtures/field`. */

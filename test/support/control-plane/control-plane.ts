@@ -3,7 +3,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ensureControlPlane } from '../../../scripts/tools/control-plane.mjs';
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { freePort } from '../processes/free-port.ts';
 import { createReaper, type Reaper } from '../processes/reaper.ts';
 import { type CommandResult, runCommand } from '../processes/run-command.ts';

@@ -1,4 +1,4 @@
-import { CONFIG_MAPS, SECRETS } from '../../../src/controllers/resources.ts';
+import { CONFIG_MAPS, SECRETS } from '../../../src/resources/kinds.ts';
 import { AUDITOR_TOKEN, OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { LabCluster } from '../lab/lab-cluster.ts';

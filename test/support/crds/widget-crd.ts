@@ -1,4 +1,4 @@
-import { type ApiClient, createApiClient } from '../../../src/kubernetes/api-client.ts';
+import { type ApiClient, createApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { KubeConnection } from '../../../src/kubernetes/kubeconfig/kube-connection.ts';
 import { loadKubeConfig } from '../../../src/kubernetes/kubeconfig/load-kubeconfig.ts';
 import { systemClock } from '../../../src/lib/clock.ts';

@@ -1,4 +1,4 @@
-import { type ConditionUpdate, initialConditions } from '../../../src/controllers/conditions.ts';
+import { type ConditionUpdate, initialConditions } from '../../../src/api/condition-updates.ts';
 import {
   CLUSTER_CONDITION_TYPES,
   clusterProblemOf,

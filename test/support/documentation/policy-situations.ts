@@ -1,21 +1,21 @@
-import { planCslb } from '../../../src/balancing/cslb.ts';
-import type { Plan } from '../../../src/balancing/plan.ts';
-import type { Activity } from '../../../src/controllers/balance-policy/status/activity.ts';
-import { describeConflicts } from '../../../src/controllers/balance-policy/status/placement-sentences.ts';
+import {
+  type ConditionUpdate,
+  failedConditions,
+  initialConditions,
+} from '../../../src/api/condition-updates.ts';
+import { outcomeOfError } from '../../../src/api/error-outcomes.ts';
+import { planCslb } from '../../../src/balancing/cslb/cslb.ts';
+import type { Plan } from '../../../src/balancing/model/plan.ts';
+import { OperatorError } from '../../../src/lib/errors.ts';
+import type { Activity } from '../../../src/policy/status/activity.ts';
+import { describeConflicts } from '../../../src/policy/status/placement-messages.ts';
 import {
   evaluatedConditions,
   migratingConditions,
   nothingStartedConditions,
   POLICY_CONDITION_TYPES,
   settlingConditions,
-} from '../../../src/controllers/balance-policy/status/policy-conditions.ts';
-import {
-  type ConditionUpdate,
-  failedConditions,
-  initialConditions,
-} from '../../../src/controllers/conditions.ts';
-import { outcomeOfError } from '../../../src/controllers/error-outcomes.ts';
-import { OperatorError } from '../../../src/lib/errors.ts';
+} from '../../../src/policy/status/policy-conditions.ts';
 import { cluster, guest, node, settings } from '../balancing/cluster-model.ts';
 import type { ArgoCdHealth } from '../third-party/argo-cd-health.ts';
 import type { KStatus } from '../third-party/kstatus.ts';

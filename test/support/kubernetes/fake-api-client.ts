@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiClient, WatchEvent } from '../../../src/kubernetes/api-client.ts';
-import { ApiError } from '../../../src/kubernetes/api-error.ts';
+import type { ApiClient, WatchEvent } from '../../../src/kubernetes/client/api-client.ts';
+import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
 import {
   type KubernetesObject,
   type NewKubernetesObject,
   type ObjectMeta,
   objectKey,
-} from '../../../src/kubernetes/kubernetes-object.ts';
-import type { ResourceKind } from '../../../src/kubernetes/resource-kind.ts';
+} from '../../../src/kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 import { fieldsOf } from '../../../src/lib/fields.ts';
 import { isRecord } from '../../../src/lib/is-record.ts';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { createLeaderElector, type LeaderElector } from '../../../src/kubernetes/leader-elector.ts';
-import { LEASE_KIND, type Lease, type LeaseSpec } from '../../../src/kubernetes/lease.ts';
-import { DEFAULT_LEASE_TIMING, type LeaseTiming } from '../../../src/kubernetes/lease-timing.ts';
+import { createLeaderElector, type LeaderElector } from '../../../src/kubernetes/leader/leader-elector.ts';
+import { LEASE_KIND, type Lease, type LeaseSpec } from '../../../src/kubernetes/leader/lease.ts';
+import { DEFAULT_LEASE_TIMING, type LeaseTiming } from '../../../src/kubernetes/leader/lease-timing.ts';
 import { isOperatorError } from '../../../src/lib/errors.ts';
 import { createRecordingLogger } from '../commands/recording-logger.ts';
 import { createPausableClock, type PausableClock } from '../virtual-time/pausable-clock.ts';

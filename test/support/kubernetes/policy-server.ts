@@ -5,15 +5,15 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import type { Lease } from '../../../src/kubernetes/leader/lease.ts';
+import { isRecord } from '../../../src/lib/is-record.ts';
 import type {
   StoredCluster,
   StoredMaintenance,
   StoredPolicy,
   StoredReport,
-} from '../../../src/controllers/resources.ts';
-import { objectKey } from '../../../src/kubernetes/kubernetes-object.ts';
-import type { Lease } from '../../../src/kubernetes/lease.ts';
-import { isRecord } from '../../../src/lib/is-record.ts';
+} from '../../../src/resources/kinds.ts';
 
 export type Stored = StoredPolicy | StoredCluster | StoredMaintenance | StoredReport | Lease;
 

@@ -1,6 +1,6 @@
 import { kindSchema } from '../../../src/api/validation/crd-schema.ts';
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 
 const API_VERSION = { group: 'pve-cslb.io', version: 'v1alpha1' };
 

@@ -1,4 +1,4 @@
-import { createReflector, type ObjectChange } from '../../../src/kubernetes/reflector.ts';
+import { createReflector, type ObjectChange } from '../../../src/kubernetes/runtime/reflector.ts';
 import { createRecordingLogger } from '../commands/recording-logger.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { createFakeApiClient } from './fake-api-client.ts';

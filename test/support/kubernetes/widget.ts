@@ -1,5 +1,5 @@
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
-import type { ResourceKind } from '../../../src/kubernetes/resource-kind.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 
 /** A kind for tests of what must work with any kind. */
 export const WIDGET: ResourceKind = { apiVersion: 'test.pve-cslb.io/v1', plural: 'widgets', kind: 'Widget' };

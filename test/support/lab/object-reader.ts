@@ -1,4 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
@@ -6,10 +9,7 @@ import {
   type StoredCluster,
   type StoredMaintenance,
   type StoredPolicy,
-} from '../../../src/controllers/resources.ts';
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
-import type { ResourceKind } from '../../../src/kubernetes/resource-kind.ts';
+} from '../../../src/resources/kinds.ts';
 import { GIVE_UP_MS } from '../processes/wait-for.ts';
 
 /** Our objects of one namespace, as the API server has them. */

@@ -1,4 +1,4 @@
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { fieldsOf } from '../../../src/lib/fields.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';

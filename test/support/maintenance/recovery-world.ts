@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { findCondition } from '../../../src/controllers/conditions.ts';
-import type { StoredMaintenance } from '../../../src/controllers/resources.ts';
+import { findCondition } from '../../../src/api/condition-updates.ts';
+import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { expectNoHarm, isComplete, stateOf } from '../policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../policies/policy-world.ts';
 

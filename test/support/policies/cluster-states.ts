@@ -8,16 +8,16 @@ import type { Condition } from '../../../src/api/generated/condition.ts';
 import type { ReportedGuest } from '../../../src/api/generated/guest-report.ts';
 import type { PveClusterStatus } from '../../../src/api/generated/pve-cluster.ts';
 import type { Reason } from '../../../src/api/reasons.ts';
-import { movesOf } from '../../../src/controllers/balance-policy/evaluation/approval.ts';
+import { LEASE_KIND, type Lease } from '../../../src/kubernetes/leader/lease.ts';
+import { formatTime } from '../../../src/lib/timestamp.ts';
+import { planId } from '../../../src/migrations/run/run.ts';
+import { movesOf } from '../../../src/policy/evaluation/approval.ts';
 import type {
   StoredCluster,
   StoredMaintenance,
   StoredPolicy,
   StoredReport,
-} from '../../../src/controllers/resources.ts';
-import { LEASE_KIND, type Lease } from '../../../src/kubernetes/lease.ts';
-import { formatTime } from '../../../src/lib/timestamp.ts';
-import { planId } from '../../../src/migrations/run/run.ts';
+} from '../../../src/resources/kinds.ts';
 import type { Stored } from '../kubernetes/policy-server.ts';
 import { demoMaintenance, demoPolicy, endedEntry, runningEntry } from './demo-policy.ts';
 

@@ -5,7 +5,7 @@ import type {
 } from '../../../src/api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
 import { validateManifest, validatePolicy } from '../../../src/api/validation/validate-manifest.ts';
-import type { StoredMaintenance, StoredPolicy } from '../../../src/controllers/resources.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 
 /** A policy as the demo reads it from the API server. */
 export function demoPolicy(status: BalancePolicyStatus): StoredPolicy {

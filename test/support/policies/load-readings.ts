@@ -1,7 +1,4 @@
-import {
-  appendLoadSample,
-  type LoadReading,
-} from '../../../src/controllers/balance-policy/status/load-series.ts';
+import { appendLoadSample, type LoadReading } from '../../../src/policy/status/load-series.ts';
 
 export const START_MS = Date.parse('2026-01-01T00:00:00Z');
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { findCondition } from '../../../src/api/condition-updates.ts';
 import type { MaintainedNode } from '../../../src/api/generated/node-maintenance.ts';
-import { findCondition } from '../../../src/controllers/conditions.ts';
-import type { StoredMaintenance } from '../../../src/controllers/resources.ts';
+import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import type { PolicyWorld } from './policy-world.ts';
 
 /** `True Complete`; undefined while the condition is absent. */

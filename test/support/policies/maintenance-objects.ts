@@ -1,7 +1,7 @@
 import type { NodeMaintenance } from '../../../src/api/generated/node-maintenance.ts';
 import { validateManifest } from '../../../src/api/validation/validate-manifest.ts';
-import type { StoredMaintenance } from '../../../src/controllers/resources.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
+import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import type { FakeApiClient } from '../kubernetes/fake-api-client.ts';
 
 /**

@@ -2,27 +2,27 @@ import {
   type PolicyReconcilerOptions,
   reconcilePolicy,
 } from '../../../src/controllers/balance-policy/policy-reconciler.ts';
-import type { KnownNodes } from '../../../src/controllers/kubernetes-nodes/find-nodes.ts';
-import type { MaintenanceReconcilerOptions } from '../../../src/controllers/node-maintenance/maintenance-cycle.ts';
-import { createMaintenanceMemories } from '../../../src/controllers/node-maintenance/maintenance-memory.ts';
+import type { KnownNodes } from '../../../src/controllers/kubernetes-nodes/discovery/find-nodes.ts';
 import { reconcileMaintenance } from '../../../src/controllers/node-maintenance/maintenance-reconciler.ts';
-import { adoptOrphan } from '../../../src/controllers/node-maintenance/orphaned-reboot.ts';
+import { adoptOrphan } from '../../../src/controllers/node-maintenance/reboot/orphaned-reboot.ts';
+import type { MaintenanceReconcilerOptions } from '../../../src/controllers/node-maintenance/state/maintenance-context.ts';
+import { createMaintenanceMemories } from '../../../src/controllers/node-maintenance/state/maintenance-memory.ts';
 import { createObjectMemories } from '../../../src/controllers/object-memory.ts';
 import {
   type ClusterState,
   createClusterDirectory,
 } from '../../../src/controllers/physical-cluster/cluster-directory.ts';
-import { createClusterLocks } from '../../../src/controllers/physical-cluster/cluster-holds.ts';
+import { createClusterLocks } from '../../../src/controllers/physical-cluster/cluster-locks.ts';
 import { clusterKeyOf } from '../../../src/controllers/physical-cluster/find-cluster.ts';
-import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/controllers/resources.ts';
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
-import type { ReconcileResult } from '../../../src/kubernetes/controller.ts';
-import type { ObjectEvent } from '../../../src/kubernetes/event-recorder.ts';
-import { objectKey } from '../../../src/kubernetes/kubernetes-object.ts';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
+import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import type { ObjectEvent } from '../../../src/kubernetes/events/event-recorder.ts';
+import type { ReconcileResult } from '../../../src/kubernetes/runtime/controller.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { type Leadership, SOLE_LEADERSHIP } from '../../../src/migrations/migration-context.ts';
-import type { Planner } from '../../../src/planning/planner.ts';
+import type { Planner } from '../../../src/plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
 import { statusProblems } from '../crds/crd-status.ts';
 import { createFakeApiClient, type FakeApiClient, type FakeObject } from '../kubernetes/fake-api-client.ts';
@@ -34,9 +34,9 @@ import { equalCluster, SKEWED_NODES, skewedCluster } from '../proxmox-cluster/sk
 import { drive } from '../virtual-time/drive.ts';
 import { createPausableClock } from '../virtual-time/pausable-clock.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
-import { discoverNodes, type KubernetesSettings, nodeAccessOf } from './look-for-nodes.ts';
+import { discoverNodes, type KubernetesSettings, nodeAccessOf } from './discover-nodes.ts';
+import { type CrashPoint, createKillableCalls, type KillableProcess } from './killable-calls.ts';
 import { createMaintenanceObjects, keyOf, type MaintenanceObjects, namesOf } from './maintenance-objects.ts';
-import { type CrashPoint, createKillableCalls, type KillableProcess } from './mortal-calls.ts';
 import { policySpec } from './policy-spec.ts';
 import { PROXMOX_CALLS } from './proxmox-calls.ts';
 import { createReconcileQueue } from './reconcile-queue.ts';

@@ -1,4 +1,4 @@
-import type { ReconcileResult } from '../../../src/kubernetes/controller.ts';
+import type { ReconcileResult } from '../../../src/kubernetes/runtime/controller.ts';
 import { exponentialBackoff } from '../../../src/lib/backoff.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';
-import type { Plan } from '../../../src/balancing/plan.ts';
-import { blockingPlanner, type Planner } from '../../../src/planning/planner.ts';
+import type { Plan } from '../../../src/balancing/model/plan.ts';
+import { blockingPlanner, type Planner } from '../../../src/plan-worker/planner.ts';
 
 const plans = new Map<string, Plan>();
 const MAX_PLANS = 5_000;

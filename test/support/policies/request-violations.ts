@@ -1,5 +1,5 @@
-import type { StoredMaintenance, StoredPolicy } from '../../../src/controllers/resources.ts';
 import type { MigrationRequest } from '../../../src/proxmox/guests/migration.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import type { FakeProxmoxCluster } from '../proxmox-cluster/fake-proxmox-cluster.ts';
 
 /** What no migrate request may ever be: one without its stored intent, or one for a guest that is under way already. */

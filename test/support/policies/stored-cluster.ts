@@ -1,4 +1,4 @@
-import type { StoredCluster } from '../../../src/controllers/resources.ts';
+import type { StoredCluster } from '../../../src/resources/kinds.ts';
 
 /** A PveCluster `default/lab` as the API server has it, defaults filled in. */
 export function storedCluster(spec: Partial<StoredCluster['spec']> = {}): StoredCluster {

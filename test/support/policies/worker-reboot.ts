@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { findCondition } from '../../../src/controllers/conditions.ts';
+import { findCondition } from '../../../src/api/condition-updates.ts';
 import { addBoundGuest, addKubernetesNode, addPod, cordonedNodes, runKubelets } from './kubernetes-nodes.ts';
 import { guestsOn, isComplete, rebooted } from './maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from './policy-world.ts';

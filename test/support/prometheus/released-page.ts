@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import type { StoredCluster, StoredPolicy } from '../../../src/controllers/resources.ts';
 import { createOperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
 import type { EndedRequest } from '../../../src/proxmox/client/client-observer.ts';
+import type { StoredCluster, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { parseSamples } from '../commands/scrape.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 

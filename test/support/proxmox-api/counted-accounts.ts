@@ -1,4 +1,4 @@
-import type { OpenAccount } from '../../../src/proxmox/answers/answer-memory.ts';
+import type { OpenAccount } from '../../../src/proxmox/responses/memory-budget.ts';
 
 /** Accounts with room for everything, and how many of them are open. */
 export function countAccounts(): { readonly openAccount: OpenAccount; readonly open: () => number } {

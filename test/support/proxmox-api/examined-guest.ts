@@ -1,4 +1,4 @@
-import type { ExaminedGuest, GuestExamination } from '../../../src/balancing/guest-examination.ts';
+import type { ExaminedGuest, GuestExamination } from '../../../src/balancing/model/guest-examination.ts';
 
 export async function examinedOf(examination: Promise<GuestExamination>): Promise<ExaminedGuest> {
   const found = await examination;

@@ -1,7 +1,7 @@
 import { OperatorError } from '../../../src/lib/errors.ts';
-import type { ProxmoxReader, ProxmoxResponse, Query } from '../../../src/proxmox/answers/reader.ts';
 import { errorOf } from '../../../src/proxmox/client/proxmox-error.ts';
 import { createRedaction } from '../../../src/proxmox/client/redaction.ts';
+import type { ProxmoxReader, ProxmoxResponse, Query } from '../../../src/proxmox/responses/reader.ts';
 import { TOKEN } from './proxmox-client.ts';
 import { errorFixture } from './proxmox-fixture.ts';
 

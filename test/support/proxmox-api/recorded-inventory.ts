@@ -1,4 +1,4 @@
-import type { ClusterNode, Guest } from '../../../src/balancing/cluster.ts';
+import type { ClusterNode, Guest } from '../../../src/balancing/model/cluster.ts';
 import { type Inventory, readInventory } from '../../../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../../../src/proxmox/snapshots/snapshot.ts';
 

@@ -1,5 +1,5 @@
-import { type Cluster, type Guest, requiredMemoryBytes } from '../../../src/balancing/cluster.ts';
-import { NO_HA } from '../../../src/balancing/high-availability.ts';
+import { type Cluster, type Guest, requiredMemoryBytes } from '../../../src/balancing/model/cluster.ts';
+import { NO_HA } from '../../../src/balancing/model/high-availability.ts';
 import type { RunningMigration } from '../../../src/proxmox/inventory/running-migration.ts';
 import { gib, guest as guestOf, haService, node as nodeOf } from '../balancing/cluster-model.ts';
 import type { FakeGuest } from './fake-guest.ts';

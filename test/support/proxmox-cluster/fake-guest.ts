@@ -1,4 +1,4 @@
-import type { GuestType } from '../../../src/balancing/cluster.ts';
+import type { GuestType } from '../../../src/balancing/model/cluster.ts';
 
 export interface FakeGuest {
   readonly vmid: number;

@@ -1,6 +1,6 @@
-import type { Cluster } from '../../../src/balancing/cluster.ts';
-import type { GuestExamination } from '../../../src/balancing/guest-examination.ts';
-import { packLoads } from '../../../src/balancing/load-history.ts';
+import { packLoads } from '../../../src/balancing/load/load-history.ts';
+import type { Cluster } from '../../../src/balancing/model/cluster.ts';
+import type { GuestExamination } from '../../../src/balancing/model/guest-examination.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import { type ErrorCode, OperatorError } from '../../../src/lib/errors.ts';
 import type { ClusterProbe } from '../../../src/proxmox/access/probe.ts';

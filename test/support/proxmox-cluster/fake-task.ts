@@ -1,4 +1,4 @@
-import type { GuestType } from '../../../src/balancing/cluster.ts';
+import type { GuestType } from '../../../src/balancing/model/cluster.ts';
 
 /** What becomes of the next migrate request for a guest. */
 export type StartFault =

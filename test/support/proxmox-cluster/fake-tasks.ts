@@ -1,6 +1,6 @@
-import { formatUpid } from '../../../src/proxmox/answers/upid.ts';
 import type { MigrationRequest } from '../../../src/proxmox/guests/migration.ts';
 import type { RunningMigration } from '../../../src/proxmox/inventory/running-migration.ts';
+import { formatUpid } from '../../../src/proxmox/responses/upid.ts';
 import type { FakeGuest } from './fake-guest.ts';
 import type { FakeTask, HaScript, TaskScript } from './fake-task.ts';
 

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { MigrationEntry } from '../../../src/api/generated/balance-policy.ts';
-import type { StoredPolicy } from '../../../src/controllers/resources.ts';
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 
 /** What a release offered and stored: one folder of test/fixtures/released. `npm run release:record` writes it. */
 export interface Release {

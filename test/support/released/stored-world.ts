@@ -1,12 +1,7 @@
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
-import {
-  CONFIG_MAPS,
-  SECRETS,
-  type StoredCluster,
-  type StoredPolicy,
-} from '../../../src/controllers/resources.ts';
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import { CONFIG_MAPS, SECRETS, type StoredCluster, type StoredPolicy } from '../../../src/resources/kinds.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
 import { passTime } from '../virtual-time/pass-time.ts';

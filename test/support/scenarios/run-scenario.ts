@@ -3,6 +3,9 @@ import { applyEvent } from '../../../simulator/events.ts';
 import { EVENT, type EventDocument } from '../../../simulator/scenario/event-document.ts';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
 import { APPROVE, RETRY_NODES } from '../../../src/api/resource.ts';
+import { parseDuration } from '../../../src/lib/duration.ts';
+import { OperatorError } from '../../../src/lib/errors.ts';
+import { MAX_COOLDOWNS } from '../../../src/migrations/record/cooldowns.ts';
 import {
   BALANCE_POLICIES,
   FIELD_MANAGER,
@@ -11,10 +14,7 @@ import {
   type StoredCluster,
   type StoredMaintenance,
   type StoredPolicy,
-} from '../../../src/controllers/resources.ts';
-import { parseDuration } from '../../../src/lib/duration.ts';
-import { OperatorError } from '../../../src/lib/errors.ts';
-import { MAX_COOLDOWNS } from '../../../src/migrations/record/cooldowns.ts';
+} from '../../../src/resources/kinds.ts';
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 import { stateOf } from '../lab/lab-objects.ts';
 import type { ScenarioFile, ScenarioScript, Step, StepKinds, Wait } from './document.ts';

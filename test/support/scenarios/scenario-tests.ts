@@ -1,5 +1,5 @@
 import { EXTENDED_TAG } from '../../../scripts/test/tiers.ts';
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { createTestNamespace, sharedControlPlane } from '../control-plane/shared-control-plane.ts';
 import { installCrds } from '../crds/install-crds.ts';
 import { type Connection, connectAsAdmin } from '../crds/widget-crd.ts';

@@ -1,8 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createIdentity } from '../../../simulator/access/certificates.ts';
-import { systemUuid } from '../../../simulator/endpoints/guest-config.ts';
+import { systemUuid } from '../../../simulator/endpoints/guests/guest-config.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import { type ResourceKind, resourcePath } from '../../../src/kubernetes/client/resource-kind.ts';
+import { EVENT_KIND } from '../../../src/kubernetes/events/event-object.ts';
 import {
   BALANCE_POLICIES,
   CONFIG_MAPS,
@@ -10,11 +14,7 @@ import {
   PVE_CLUSTERS,
   SECRETS,
   type StoredPolicy,
-} from '../../../src/controllers/resources.ts';
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
-import { EVENT_KIND } from '../../../src/kubernetes/event-object.ts';
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
-import { type ResourceKind, resourcePath } from '../../../src/kubernetes/resource-kind.ts';
+} from '../../../src/resources/kinds.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 import { apiError } from '../kubernetes/fake-api-client.ts';
 import { AUDITOR_TOKEN, MAINTAINER_TOKEN, OPERATOR_TOKEN } from '../lab/balance-scenario.ts';

@@ -2,7 +2,7 @@ import type { MigrationOptions } from '../../../simulator/guests/migration.ts';
 import { startMigration } from '../../../simulator/ha/start-migration.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
 import type { Guest } from '../../../simulator/world/guest.ts';
-import type { Task } from '../../../simulator/world/task.ts';
+import type { Task } from '../../../simulator/world/tasks/task.ts';
 
 const OPTIONS: MigrationOptions = {
   withLocalDisks: false,

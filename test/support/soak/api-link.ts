@@ -1,5 +1,5 @@
-import type { ApiClient, WatchEvent } from '../../../src/kubernetes/api-client.ts';
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
+import type { ApiClient, WatchEvent } from '../../../src/kubernetes/client/api-client.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import { apiError } from '../kubernetes/fake-api-client.ts';
 

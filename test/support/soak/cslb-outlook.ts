@@ -1,7 +1,7 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
-import { balanceSettings } from '../../../src/controllers/balance-policy/settings.ts';
-import type { LookAhead } from './tolerance-judge.ts';
+import { balanceSettings } from '../../../src/policy/settings.ts';
+import type { LookAhead } from './tolerance-oracle.ts';
 import { trueCluster } from './true-cluster.ts';
 
 /** The operator sees loads a little later than they are true, so a plan that just gains enough may not seem to. */

@@ -2,11 +2,11 @@ import type { GuestView, NodeView, TaskView } from '../../../simulator/cluster-v
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { BalancePolicySpec } from '../../../src/api/generated/balance-policy.ts';
 import { matchesAny } from './globs.ts';
-import { movedWith } from './ha-judge.ts';
+import { movedWith } from './ha-oracle.ts';
 import type { Moment } from './moment.ts';
-import { brokenRules } from './move-judge.ts';
-import { breachesOf, type OracleRule, oracleRules } from './placement-judge.ts';
-import type { LookAhead } from './tolerance-judge.ts';
+import { brokenRules } from './move-oracle.ts';
+import { breachesOf, type OracleRule, oracleRules } from './placement-oracle.ts';
+import type { LookAhead } from './tolerance-oracle.ts';
 
 /**
  * What Optimize is expected to do, without any of its code: a walk of single moves, each of which the judge of moves has nothing

@@ -1,6 +1,6 @@
 import type { Control } from '../../../simulator/control.ts';
 import { apiError, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
-import { spoiledReads } from '../outages/ready-share.ts';
+import { spoiledReads } from '../outages/ready-fraction.ts';
 import { API_TROUBLES } from './api-link.ts';
 import { isLoaded, SOAK_NODES, type SoakStrategy } from './soak-cluster.ts';
 import type { SoakObjects } from './soak-objects.ts';

@@ -1,7 +1,7 @@
 import type { Simulator } from '../../../simulator/simulator.ts';
 import type { BalancePolicySpec, HistoryEntry } from '../../../src/api/generated/balance-policy.ts';
 import { API_VERSION } from '../../../src/api/resource.ts';
-import type { StoredPolicy } from '../../../src/controllers/resources.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import type { FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 import { authority, CREDENTIALS_TYPE } from '../lab/lab-objects.ts';
@@ -49,7 +49,7 @@ function optimizingPolicy(random: () => number) {
     placement: {
       rules: SOAK_RULES,
       reserve: { memory: pick('0%', '10%') },
-      // The judges know nothing of this limit (test/unit/balancing/overcommitment.test.ts).
+      // The judges know nothing of this limit (test/unit/balancing/constraints/overcommitment.test.ts).
       overcommit: { memory: 'Unlimited' },
     },
   };

@@ -1,4 +1,4 @@
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { isOperatorError } from '../../../src/lib/errors.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';

@@ -1,24 +1,24 @@
 import type { ClusterView, TaskView } from '../../../simulator/cluster-view.ts';
 import { startSimulator } from '../../../simulator/simulator.ts';
-import type { StoredPolicy } from '../../../src/controllers/resources.ts';
 import { createRandom } from '../../../src/lib/random.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createFakeApiClient, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 import { passTime } from '../virtual-time/pass-time.ts';
 import { createTraffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { lookAheadOfCslb } from './cslb-outlook.ts';
-import { movedWith } from './ha-judge.ts';
+import { movedWith } from './ha-oracle.ts';
+import { createIdleOracle } from './idle-oracle.ts';
 import { brokenInvariants } from './invariants.ts';
 import { type Asked, momentOf, runningMigrations } from './moment.ts';
-import { brokenRules, type RuleName } from './move-judge.ts';
+import { brokenRules, type RuleName } from './move-oracle.ts';
 import { lookAheadOfOptimize } from './optimize-outlook.ts';
-import { createIdleOracle } from './quiet-judge.ts';
 import { isLoaded, SOAK_NODES, type SoakRelease, type SoakStrategy, soakCluster } from './soak-cluster.ts';
 import { happen, type SoakWorld } from './soak-events.ts';
 import { COOLDOWN_MS, createSoakObjects, POLICY_NAMES } from './soak-objects.ts';
 import { createSoakOperators } from './soak-operators.ts';
-import { createToleranceOracle, type Situation } from './tolerance-judge.ts';
+import { createToleranceOracle, type Situation } from './tolerance-oracle.ts';
 
 export interface SoakOptions {
   readonly seed: number;

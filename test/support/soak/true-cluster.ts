@@ -1,9 +1,9 @@
 import type { GuestView, NodeView } from '../../../simulator/cluster-view.ts';
 import type { NodeDocument, ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
-import type { Cluster, ClusterNode, Guest } from '../../../src/balancing/cluster.ts';
-import type { GuestExamination } from '../../../src/balancing/guest-examination.ts';
-import type { HaRule } from '../../../src/balancing/high-availability.ts';
+import type { Cluster, ClusterNode, Guest } from '../../../src/balancing/model/cluster.ts';
+import type { GuestExamination } from '../../../src/balancing/model/guest-examination.ts';
+import type { HaRule } from '../../../src/balancing/model/high-availability.ts';
 import type { Moment } from './moment.ts';
 
 /**

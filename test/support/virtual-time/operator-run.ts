@@ -1,9 +1,9 @@
 import { createOperator } from '../../../src/controllers/operator.ts';
-import type { ApiClient } from '../../../src/kubernetes/api-client.ts';
-import type { NamespacedName } from '../../../src/kubernetes/kubernetes-object.ts';
-import { createLeaderElector } from '../../../src/kubernetes/leader-elector.ts';
-import { DEFAULT_LEASE_TIMING, type LeaseTiming } from '../../../src/kubernetes/lease-timing.ts';
-import { blockingPlanner } from '../../../src/planning/planner.ts';
+import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
+import type { NamespacedName } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import { createLeaderElector } from '../../../src/kubernetes/leader/leader-elector.ts';
+import { DEFAULT_LEASE_TIMING, type LeaseTiming } from '../../../src/kubernetes/leader/lease-timing.ts';
+import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
 import { createProxmoxClient, type ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';

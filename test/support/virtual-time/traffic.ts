@@ -1,6 +1,6 @@
-import type { ApiClient, WatchEvent, WatchOptions } from '../../../src/kubernetes/api-client.ts';
-import type { KubernetesObject } from '../../../src/kubernetes/kubernetes-object.ts';
-import type { ResourceKind } from '../../../src/kubernetes/resource-kind.ts';
+import type { ApiClient, WatchEvent, WatchOptions } from '../../../src/kubernetes/client/api-client.ts';
+import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import type { ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 

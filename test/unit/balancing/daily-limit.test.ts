@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { explainGuests } from '../../../src/balancing/explained-guests.ts';
+import { explainGuests } from '../../../src/balancing/diagnostics/explained-guests.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';

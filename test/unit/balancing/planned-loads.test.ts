@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { imbalanceOf } from '../../../src/balancing/imbalance.ts';
-import type { NodeAssessment, Plan } from '../../../src/balancing/plan.ts';
+import { imbalanceOf } from '../../../src/balancing/cslb/imbalance.ts';
+import type { NodeAssessment, Plan } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { cluster, guest, node, settings } from '../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';

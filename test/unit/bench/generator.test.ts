@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { FAMILIES, findFamily } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';
-import { evaluatePlan } from '../../../bench/planner/judge/verdict.ts';
+import { evaluatePlan } from '../../../bench/planner/oracle/verdict.ts';
 import { planGreedily } from '../../../bench/planner/reference/greedy.ts';
 
 const SIZE = { nodes: 8, guests: 120 };

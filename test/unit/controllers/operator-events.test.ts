@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { createOperator } from '../../../src/controllers/operator.ts';
+import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
   type StoredCluster,
   type StoredPolicy,
-} from '../../../src/controllers/resources.ts';
-import { blockingPlanner } from '../../../src/planning/planner.ts';
+} from '../../../src/resources/kinds.ts';
 import { createRecordingLogger } from '../../support/commands/recording-logger.ts';
 import {
   apiError,

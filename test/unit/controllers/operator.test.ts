@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { createOperator, type Operator } from '../../../src/controllers/operator.ts';
-import { BALANCE_POLICIES, NODE_MAINTENANCES, PVE_CLUSTERS } from '../../../src/controllers/resources.ts';
-import { createLeaderElector, type LeaderElector } from '../../../src/kubernetes/leader-elector.ts';
-import type { Lease } from '../../../src/kubernetes/lease.ts';
-import { DEFAULT_LEASE_TIMING } from '../../../src/kubernetes/lease-timing.ts';
+import { createLeaderElector, type LeaderElector } from '../../../src/kubernetes/leader/leader-elector.ts';
+import type { Lease } from '../../../src/kubernetes/leader/lease.ts';
+import { DEFAULT_LEASE_TIMING } from '../../../src/kubernetes/leader/lease-timing.ts';
 import { isOperatorError } from '../../../src/lib/errors.ts';
-import { blockingPlanner } from '../../../src/planning/planner.ts';
+import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
+import { BALANCE_POLICIES, NODE_MAINTENANCES, PVE_CLUSTERS } from '../../../src/resources/kinds.ts';
 import { createRecordingLogger, type RecordingLogger } from '../../support/commands/recording-logger.ts';
 import {
   apiError,

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { describeOwnerless, type OwnerlessRule } from '../../../src/controllers/ownerless-rules.ts';
-import { BALANCE_POLICIES } from '../../../src/controllers/resources.ts';
+import { BALANCE_POLICIES } from '../../../src/resources/kinds.ts';
+import { describeOwnerless, type OwnerlessRule } from '../../../src/resources/ownerless-rules.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
 
 const RULES = ['a', 'b', 'c'].map((name) => ({

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
+import { createWorkQueue } from '../../../src/kubernetes/runtime/work-queue.ts';
+import { createOperatorMetrics, type OperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
 import {
   BALANCE_POLICIES,
   PVE_CLUSTERS,
   type StoredCluster,
   type StoredPolicy,
-} from '../../../src/controllers/resources.ts';
-import { createWorkQueue } from '../../../src/kubernetes/work-queue.ts';
-import { createOperatorMetrics, type OperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
+} from '../../../src/resources/kinds.ts';
 import { parseSamples } from '../../support/commands/scrape.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
 import { createVirtualClock, type VirtualClock } from '../../support/virtual-time/virtual-clock.ts';

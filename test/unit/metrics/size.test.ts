@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
 import type { Condition } from '../../../src/api/generated/condition.ts';
+import { createOperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
 import {
   BALANCE_POLICIES,
   PVE_CLUSTERS,
   type StoredCluster,
   type StoredPolicy,
-} from '../../../src/controllers/resources.ts';
-import { createOperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
+} from '../../../src/resources/kinds.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 

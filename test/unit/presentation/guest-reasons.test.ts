@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { ExplainedGuest } from '../../../src/balancing/explained-guests.ts';
+import type { ExplainedGuest } from '../../../src/balancing/diagnostics/explained-guests.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 
 const GUEST: ExplainedGuest = {

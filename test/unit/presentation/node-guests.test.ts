@@ -1,7 +1,7 @@
 import { expect } from 'chai';
+import { layOutTreemap } from '../../../src/presentation/charts/treemap.ts';
 import type { ExplainedGuest } from '../../../src/presentation/guest-reasons.ts';
 import { guestsOfNode, type Mobility } from '../../../src/presentation/node-guests.ts';
-import { layOutTreemap } from '../../../src/presentation/treemap.ts';
 
 describe('the guests of a node', () => {
   const guest = {

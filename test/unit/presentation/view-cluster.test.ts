@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
-import type { StoredCluster } from '../../../src/controllers/resources.ts';
 import type { ClusterView } from '../../../src/presentation/cluster-view.ts';
 import { viewClusters } from '../../../src/presentation/view-cluster.ts';
+import type { StoredCluster } from '../../../src/resources/kinds.ts';
 import { demoMaintenance, demoPolicy, endedEntry, runningEntry } from '../../support/policies/demo-policy.ts';
 
 const TIME = '2026-01-01T00:00:00Z';

@@ -1,18 +1,18 @@
 import { expect } from 'chai';
-import { credentialsIn } from '../../../src/controllers/pve-cluster/secret-data.ts';
 import { parseBytes } from '../../../src/lib/bytes.ts';
 import { parseDuration } from '../../../src/lib/duration.ts';
-import { parseUpid } from '../../../src/proxmox/answers/upid.ts';
-import type { HttpResponse } from '../../../src/proxmox/client/http-answer.ts';
+import type { HttpResponse } from '../../../src/proxmox/client/http-response.ts';
 import { errorOf } from '../../../src/proxmox/client/proxmox-error.ts';
 import { createRedaction } from '../../../src/proxmox/client/redaction.ts';
 import { checkCaCertificates } from '../../../src/proxmox/client/settings.ts';
-import { machineVersion } from '../../../src/proxmox/guests/node-lacks.ts';
+import { machineVersion } from '../../../src/proxmox/guests/start-requirements.ts';
 import { parseVolumeValue, whyNotCopyable } from '../../../src/proxmox/guests/volume-value.ts';
 import { vmidOfSid } from '../../../src/proxmox/inventory/ha-rules.ts';
+import { parseUpid } from '../../../src/proxmox/responses/upid.ts';
 import { failureCause } from '../../../src/proxmox/tasks/failure-cause.ts';
 import { impactOf, progressOf } from '../../../src/proxmox/tasks/migration-log.ts';
 import { targetInLog } from '../../../src/proxmox/tasks/task-log.ts';
+import { credentialsIn } from '../../../src/resources/secret-data.ts';
 
 const LENGTH = 4 * 1024 ** 2;
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import type { OpenAccount } from '../../../src/proxmox/answers/answer-memory.ts';
 import type { ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import type { OpenAccount } from '../../../src/proxmox/responses/memory-budget.ts';
 import { countAccounts } from '../../support/proxmox-api/counted-accounts.ts';
 import { fakeReader, fixtureError, PROXMOX_TIME } from '../../support/proxmox-api/fake-reader.ts';
 import { clusterResponses, fixtureData } from '../../support/proxmox-api/proxmox-fixture.ts';

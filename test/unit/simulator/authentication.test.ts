@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { createAccounts } from '../../../simulator/access/accounts.ts';
 import { createTickets } from '../../../simulator/access/tickets.ts';
 import { createUserConfig } from '../../../simulator/access/user-config.ts';
-import { ApiError } from '../../../simulator/endpoints/api-error.ts';
+import { ApiError } from '../../../simulator/endpoints/common/api-error.ts';
 import { authenticate } from '../../../simulator/http/authentication.ts';
 import { USER } from '../../../simulator/scenario/document.ts';
 import { profileOf } from '../../../simulator/scenario/profile.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { countViolations } from '../../../simulator/judge/breaches.ts';
+import { countViolations } from '../../../simulator/judge/rule-violations.ts';
 import type { JudgeDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { ScenarioDocument, StorageDocument } from '../../../simulator/scenario/document.ts';
 import type { DiskDocument, GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
-import { isRunning } from '../../../simulator/world/task.ts';
+import { isRunning } from '../../../simulator/world/tasks/task.ts';
 import { createWorld, labScenario } from '../../support/simulator/scenarios.ts';
 import { guestOf, migrate, textOf, wait } from '../../support/simulator/world.ts';
 

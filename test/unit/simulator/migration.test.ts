@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 
 import { turnOff } from '../../../simulator/nodes/power.ts';
-import { isRunning, TaskFailure } from '../../../simulator/world/task.ts';
+import { isRunning, TaskFailure } from '../../../simulator/world/tasks/task.ts';
 import { createWorld, labScenario } from '../../support/simulator/scenarios.ts';
 import { guestOf, migrate, textOf, wait } from '../../support/simulator/world.ts';
 

@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { demandAt } from '../../../simulator/scenario/demand.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
+import { createTimeline } from '../../../simulator/world/engine/timeline.ts';
 import { nodeLoad, updateLoadAverage } from '../../../simulator/world/load.ts';
 import { createNetwork } from '../../../simulator/world/network.ts';
-import { createTimeline } from '../../../simulator/world/timeline.ts';
 import { createWorld, labScenario } from '../../support/simulator/scenarios.ts';
 
 const GIB = 1024 ** 3;

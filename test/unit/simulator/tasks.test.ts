@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 
 import type { Cluster } from '../../../simulator/world/cluster.ts';
-import { delay, type Process } from '../../../simulator/world/process.ts';
-import { type Task, TaskFailure } from '../../../simulator/world/task.ts';
-import { parseUpid } from '../../../simulator/world/upid.ts';
+import { delay, type Process } from '../../../simulator/world/engine/process.ts';
+import { type Task, TaskFailure } from '../../../simulator/world/tasks/task.ts';
+import { parseUpid } from '../../../simulator/world/tasks/upid.ts';
 import { createWorld } from '../../support/simulator/scenarios.ts';
 
 function* ending(cluster: Cluster, failure?: TaskFailure): Process {

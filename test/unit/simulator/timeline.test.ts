@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 
-import { delay, firstOf, type Process, runProcess } from '../../../simulator/world/process.ts';
-import { createTimeline } from '../../../simulator/world/timeline.ts';
+import { delay, firstOf, type Process, runProcess } from '../../../simulator/world/engine/process.ts';
+import { createTimeline } from '../../../simulator/world/engine/timeline.ts';
 
 describe('the simulated timeline', () => {
   it('runs actions in the order of their times, those of one time in the order they were added', () => {

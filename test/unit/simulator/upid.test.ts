@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 
-import { formatUpid, parseUpid } from '../../../simulator/world/upid.ts';
+import { formatUpid, parseUpid } from '../../../simulator/world/tasks/upid.ts';
 import { fixtureData } from '../../support/proxmox-api/proxmox-fixture.ts';
 
 describe('a UPID', () => {

@@ -4,7 +4,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
 import { lookAheadOfOptimize } from '../../support/soak/optimize-outlook.ts';
-import type { Outlook } from '../../support/soak/tolerance-judge.ts';
+import type { Outlook } from '../../support/soak/tolerance-oracle.ts';
 
 const GIB = 1024 ** 3;
 

@@ -1,8 +1,8 @@
-import { HOUR_INTERVALS } from '../../cpu-history.ts';
-import { at } from '../figures.ts';
-import { isRestarted } from '../needless-restarts.ts';
-import type { Problem } from '../problem.ts';
-import { MIGRATION_COST_BYTES } from '../unit.ts';
+import { HOUR_INTERVALS } from '../../model/cpu-history.ts';
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
+import { isRestarted } from '../search/needless-restarts.ts';
 import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**

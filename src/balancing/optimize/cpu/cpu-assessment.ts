@@ -1,8 +1,8 @@
-import type { Cluster } from '../../cluster.ts';
-import { comparedNodeLoad } from '../../load.ts';
-import type { BalanceSettings } from '../../plan.ts';
-import { at } from '../figures.ts';
-import { countedNodes, type Problem } from '../problem.ts';
+import { comparedNodeLoad } from '../../load/load.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { BalanceSettings } from '../../model/plan.ts';
+import { countedNodes, type Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
 import { absorbsPeaks, BYTES_PER_BASE_PRICE } from './contention.ts';
 import { findLastingGaps, hasPersistentGap } from './lasting-gaps.ts';
 import { buildTimeline, type Timeline } from './timeline.ts';

@@ -1,6 +1,6 @@
-import { HOUR_INTERVALS } from '../../cpu-history.ts';
-import { mean } from '../../statistics.ts';
-import { at } from '../figures.ts';
+import { mean } from '../../load/statistics.ts';
+import { HOUR_INTERVALS } from '../../model/cpu-history.ts';
+import { at } from '../problem/typed-arrays.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
 /** A difference between the CPU loads of two nodes that is not just a burst. */

@@ -1,4 +1,5 @@
-import type { Cluster, Guest } from '../../cluster.ts';
+import { comparedLoad, comparedNodeLoad, sumOfLoads } from '../../load/load.ts';
+import type { Cluster, Guest } from '../../model/cluster.ts';
 import {
   addSeries,
   type CpuHistory,
@@ -6,14 +7,13 @@ import {
   knownIntervals,
   LASTING_INTERVALS,
   summarizeSeries,
-} from '../../cpu-history.ts';
-import { isDrained } from '../../exclusions.ts';
-import { comparedLoad, comparedNodeLoad, sumOfLoads } from '../../load.ts';
-import type { BalanceSettings } from '../../plan.ts';
-import { at } from '../figures.ts';
-import { countedNodes } from '../problem.ts';
-import { cpuSpeedOf } from '../resource-load.ts';
-import { type Unit, unitGuests } from '../unit.ts';
+} from '../../model/cpu-history.ts';
+import { isDrained } from '../../model/exclusions.ts';
+import type { BalanceSettings } from '../../model/plan.ts';
+import { countedNodes } from '../problem/problem.ts';
+import { cpuSpeedOf } from '../problem/resource-load.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { type Unit, unitGuests } from '../problem/unit.ts';
 
 /** The past CPU use of some guests together, in CPUs of speed 1. Arrays have the newest interval first. */
 export interface CpuUse {

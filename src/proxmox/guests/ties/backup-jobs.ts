@@ -1,6 +1,15 @@
-import type { NodeTie } from '../../../balancing/guest-examination.ts';
-import { isSet } from '../../answers/lenient.ts';
-import { ANYTHING, anyOf, INTEGER, type Infer, list, matches, partial, text } from '../../answers/schema.ts';
+import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import { isSet } from '../../responses/lenient.ts';
+import {
+  ANYTHING,
+  anyOf,
+  INTEGER,
+  type Infer,
+  list,
+  matches,
+  partial,
+  text,
+} from '../../responses/schema.ts';
 import { type TieContext, tiesByTarget } from './tie-context.ts';
 
 const VMIDS = anyOf(text(), INTEGER);

@@ -1,7 +1,7 @@
-import type { GuestType } from '../../../balancing/cluster.ts';
-import type { NodeTie } from '../../../balancing/guest-examination.ts';
+import type { GuestType } from '../../../balancing/model/cluster.ts';
+import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
 import { listOf } from '../../../lib/fields.ts';
-import type { GuestConfig } from '../../answers/guest-answers.ts';
+import type { GuestConfig } from '../../responses/guest-responses.ts';
 
 /**
  * How something ties a guest to a node. The kinds of `NodeTie` are those that Proxmox does not check.

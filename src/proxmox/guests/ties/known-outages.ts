@@ -1,5 +1,5 @@
-import type { NodeTie } from '../../../balancing/guest-examination.ts';
-import type { GuestOnNode } from '../../answers/guest-answers.ts';
+import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import type { GuestOnNode } from '../../responses/guest-responses.ts';
 
 /**
  * Remembers the ties that would certainly cause an outage. A failed request yields only an uncertain tie,

@@ -1,8 +1,8 @@
 import { isIPv4 } from 'node:net';
-import type { NodeTie } from '../../../balancing/guest-examination.ts';
-import { networksOf } from '../../answers/guest-answers.ts';
-import { apiPath } from '../../answers/reader.ts';
-import { type Infer, list, matches, object, partial, text } from '../../answers/schema.ts';
+import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import { networksOf } from '../../responses/guest-responses.ts';
+import { apiPath } from '../../responses/reader.ts';
+import { type Infer, list, matches, object, partial, text } from '../../responses/schema.ts';
 import { optionsOf } from './guest-options.ts';
 import { type Finding, type TieContext, tiesByTarget } from './tie-context.ts';
 

@@ -1,6 +1,6 @@
-import type { NodeTie } from '../../../balancing/guest-examination.ts';
-import { apiPath } from '../../answers/reader.ts';
-import { list, matches, object, text } from '../../answers/schema.ts';
+import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import { apiPath } from '../../responses/reader.ts';
+import { list, matches, object, text } from '../../responses/schema.ts';
 import { optionsOf } from './guest-options.ts';
 import { type Finding, type TieContext, tiesByTarget } from './tie-context.ts';
 

@@ -1,8 +1,8 @@
-import type { ClusterStorage } from '../../../balancing/cluster.ts';
-import type { NodeTie } from '../../../balancing/guest-examination.ts';
-import type { GuestConfig, GuestOnNode } from '../../answers/guest-answers.ts';
-import type { Query } from '../../answers/reader.ts';
-import type { CachedResponse } from '../remembered-answers.ts';
+import type { ClusterStorage } from '../../../balancing/model/cluster.ts';
+import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import type { GuestConfig, GuestOnNode } from '../../responses/guest-responses.ts';
+import type { Query } from '../../responses/reader.ts';
+import type { CachedResponse } from '../response-cache.ts';
 
 /** The inputs for finding a guest's ties, which are dependencies on its node that Proxmox does not check. */
 export interface TieContext {

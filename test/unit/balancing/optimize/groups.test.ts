@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import type { Cluster, Guest } from '../../../../src/balancing/cluster.ts';
-import { NO_HA } from '../../../../src/balancing/high-availability.ts';
+import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
+import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
+import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
-import { whyNoLongerPossible } from '../../../../src/balancing/recheck.ts';
 import { haService } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import type { Cluster } from '../../../../src/balancing/cluster.ts';
-import type { HaRule } from '../../../../src/balancing/high-availability.ts';
+import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
+import type { HaRule } from '../../../../src/balancing/model/high-availability.ts';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
-import type { Plan } from '../../../../src/balancing/plan.ts';
 import { gib, haService, node } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import type { Cluster, OnlineNode, Pressure } from '../../../../src/balancing/cluster.ts';
+import type { Cluster, OnlineNode, Pressure } from '../../../../src/balancing/model/cluster.ts';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
-import type { Plan } from '../../../../src/balancing/plan.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize } from '../../../support/balancing/placement-settings.ts';
 

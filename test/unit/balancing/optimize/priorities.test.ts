@@ -1,6 +1,6 @@
 import { expect } from 'chai';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
-import type { Plan } from '../../../../src/balancing/plan.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
 

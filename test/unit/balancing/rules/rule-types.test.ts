@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { type CountMove, moveCount } from '../../../../src/balancing/even-counts.ts';
 import { RULE_TYPES } from '../../../../src/balancing/rules/rule-types.ts';
+import { type CountMove, moveCount } from '../../../../src/balancing/rules/skew.ts';
 
 const COUNTS = [0, 1, 2, 3];
 

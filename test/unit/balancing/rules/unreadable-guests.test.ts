@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import type { UnreadableGuest } from '../../../../src/balancing/cluster.ts';
-import type { Placement, PlacementRule, RuleType } from '../../../../src/balancing/placement.ts';
-import type { Plan } from '../../../../src/balancing/plan.ts';
+import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
+import type { UnreadableGuest } from '../../../../src/balancing/model/cluster.ts';
+import type { Placement, PlacementRule, RuleType } from '../../../../src/balancing/model/placement.ts';
+import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
-import { whyNoLongerPossible } from '../../../../src/balancing/recheck.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
 import { clusterResponses } from '../../../support/proxmox-api/proxmox-fixture.ts';

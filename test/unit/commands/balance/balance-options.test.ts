@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import type { BalancePolicySpec } from '../../../../src/api/generated/balance-policy.ts';
 import { readBalanceOptions } from '../../../../src/commands/balance/balance-options.ts';
 import { balanceSpec } from '../../../../src/commands/balance/balance-spec.ts';
-import { balanceSettings } from '../../../../src/controllers/balance-policy/settings.ts';
+import { balanceSettings } from '../../../../src/policy/settings.ts';
 import { recordedIo } from '../../../support/commands/command-io.ts';
 
 type Found = Readonly<Record<string, unknown>>;

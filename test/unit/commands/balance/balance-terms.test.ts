@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { BALANCE_TERMS } from '../../../../src/commands/balance/balance-progress.ts';
-import { type Activity, reportActivity } from '../../../../src/controllers/balance-policy/status/activity.ts';
 import {
   describeFailingTargets,
   withFailingTargets,
 } from '../../../../src/migrations/record/failing-targets.ts';
+import { type Activity, reportActivity } from '../../../../src/policy/status/activity.ts';
 import { cluster, node } from '../../../support/balancing/cluster-model.ts';
 
 const KUBERNETES = /status\.|pve-cslb\.io|kubectl/;

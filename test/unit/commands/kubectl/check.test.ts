@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { Condition } from '../../../../src/api/generated/condition.ts';
-import type { StoredPolicy } from '../../../../src/controllers/resources.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { viewCluster } from '../../../../src/presentation/view-cluster.ts';
+import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
 import {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { describeUnmet } from '../../../../src/controllers/balance-policy/status/placement-sentences.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import { describeUnmet } from '../../../../src/policy/status/placement-messages.ts';
 import { summarizeCluster } from '../../../../src/presentation/cluster-headline.ts';
 import type { Problem } from '../../../../src/presentation/cluster-view.ts';
 import { findProblems } from '../../../../src/presentation/problems/find-problems.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
-import type { StoredPolicy, StoredReport } from '../../../../src/controllers/resources.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import type { StoredPolicy, StoredReport } from '../../../../src/resources/kinds.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { openTerminal } from '../../../support/commands/terminal.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { schemaViolations } from '../../../../src/api/validation/shape.ts';
-import type { Guest } from '../../../../src/balancing/cluster.ts';
-import { explainGuests } from '../../../../src/balancing/explained-guests.ts';
+import { explainGuests } from '../../../../src/balancing/diagnostics/explained-guests.ts';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
-import { readReports } from '../../../../src/controllers/guest-report/report-contents.ts';
 import {
   createReportCache,
   createReportWriter,
   type ReportWriter,
 } from '../../../../src/controllers/guest-report/report-writer.ts';
-import type { StoredPolicy, StoredReport } from '../../../../src/controllers/resources.ts';
-import { ApiError } from '../../../../src/kubernetes/api-error.ts';
+import { ApiError } from '../../../../src/kubernetes/client/api-error.ts';
+import type { StoredPolicy, StoredReport } from '../../../../src/resources/kinds.ts';
+import { readReports } from '../../../../src/resources/report-contents.ts';
 import { cluster, guest, node, settings } from '../../../support/balancing/cluster-model.ts';
 import { createRecordingLogger, type RecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import type { KnownNodes } from '../../../../src/controllers/kubernetes-nodes/find-nodes.ts';
-import { createNodeAccess } from '../../../../src/controllers/kubernetes-nodes/node-access.ts';
-import type { NodeLabels } from '../../../../src/controllers/kubernetes-nodes/node-labels.ts';
+import { createNodeAccess } from '../../../../src/controllers/kubernetes-nodes/access/node-access.ts';
+import type { KnownNodes } from '../../../../src/controllers/kubernetes-nodes/discovery/find-nodes.ts';
+import type { NodeLabels } from '../../../../src/controllers/kubernetes-nodes/model/node-labels.ts';
 import { reconcileKubernetesNodes } from '../../../../src/controllers/kubernetes-nodes/nodes-reconciler.ts';
 import { createClusterDirectory } from '../../../../src/controllers/physical-cluster/cluster-directory.ts';
-import type { StoredPolicy } from '../../../../src/controllers/resources.ts';
-import type { KubernetesObject } from '../../../../src/kubernetes/kubernetes-object.ts';
+import type { KubernetesObject } from '../../../../src/kubernetes/client/kubernetes-object.ts';
+import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { apiError, createFakeApiClient } from '../../../support/kubernetes/fake-api-client.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
+import { OWN_POD } from '../../../support/policies/discover-nodes.ts';
 import {
   addBoundGuest,
   addKubernetesNode,
@@ -7,7 +8,6 @@ import {
   type NodeTraits,
   podNames,
 } from '../../../support/policies/kubernetes-nodes.ts';
-import { OWN_POD } from '../../../support/policies/look-for-nodes.ts';
 import { rebooted } from '../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
 import {

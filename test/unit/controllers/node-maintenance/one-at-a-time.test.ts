@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../../src/api/resource.ts';
-import { nextSlot } from '../../../../src/controllers/node-maintenance/reboot-slot.ts';
+import { nextSlot } from '../../../../src/controllers/node-maintenance/reboot/reboot-slot.ts';
 import {
   addTenant,
   conditionMessage,

@@ -6,9 +6,9 @@ import {
 } from '../../../../src/controllers/physical-cluster/cluster-directory.ts';
 import { reconcileCluster } from '../../../../src/controllers/pve-cluster/cluster-reconciler.ts';
 import { createConnections } from '../../../../src/controllers/pve-cluster/connections.ts';
-import type { StoredCluster } from '../../../../src/controllers/resources.ts';
-import type { ObjectEvent } from '../../../../src/kubernetes/event-object.ts';
+import type { ObjectEvent } from '../../../../src/kubernetes/events/event-object.ts';
 import { type ErrorCode, OperatorError } from '../../../../src/lib/errors.ts';
+import type { StoredCluster } from '../../../../src/resources/kinds.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { statusProblems } from '../../../support/crds/crd-status.ts';
 import { apiError, createFakeApiClient } from '../../../support/kubernetes/fake-api-client.ts';

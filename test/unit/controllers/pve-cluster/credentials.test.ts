@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { readConnection } from '../../../../src/controllers/pve-cluster/credentials.ts';
-import type { StoredCluster } from '../../../../src/controllers/resources.ts';
+import type { StoredCluster } from '../../../../src/resources/kinds.ts';
 import { createFakeApiClient } from '../../../support/kubernetes/fake-api-client.ts';
 import { credentialsSecret, storedCluster } from '../../../support/policies/stored-cluster.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';

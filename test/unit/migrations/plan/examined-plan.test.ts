@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { type Cluster, requiredMemoryBytes } from '../../../../src/balancing/cluster.ts';
-import type { GuestExamination } from '../../../../src/balancing/guest-examination.ts';
-import type { BalanceSettings } from '../../../../src/balancing/plan.ts';
+import { type Cluster, requiredMemoryBytes } from '../../../../src/balancing/model/cluster.ts';
+import type { GuestExamination } from '../../../../src/balancing/model/guest-examination.ts';
+import type { BalanceSettings } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import { makeExaminedPlan } from '../../../../src/migrations/plan/examined-plan.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
-import type { PlannedMigration } from '../../../../src/balancing/plan.ts';
+import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import {
   type MigrationEnd,
   withAdopted,

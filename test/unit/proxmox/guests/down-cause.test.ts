@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { bind } from '../../../../src/proxmox/answers/reader.ts';
-import { formatUpid } from '../../../../src/proxmox/answers/upid.ts';
 import { type DownCause, readDownCause } from '../../../../src/proxmox/guests/down-cause.ts';
+import { bind } from '../../../../src/proxmox/responses/reader.ts';
+import { formatUpid } from '../../../../src/proxmox/responses/upid.ts';
 import { fakeReader, fixtureError } from '../../../support/proxmox-api/fake-reader.ts';
 
 const signal = new AbortController().signal;

@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
-import type { Cluster } from '../../../../src/balancing/cluster.ts';
-import type { GuestExamination } from '../../../../src/balancing/guest-examination.ts';
-import { NO_HA } from '../../../../src/balancing/high-availability.ts';
-import { createMemoryBudget, type OpenAccount } from '../../../../src/proxmox/answers/answer-memory.ts';
+import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
+import type { GuestExamination } from '../../../../src/balancing/model/guest-examination.ts';
+import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
 import { createExaminationCache } from '../../../../src/proxmox/guests/examination-cache.ts';
+import { createMemoryBudget, type OpenAccount } from '../../../../src/proxmox/responses/memory-budget.ts';
 import { cluster, examined, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { countAccounts } from '../../../support/proxmox-api/counted-accounts.ts';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { GuestExamination } from '../../../../src/balancing/guest-examination.ts';
+import type { GuestExamination } from '../../../../src/balancing/model/guest-examination.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import { examineGuest } from '../../../../src/proxmox/guests/examine-guest.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { bind } from '../../../../src/proxmox/answers/reader.ts';
 import { readGuest } from '../../../../src/proxmox/guests/guest.ts';
+import { bind } from '../../../../src/proxmox/responses/reader.ts';
 import { fakeReader, fixtureError, PROXMOX_TIME } from '../../../support/proxmox-api/fake-reader.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
 import { fixtureData } from '../../../support/proxmox-api/proxmox-fixture.ts';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import type { Query } from '../../../../src/proxmox/answers/reader.ts';
 import type { PostOutcome } from '../../../../src/proxmox/client/client.ts';
 import { type MigrationRequest, startMigration } from '../../../../src/proxmox/guests/migration.ts';
+import type { Query } from '../../../../src/proxmox/responses/reader.ts';
 import { fixtureData } from '../../../support/proxmox-api/proxmox-fixture.ts';
 
 const signal = new AbortController().signal;

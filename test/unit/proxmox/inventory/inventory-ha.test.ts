@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { ProxmoxReader } from '../../../../src/proxmox/answers/reader.ts';
 import { readInventory } from '../../../../src/proxmox/inventory/inventory.ts';
+import type { ProxmoxReader } from '../../../../src/proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../../../src/proxmox/snapshots/snapshot.ts';
 import { fixtureError } from '../../../support/proxmox-api/fake-reader.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { ProxmoxReader } from '../../../../src/proxmox/answers/reader.ts';
 import { readInventory } from '../../../../src/proxmox/inventory/inventory.ts';
+import type { ProxmoxReader } from '../../../../src/proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../../../src/proxmox/snapshots/snapshot.ts';
 import { clusterResponses, fixtureData } from '../../../support/proxmox-api/proxmox-fixture.ts';
 import {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import type { ProxmoxReader } from '../../../../src/proxmox/answers/reader.ts';
 import { readInventory } from '../../../../src/proxmox/inventory/inventory.ts';
+import type { ProxmoxReader } from '../../../../src/proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../../../src/proxmox/snapshots/snapshot.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
 import { clusterResponses, fixtureData } from '../../../support/proxmox-api/proxmox-fixture.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import type { Guest } from '../../../../src/balancing/cluster.ts';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import { createLoadStore } from '../../../../src/proxmox/loads/load-memory.ts';
+import { createLoadStore } from '../../../../src/proxmox/loads/load-store.ts';
 import { cluster, guest } from '../../../support/balancing/cluster-model.ts';
 
 const MINUTE_MS = 60_000;

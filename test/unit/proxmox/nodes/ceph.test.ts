@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { assessCeph } from '../../../../src/balancing/outage/ceph.ts';
 import type { Outage } from '../../../../src/balancing/outage/outage.ts';
-import type { ProxmoxReader } from '../../../../src/proxmox/answers/reader.ts';
-import { bind } from '../../../../src/proxmox/answers/reader.ts';
 import { ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
 import { readCephForShutdown } from '../../../../src/proxmox/nodes/ceph.ts';
 import { toReading } from '../../../../src/proxmox/nodes/reading.ts';
+import type { ProxmoxReader } from '../../../../src/proxmox/responses/reader.ts';
+import { bind } from '../../../../src/proxmox/responses/reader.ts';
 
 interface Check {
   readonly severity?: string;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { bind } from '../../../../src/proxmox/answers/reader.ts';
 import { readInterfaces } from '../../../../src/proxmox/nodes/reboot.ts';
+import { bind } from '../../../../src/proxmox/responses/reader.ts';
 import { fakeReader } from '../../../support/proxmox-api/fake-reader.ts';
 
 describe('readInterfaces', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import type { ProxmoxReader } from '../../../../src/proxmox/answers/reader.ts';
-import { bind } from '../../../../src/proxmox/answers/reader.ts';
 import { readRestarts } from '../../../../src/proxmox/nodes/restart.ts';
+import type { ProxmoxReader } from '../../../../src/proxmox/responses/reader.ts';
+import { bind } from '../../../../src/proxmox/responses/reader.ts';
 
 const BOOT = 1_767_250_800;
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { bind } from '../../../../src/proxmox/answers/reader.ts';
+import { bind } from '../../../../src/proxmox/responses/reader.ts';
 import { progressOf } from '../../../../src/proxmox/tasks/migration-log.ts';
 import { targetInLog } from '../../../../src/proxmox/tasks/task-log.ts';
 import { listMigrateTasks, readTask } from '../../../../src/proxmox/tasks/tasks.ts';

@@ -1,0 +1,31 @@
+import { existsSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { CONTROL_PLANE } from '../../tools/control-plane.mjs';
+import { findTools } from '../../tools/tools.mjs';
+import type { Lab } from '../lab.ts';
+import { LAB, NAMESPACE } from '../values.ts';
+
+type Invited = Pick<Lab, 'adminKubeconfig'>;
+
+/** Lines to paste into a shell. They add `kubectl cslb` to the PATH, and the demo's own kubectl when the person has none. */
+export function invite({ adminKubeconfig }: Invited, command: string, env = process.env): string {
+  const { PATH: path = '' } = env;
+  const hasKubectl = path.split(delimiter).some((folder) => existsSync(join(folder, 'kubectl')));
+  const folders = [dirname(adminKubeconfig), ...(hasKubectl ? [] : [findTools(CONTROL_PLANE, env)])];
+  return [
+    `export PATH=${folders.join(':')}:$PATH`,
+    `export KUBECONFIG=${adminKubeconfig}`,
+    `kubectl ${command} --namespace ${NAMESPACE}`,
+  ]
+    .map((line) => `  ${line}\n`)
+    .join('');
+}
+
+/** What people can do while everything goes on running, and what may surprise them. */
+export function inviteToStay(lab: Invited, speed: number): string {
+  return `To see what the policy does, from another terminal:
+${invite(lab, 'cslb status')}To change the policy:
+${invite(lab, `edit bpol ${LAB}`)}The time of the cluster runs ${speed} times faster than yours, so times in the history may lie in the future.
+The operator serves only the namespace ${NAMESPACE}, and may read only the Secret ${LAB}-pve there.
+`;
+}

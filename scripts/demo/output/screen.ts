@@ -1,0 +1,91 @@
+import type { TextSink } from '../../../src/commands/command.ts';
+import { dashboard } from '../../../src/commands/terminal/dashboard.ts';
+import {
+  createLiveScreen,
+  type ScreenSize,
+  screenSizeOf,
+} from '../../../src/commands/terminal/live-screen.ts';
+import type { Observation } from '../../../src/commands/terminal/observation.ts';
+import type { Style } from '../../../src/commands/terminal/style.ts';
+import type { Clock } from '../../../src/lib/clock.ts';
+import { progressMessages } from './progress-messages.ts';
+
+/** Shows the policy's status while it changes. */
+export interface Screen {
+  show(observation: Observation): void;
+  /** Stops updating. The last output stays on the terminal. */
+  end(): void;
+}
+
+const MIN_COLUMNS = 76;
+const MIN_ROWS = 18;
+
+/**
+ * Redraws in place on a terminal that is large enough. Elsewhere it writes a line for each change.
+ * @param clock Of the simulated cluster.
+ */
+export function createScreen(output: NodeJS.WriteStream, style: Style, clock: Clock): Screen {
+  const canRedraw = output.isTTY && process.env.TERM !== 'dumb';
+  const { columns, rows } = screenSizeOf(output);
+  return canRedraw && columns >= MIN_COLUMNS && rows >= MIN_ROWS
+    ? createDashboardScreen(output, style, clock)
+    : createPlainScreen(output);
+}
+
+function createDashboardScreen(output: NodeJS.WriteStream, style: Style, clock: Clock): Screen {
+  const start = performance.now();
+  output.write('\n');
+  const live = createLiveScreen({ stdout: output, screenSize: () => screenSizeOf(output) });
+  return {
+    show: (observation) =>
+      live.show((size) =>
+        screenLines(observation, { elapsedMs: performance.now() - start, now: clock.now() }, size, style),
+      ),
+    end: () => live.end(),
+  };
+}
+
+export interface Moment {
+  /** Since the screen was created. */
+  readonly elapsedMs: number;
+  /** In the cluster's time. */
+  readonly now: number;
+}
+
+/** The dashboard with a title above it. */
+export function screenLines(
+  observation: Observation,
+  { elapsedMs, now }: Moment,
+  { columns, rows }: ScreenSize,
+  style: Style,
+): readonly string[] {
+  const { namespace, name } = observation.policy.metadata;
+  const title = `BalancePolicy ${name} in namespace ${namespace}`;
+  const elapsed = minutes(elapsedMs);
+  const gap = ' '.repeat(Math.max(1, columns - 1 - title.length - elapsed.length));
+  const view = { columns, rows: rows - 3, now, style };
+  return [`${style('bold', title)}${gap}${elapsed}`, '', ...dashboard(observation, view)];
+}
+
+function minutes(milliseconds: number): string {
+  const seconds = Math.floor(milliseconds / 1000);
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+}
+
+/** Starts each line with the seconds since the screen was created. */
+function createPlainScreen(output: TextSink): Screen {
+  const start = performance.now();
+  let before: Observation | undefined;
+  let ended = false;
+  return {
+    show(observation) {
+      if (ended) return;
+      const elapsed = `${((performance.now() - start) / 1000).toFixed(1)} s`.padStart(8);
+      for (const line of progressMessages(before, observation)) output.write(`${elapsed}  ${line}\n`);
+      before = observation;
+    },
+    end() {
+      ended = true;
+    },
+  };
+}

@@ -1,0 +1,88 @@
+import { AUDIT, AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
+
+function status(call: Call) {
+  const { cluster } = call;
+  const nodes = [...cluster.nodes.values()];
+  // A node without quorum sees none of the others.
+  const isOnline = (name: string) =>
+    cluster.node(name).online && (cluster.quorate || name === call.localNode.name);
+  const entries = nodes.map((node) => ({
+    type: 'node',
+    id: `node/${node.name}`,
+    name: node.name,
+    // A host outside any cluster has the number 0.
+    nodeid: nodes.length === 1 ? 0 : node.number,
+    ip: node.ip,
+    online: isOnline(node.name) ? 1 : 0,
+    local: node === call.localNode ? 1 : 0,
+    level: '',
+  }));
+  if (nodes.length === 1) return entries;
+  return call.shuffle([
+    {
+      type: 'cluster',
+      id: 'cluster',
+      name: cluster.scenario.cluster.name,
+      version: cluster.corosync.version,
+      nodes: nodes.length,
+      quorate: cluster.quorate ? 1 : 0,
+    },
+    ...entries,
+  ]);
+}
+
+/** GET /cluster/replication: only the jobs of guests that the caller may see. */
+function replication(call: Call) {
+  const jobs = call.cluster.replication
+    .jobs()
+    .filter((job) => call.hasPrivilege(`/vms/${job.guest}`, 'VM.Audit'))
+    .map((job) => ({
+      id: `${job.guest}-${job.number}`,
+      guest: job.guest,
+      jobnum: job.number,
+      type: 'local',
+      target: job.target,
+      schedule: job.schedule,
+      remove_job: job.removing ? 'full' : undefined,
+    }));
+  return call.shuffle(jobs);
+}
+
+/** GET /cluster/config/nodes: the nodes in corosync.conf. All values are strings. */
+function members({ cluster }: Call) {
+  return [...cluster.nodes.values()].map(({ name, number, ip }) => ({
+    node: name,
+    name,
+    nodeid: String(number),
+    quorum_votes: '1',
+    ring0_addr: ip,
+  }));
+}
+
+/** GET /cluster/config/qdevice: empty unless a QDevice is running (docs/development/proxmox-api.md §14.6). */
+function qdevice({ cluster }: Call) {
+  if (cluster.corosync.qdevice !== 'running') return {};
+  return {
+    Model: 'Net',
+    Algorithm: cluster.nodes.size % 2 === 0 ? 'Fifty-Fifty split' : 'LMS',
+    State: 'Connected',
+    'QNetd host': '192.0.2.250:5403',
+    'Tie-breaker': 'Node with lowest node ID',
+  };
+}
+
+/** GET /nodes/{node}/report, reduced to the host name and the quorum section of corosync.conf. */
+function report({ cluster, node }: Call): string {
+  const algorithm = cluster.nodes.size % 2 === 0 ? 'ffsplit' : 'lms';
+  const device = `  device {\n    model: net\n    net {\n      algorithm: ${algorithm}\n    }\n  }\n`;
+  const quorum = `quorum {\n${cluster.corosync.qdevice === 'none' ? '' : device}  provider: corosync_votequorum\n}`;
+  return `\n# hostname\n${node.name}\n\n# cat /etc/pve/corosync.conf 2>/dev/null\n${quorum}\n\n# ha-manager status\n`;
+}
+
+export const clusterRoutes: readonly Route[] = [
+  get('/nodes/{node}/report', report, { permission: AUDIT_NODE }),
+  get('/cluster/config/nodes', members, { permission: AUDIT }),
+  get('/cluster/config/qdevice', qdevice, { permission: AUDIT }),
+  get('/cluster/status', status, { permission: AUDIT }),
+  get('/cluster/replication', replication),
+];

@@ -1,0 +1,120 @@
+import { usesHa } from '../../ha/service.ts';
+import type { StorageSpecification } from '../../scenario/document.ts';
+import type { Cluster } from '../../world/cluster.ts';
+import type { Node } from '../../world/node.ts';
+import { usedBytesOn } from '../../world/storage-use.ts';
+import { guestEntry, lockAndTags, visibleGuests } from '../common/guest-entry.ts';
+import { hasStatistics, nodeEntry } from '../common/node-entry.ts';
+import { type Call, get, type Route } from '../common/route.ts';
+
+function resources(call: Call) {
+  const type = call.parameters.text('type');
+  const entries = [];
+  if (type === undefined) entries.push(...pools(call));
+  if (type === undefined || type === 'vm') entries.push(...guests(call));
+  if (type === undefined || type === 'node') entries.push(...nodes(call));
+  if (type === undefined || type === 'storage') entries.push(...storages(call));
+  if (type === undefined) entries.push(...networks(call));
+  if (type === 'sdn') entries.push(...networks(call).filter((entry) => entry.type === 'sdn'));
+  return call.shuffle(entries);
+}
+
+function guests(call: Call) {
+  return visibleGuests(call).map((guest) => {
+    const poolVisible = guest.pool !== undefined && call.hasPrivilege(`/pool/${guest.pool}`, 'Pool.Audit');
+    return {
+      ...guestEntry(call, guest),
+      pool: poolVisible ? guest.pool : undefined,
+      ...lockAndTags(guest),
+      hastate: guest.service?.state,
+    };
+  });
+}
+
+/** Returns each pool with the totals of its guests' statistics. */
+function pools(call: Call) {
+  const byPool = Map.groupBy(call.cluster.guests.values(), (guest) => guest.pool);
+  return [...call.cluster.pools.values()]
+    .filter((pool) => call.hasPrivilege(`/pool/${pool.name}`, 'Pool.Audit'))
+    .map((pool) => {
+      const members = byPool.get(pool.name) ?? [];
+      const cpus = members.reduce((sum, guest) => sum + guest.cpus, 0);
+      const busy = members.reduce((sum, guest) => sum + (guest.statistics?.cpu ?? 0) * guest.cpus, 0);
+      return {
+        id: `/pool/${pool.name}`,
+        pool: pool.name,
+        type: 'pool',
+        uptime: Math.max(0, ...members.map((guest) => guest.statistics?.uptimeSeconds ?? 0)),
+        mem: members.reduce((sum, guest) => sum + (guest.statistics?.memoryBytes ?? 0), 0),
+        maxmem: members.reduce((sum, guest) => sum + guest.memoryBytes, 0),
+        cpu: cpus > 0 ? busy / cpus : 0,
+        maxcpu: cpus,
+      };
+    });
+}
+
+function nodes(call: Call) {
+  const { cluster } = call;
+  const showsHa = usesHa(cluster);
+  return [...cluster.nodes.values()].map((node) => ({
+    ...nodeEntry(call, node),
+    'cgroup-mode': hasStatistics(cluster, node) ? 2 : undefined,
+    hastate: showsHa ? node.haState : undefined,
+  }));
+}
+
+function storages(call: Call) {
+  const { cluster } = call;
+  return [...cluster.nodes.values()].flatMap((node) =>
+    cluster
+      .storagesOn(node.name)
+      .filter(
+        (storage) => !storage.disabled && call.hasPrivilege(`/storage/${storage.name}`, 'Datastore.Audit'),
+      )
+      .map((storage) => storageEntry(cluster, node, storage)),
+  );
+}
+
+export function storageEntry(cluster: Cluster, node: Node, storage: StorageSpecification) {
+  return {
+    id: `storage/${node.name}/${storage.name}`,
+    storage: storage.name,
+    node: node.name,
+    type: 'storage',
+    plugintype: storage.type,
+    status: node.online ? 'available' : 'unknown',
+    shared: storage.shared ? 1 : 0,
+    content: storage.content,
+    ...(node.online
+      ? {
+          disk: Math.min(storage.sizeBytes, usedBytesOn(cluster, storage, node.name)),
+          maxdisk: storage.sizeBytes,
+        }
+      : {}),
+  };
+}
+
+/** Returns each node's `localnetwork` zone. Before PVE 9.1 it is an `sdn` entry. */
+function networks(call: Call) {
+  if (!call.hasPrivilege('/sdn/zones/localnetwork', 'SDN.Audit')) return [];
+  return [...call.cluster.nodes.values()]
+    .filter((node) => node.online)
+    .map(({ name, profile }) =>
+      call.profile.features.has('networkResources') && profile.features.has('networkResources')
+        ? {
+            id: `network/${name}/zone/localnetwork`,
+            type: 'network',
+            'network-type': 'zone',
+            network: 'localnetwork',
+            node: name,
+            status: 'ok',
+          }
+        : { id: `sdn/${name}/localnetwork`, type: 'sdn', sdn: 'localnetwork', node: name, status: 'ok' },
+    );
+}
+
+export const resourceRoutes: readonly Route[] = [
+  get('/cluster/resources', resources, {
+    parameters: { type: { type: 'string', values: ['vm', 'storage', 'node', 'sdn'], optional: true } },
+  }),
+];

@@ -1,0 +1,37 @@
+import type { Cluster } from '../../world/cluster.ts';
+import { type Node, ROOT_DISK_BYTES } from '../../world/node.ts';
+import type { Call } from './route.ts';
+
+/** The age at which the cluster discards statistics from pvestatd (docs/development/proxmox-api.md §4.3). */
+const EXPIRY_MS = 300_000;
+
+/**
+ * Returns a node's entry in /nodes and /cluster/resources. Its statistics come from pvestatd's last update
+ * and require Sys.Audit.
+ */
+export function nodeEntry(call: Call, node: Node): Readonly<Record<string, unknown>> {
+  const { cluster } = call;
+  const identity = { id: `node/${node.name}`, node: node.name, type: 'node' };
+  const statistics = hasStatistics(cluster, node) ? node.statistics : undefined;
+  if (!statistics) return { ...identity, status: node.online ? 'unknown' : 'offline' };
+  const audited = call.hasPrivilege(`/nodes/${node.name}`, 'Sys.Audit');
+  const sizes = { maxcpu: node.cpus, maxmem: node.memoryBytes, maxdisk: ROOT_DISK_BYTES };
+  const usage = {
+    uptime: statistics.uptimeSeconds,
+    cpu: statistics.cpu,
+    mem: statistics.memoryUsedBytes,
+    disk: statistics.rootUsedBytes,
+  };
+  return {
+    ...identity,
+    status: node.online ? 'online' : 'offline',
+    level: '',
+    ...(audited ? sizes : {}),
+    ...(audited && node.online ? usage : {}),
+  };
+}
+
+/** Whether the cluster has unexpired statistics for the node and its guests. */
+export function hasStatistics(cluster: Cluster, node: Node): boolean {
+  return node.statistics !== undefined && cluster.now() - node.statistics.time <= EXPIRY_MS;
+}

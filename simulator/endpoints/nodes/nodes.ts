@@ -1,0 +1,126 @@
+import { X509Certificate } from 'node:crypto';
+import { fingerprintOf } from '../../access/certificates.ts';
+import { machineVersions } from '../../scenario/profile.ts';
+import { nodeLoad, updateLoadAverage } from '../../world/load.ts';
+import { ROOT_DISK_BYTES, ROOT_USED_BYTES, SWAP_BYTES, uptimeSeconds } from '../../world/node.ts';
+import { nodeEntry } from '../common/node-entry.ts';
+import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
+
+function list(call: Call) {
+  return call.shuffle(
+    [...call.cluster.nodes.values()].map((node) => ({
+      ...nodeEntry(call, node),
+      ssl_fingerprint: fingerprintOf(call.certificates.ofNode(node.name)),
+    })),
+  );
+}
+
+function status(call: Call) {
+  const { cluster, node } = call;
+  const { profile } = node;
+  updateLoadAverage(cluster, node);
+  const load = nodeLoad(cluster, node);
+  const available = node.memoryBytes - load.memoryUsedBytes;
+  const swapBytes = Math.max(SWAP_BYTES, node.swappingBytes);
+  const kernelVersion = `#1 SMP PREEMPT_DYNAMIC PMX ${node.kernel} (2025-10-21T11:55Z)`;
+  return {
+    uptime: uptimeSeconds(node.bootTime, cluster.now()),
+    idle: 0,
+    cpu: load.cpu,
+    // PVE measures this since the previous request to the same process, so a new process reports 0.
+    wait: 0,
+    loadavg: node.loadAverage.map((value) => value.toFixed(2)),
+    kversion: `Linux ${node.kernel} ${kernelVersion}`,
+    'current-kernel': {
+      sysname: 'Linux',
+      release: node.kernel,
+      version: kernelVersion,
+      machine: node.architecture,
+    },
+    'boot-info': { mode: 'efi', secureboot: 0 },
+    cpuinfo: {
+      user_hz: 100,
+      model: node.cpuModel,
+      mhz: node.mhz === 0 ? 0 : node.mhz.toFixed(3),
+      cpus: node.cpus,
+      cores: node.cores,
+      sockets: node.sockets,
+      flags: node.cpuFlags,
+      hvm: '1',
+      ...(profile.features.has('cpuVendor') ? { vendor: 'GenuineIntel', family: '6' } : {}),
+    },
+    memory: {
+      total: node.memoryBytes,
+      used: load.memoryUsedBytes,
+      free: load.memoryFreeBytes,
+      available: profile.features.has('availableMemory') ? available : undefined,
+    },
+    ksm: { shared: load.ksmSharedBytes },
+    swap: { total: swapBytes, used: node.swappingBytes, free: swapBytes - node.swappingBytes },
+    pveversion: `pve-manager/${profile.version}/${profile.repositoryId}`,
+    rootfs: {
+      total: ROOT_DISK_BYTES,
+      used: ROOT_USED_BYTES,
+      avail: Math.round((ROOT_DISK_BYTES - ROOT_USED_BYTES) * 0.93),
+      free: ROOT_DISK_BYTES - ROOT_USED_BYTES,
+    },
+  };
+}
+
+function certificates(call: Call) {
+  const authority = describe('pve-root-ca.pem', call.certificates.authority);
+  // PVE looks for the node's files in /etc/pve/nodes/localhost, which does not exist.
+  if (call.isLocalhost) return [authority];
+  const custom = call.certificates.customOf(call.node.name);
+  return [
+    authority,
+    describe('pve-ssl.pem', call.certificates.ofNode(call.node.name)),
+    ...(custom === undefined ? [] : [describe('pveproxy-ssl.pem', custom)]),
+  ];
+}
+
+function describe(filename: string, pem: string) {
+  const certificate = new X509Certificate(pem);
+  const names = certificate.subjectAltName?.split(', ').map((name) => name.replace(/^(DNS|IP Address):/, ''));
+  return {
+    filename,
+    fingerprint: fingerprintOf(pem),
+    issuer: oneLine(certificate.issuer),
+    subject: oneLine(certificate.subject),
+    notbefore: Math.floor(Date.parse(certificate.validFrom) / 1000),
+    notafter: Math.floor(Date.parse(certificate.validTo) / 1000),
+    pem,
+    'public-key-bits': 256,
+    'public-key-type': 'id-ecPublicKey',
+    san: names,
+  };
+}
+
+/** Formats a distinguished name as `/CN=x/O=y`. */
+function oneLine(name: string): string {
+  return `/${name.split('\n').join('/')}`;
+}
+
+/** GET /nodes/{node}/capabilities/qemu/machines: the machine types and versions that the node supports. */
+function machines(call: Call) {
+  return machineVersions(call.node.profile).flatMap((version) =>
+    ['i440fx', 'q35'].map((type) => ({ id: `pc-${type}-${version}`, type, version })),
+  );
+}
+
+function version({ profile: { version: full, release, repositoryId } }: Call) {
+  return { version: full, release, repoid: repositoryId };
+}
+
+export const nodeRoutes: readonly Route[] = [
+  get('/version', version),
+  get('/nodes/{node}/version', version),
+  get('/nodes', list),
+  get('/nodes/{node}/status', status, { permission: AUDIT_NODE }),
+  get('/nodes/{node}/certificates/info', certificates),
+  get('/nodes/{node}/capabilities/qemu/migration', () => ({ 'has-dbus-vmstate': true }), {
+    feature: 'conntrackState',
+    permission: AUDIT_NODE,
+  }),
+  get('/nodes/{node}/capabilities/qemu/machines', machines),
+];

@@ -1,0 +1,51 @@
+import { newestFirst } from '../../world/node.ts';
+import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
+
+/**
+ * GET /nodes/{node}/apt/versions: the packages that matter, as `pveversion -v` lists them
+ * (docs/development/proxmox-api.md §14.4).
+ */
+function versions({ node }: Call) {
+  const { profile, kernel, installedKernels } = node;
+  const [major = '9'] = profile.version.split('.');
+  const kernels = newestFirst(installedKernels).flatMap((release) => {
+    const version = release.replace(/-pve$/, '');
+    const series = version.split('.').slice(0, 2).join('.');
+    return [
+      installed(`proxmox-kernel-${release}-signed`, version, 'Proxmox Kernel Image (signed)', 'kernel'),
+      installed(`proxmox-kernel-${series}`, version, 'Latest Proxmox Kernel Image', 'kernel'),
+    ];
+  });
+  return [
+    { ...installed('proxmox-ve', `${major}.0.0`, 'Proxmox Virtual Environment'), RunningKernel: kernel },
+    {
+      ...installed('pve-manager', profile.version, 'Proxmox Virtual Environment Management Tools'),
+      ManagerVersion: `${profile.version}/${profile.repositoryId}`,
+    },
+    // PVE lists this package twice, because its name starts like a kernel's.
+    installed('proxmox-kernel-helper', `${major}.0.4`, 'Function for various kernel maintenance tasks.'),
+    ...kernels,
+    installed('proxmox-kernel-helper', `${major}.0.4`, 'Function for various kernel maintenance tasks.'),
+    installed('pve-qemu-kvm', `${profile.qemu}-1`, 'Full virtualization on x86 hardware'),
+  ];
+}
+
+/** `Version` is what an update would install, `OldVersion` what is installed. */
+function installed(name: string, version: string, title: string, section = 'admin') {
+  return {
+    Package: name,
+    Title: title,
+    Description: title,
+    Section: section,
+    Arch: 'amd64',
+    Priority: 'optional',
+    Origin: 'Proxmox',
+    Version: version,
+    OldVersion: version,
+    CurrentState: 'Installed',
+  };
+}
+
+export const packageRoutes: readonly Route[] = [
+  get('/nodes/{node}/apt/versions', versions, { permission: AUDIT_NODE }),
+];

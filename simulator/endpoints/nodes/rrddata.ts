@@ -1,0 +1,130 @@
+import { demandAt } from '../../scenario/demand.ts';
+import { type Guest, hostMemoryBytes } from '../../world/guest.ts';
+import { ROOT_DISK_BYTES, ROOT_USED_BYTES, SWAP_BYTES } from '../../world/node.ts';
+import { diskBytes, usedDiskBytes } from '../common/guest-entry.ts';
+import { hasStatistics } from '../common/node-entry.ts';
+import { AUDIT_GUEST, AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
+import { GUEST_TYPES, type GuestType, pressuresOf } from '../guests/guests.ts';
+
+const MINUTE = 60;
+const HOUR = 60 * MINUTE;
+
+/**
+ * The step in seconds and the row count of each timeframe (docs/development/proxmox-api.md §4.9). PVE 9 has a
+ * finer resolution than 8.4.
+ */
+const FRAMES_9: Readonly<Record<string, readonly [number, number]>> = {
+  hour: [MINUTE, 60],
+  day: [MINUTE, 24 * 60],
+  week: [30 * MINUTE, 7 * 48],
+  month: [30 * MINUTE, 30 * 48],
+  year: [6 * HOUR, 365 * 4],
+  decade: [7 * 24 * HOUR, 570],
+};
+const FRAMES_8: Readonly<Record<string, readonly [number, number]>> = {
+  hour: [MINUTE, 60],
+  day: [30 * MINUTE, 48],
+  week: [3 * HOUR, 56],
+  month: [12 * HOUR, 60],
+  year: [7 * 24 * HOUR, 52],
+  decade: [7 * 24 * HOUR, 570],
+};
+
+/** The rows' times, oldest first; the newest is up to one step old. */
+function times(call: Call): number[] {
+  const frames = call.profile.features.has('pressure') ? FRAMES_9 : FRAMES_8;
+  const [step, rows] = frames[call.parameters.text('timeframe') ?? 'hour'] ?? [MINUTE, 60];
+  const newest = Math.floor(call.cluster.now() / 1000 / step) * step;
+  return Array.from({ length: rows }, (_, index) => newest - (rows - 1 - index) * step);
+}
+
+/**
+ * Returns a node's RRD rows. Each uses the previous minute's sample, or has only a time if there is none.
+ * Rows between the node's boot and the start of the simulation repeat the first sample.
+ */
+function nodeRows(call: Call) {
+  const node = call.cluster.nodes.get(call.parameters.text('node') ?? '');
+  const first = node?.history[0];
+  const samples = new Map(node?.history.map((sample) => [Math.floor(sample.time / 60_000), sample]));
+  return times(call).map((time) => {
+    const earlier = first && time * 1000 < first.time && time * 1000 >= node.bootTime ? first : undefined;
+    const minute = Math.floor(time / 60);
+    const sample = samples.get(minute - 1) ?? samples.get(minute) ?? earlier;
+    if (!node || !sample) return { time };
+    const { pressurecpufull: _, ...pressures } = pressuresOf(sample.cpuPressure, sample.memoryPressure);
+    return {
+      time,
+      loadavg: sample.loadAverage,
+      maxcpu: node.cpus,
+      cpu: sample.cpu,
+      iowait: node.swappingBytes > 0 ? 0.3 : 0.001,
+      memtotal: node.memoryBytes,
+      memused: sample.memoryUsedBytes,
+      swaptotal: Math.max(SWAP_BYTES, node.swappingBytes),
+      swapused: node.swappingBytes,
+      roottotal: ROOT_DISK_BYTES,
+      rootused: ROOT_USED_BYTES,
+      netin: 120_000,
+      netout: 90_000,
+      ...(call.profile.features.has('pressure')
+        ? {
+            memavailable: node.memoryBytes - sample.memoryUsedBytes,
+            arcsize: sample.zfsCacheBytes,
+            ...pressures,
+          }
+        : {}),
+    };
+  });
+}
+
+/** The guest's demand since it first started. Rows from before that have only their time. */
+function guestRows(call: Call, type: GuestType) {
+  const { cluster } = call;
+  const guest = cluster.guests.get(call.parameters.number('vmid') ?? 0);
+  const known = guest?.type === type && hasStatistics(cluster, cluster.node(guest.node));
+  return times(call).map((time) => {
+    const since = Math.floor((guest?.historyStartTime ?? 0) / 1000);
+    if (!guest || !known || guest.status === 'stopped' || time < since) return { time };
+    return row(call, guest, time);
+  });
+}
+
+function row(call: Call, guest: Guest, time: number) {
+  const elapsed = Math.max(0, time * 1000 - (call.cluster.now() - call.cluster.elapsedMs()));
+  const memory = Math.round(Math.min(guest.memoryBytes, demandAt(guest.memoryDemand, elapsed)));
+  return {
+    time,
+    maxcpu: guest.cpus,
+    cpu: Math.min(1, demandAt(guest.cpuDemand, elapsed) / guest.cpus),
+    maxmem: guest.memoryBytes,
+    mem: memory,
+    maxdisk: diskBytes(guest),
+    disk: usedDiskBytes(guest),
+    netin: 38_000,
+    netout: 90_000,
+    diskread: 10_000,
+    diskwrite: 88_000,
+    ...(call.profile.features.has('pressure') ? pressuresOf(0, 0) : {}),
+    ...(call.profile.features.has('pressure') && guest.type === 'qemu'
+      ? { memhost: hostMemoryBytes(guest, elapsed) }
+      : {}),
+  };
+}
+
+const CF = { type: 'string', values: ['AVERAGE', 'MAX'], optional: true } as const;
+const FRAMES = ['hour', 'day', 'week', 'month', 'year'];
+
+export const rrdRoutes: readonly Route[] = [
+  get('/nodes/{node}/rrddata', nodeRows, {
+    parameters: { timeframe: { type: 'string', values: [...FRAMES, 'decade'] }, cf: CF },
+    permission: AUDIT_NODE,
+    forwarded: false,
+  }),
+  ...GUEST_TYPES.map((type) =>
+    get(`/nodes/{node}/${type}/{vmid}/rrddata`, (call) => guestRows(call, type), {
+      parameters: { timeframe: { type: 'string', values: FRAMES }, cf: CF },
+      permission: AUDIT_GUEST,
+      forwarded: false,
+    }),
+  ),
+];

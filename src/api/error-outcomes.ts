@@ -1,0 +1,78 @@
+import { type ErrorAction, type ErrorCode, isOperatorError, messageOf } from '../lib/errors.ts';
+import type { Reason } from './reasons.ts';
+
+/** How a controller reports a failed reconcile. */
+export interface ErrorOutcome {
+  /** The reason to set in the conditions. */
+  readonly reason: Reason;
+  /** Whether a user must fix the error. If so, `Stalled` becomes True and the retry is delayed longer. */
+  readonly stalled: boolean;
+  /** Whether a Warning Event is recorded when the failure first occurs. */
+  readonly event: boolean;
+  readonly level: 'debug' | 'info' | 'warn' | 'error';
+  readonly message: string;
+}
+
+type Report = Omit<ErrorOutcome, 'reason' | 'message'>;
+
+const STALLED: Report = { stalled: true, event: true, level: 'warn' };
+const REPORTS: Readonly<Record<ErrorAction, Report>> = {
+  Retry: { stalled: false, event: true, level: 'warn' },
+  Wait: { stalled: false, event: true, level: 'info' },
+  Stall: STALLED,
+  User: STALLED,
+};
+
+/**
+ * The log levels of errors that get no Event, because they concern the operator or the API server rather than
+ * the object.
+ */
+const LOG_ONLY_ERRORS: Readonly<Partial<Record<ErrorCode, ErrorOutcome['level']>>> = {
+  MemoryShort: 'warn',
+  Conflict: 'debug',
+  ObjectGone: 'debug',
+  ApiServerUnavailable: 'warn',
+  ApiServerRefused: 'error',
+  LeadershipLost: 'debug',
+};
+
+const REASONS: Readonly<Record<ErrorCode, Reason>> = {
+  Unreachable: 'Unreachable',
+  CertificateUntrusted: 'CertificateUntrusted',
+  Unauthorized: 'Unauthorized',
+  Forbidden: 'Forbidden',
+  InvalidRequest: 'DataIncomplete',
+  ServerError: 'DataIncomplete',
+  NotImplemented: 'DataIncomplete',
+  NodeUnreachable: 'DataIncomplete',
+  UnexpectedAnswer: 'DataIncomplete',
+  DeadlineExceeded: 'Unreachable',
+  MemoryShort: 'ProgressingWithRetry',
+  NotQuorate: 'NotQuorate',
+  DataIncomplete: 'DataIncomplete',
+  PlanningFailed: 'ProgressingWithRetry',
+  CredentialsNotFound: 'CredentialsNotFound',
+  CredentialsInvalid: 'CredentialsInvalid',
+  ClusterNotFound: 'ClusterNotFound',
+  ClusterNotReady: 'ClusterNotReady',
+  ClusterChanged: 'ClusterChanged',
+  InvalidSpec: 'InvalidSpec',
+  Conflict: 'ProgressingWithRetry',
+  ObjectGone: 'ProgressingWithRetry',
+  ApiServerUnavailable: 'ProgressingWithRetry',
+  ApiServerRefused: 'ProgressingWithRetry',
+  LeadershipUncertain: 'LeadershipUncertain',
+  LeadershipLost: 'LeadershipUncertain',
+  Usage: 'InvalidSpec',
+  InvalidInput: 'InvalidSpec',
+};
+
+export function outcomeOfError(error: unknown): ErrorOutcome {
+  const message = messageOf(error);
+  if (!isOperatorError(error)) {
+    return { reason: 'ProgressingWithRetry', stalled: false, event: false, level: 'error', message };
+  }
+  const level = LOG_ONLY_ERRORS[error.code];
+  const report = REPORTS[error.action];
+  return { reason: REASONS[error.code], ...report, ...(level && { event: false, level }), message };
+}

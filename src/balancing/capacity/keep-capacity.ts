@@ -1,0 +1,57 @@
+import type { Cluster } from '../model/cluster.ts';
+import {
+  type BalanceSettings,
+  type Plan,
+  type PlannedMigration,
+  targetsOf,
+  withoutMigrations,
+} from '../model/plan.ts';
+import type { TimeCheck } from '../optimize/state/search-context.ts';
+import { withGuestsMoved } from './model/what-if.ts';
+import { type FailoverCapacity, findLostCapacity } from './node-loss.ts';
+
+const CAPACITY_REASON =
+  'Migrations that even out the load would leave running guests without a place if nodes fail (placement.failures)';
+
+/**
+ * Shortens a plan, if necessary, so that the cluster keeps its failover capacity. Only migrations for rules,
+ * drains and overloaded nodes may use up that capacity.
+ */
+export function keepFailoverCapacity(
+  plan: Plan,
+  {
+    cluster,
+    settings,
+    capacity,
+  }: { cluster: Cluster; settings: BalanceSettings; capacity: FailoverCapacity },
+  replan: (cluster: Cluster, settings: BalanceSettings) => Plan,
+  shouldStop: TimeCheck,
+): Plan {
+  const { migrations } = plan;
+  const survives = (made: readonly PlannedMigration[]) =>
+    findLostCapacity(withGuestsMoved(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
+  if (migrations.length === 0 || survives(migrations)) return plan;
+  // This includes plans that do not yet satisfy a rule or finish a drain, since they may prepare for that.
+  if (plan.unmet.before > 0 || plan.fullNodes.length > 0) {
+    const needed = replan({ ...cluster, unsettledLoad: CAPACITY_REASON }, settings);
+    return needed.migrations.length > 0 ? needed : withoutBalancing(plan, shouldStop);
+  }
+  // A binary search finds a prefix of the migrations that keeps the capacity and cannot be extended.
+  let [kept, lost] = [0, migrations.length];
+  while (lost - kept > 1) {
+    const middle = Math.floor((kept + lost) / 2);
+    if (survives(migrations.slice(0, middle))) kept = middle;
+    else lost = middle;
+  }
+  const shorter = kept === 0 ? undefined : replan(cluster, { ...settings, maxMigrations: kept });
+  return shorter !== undefined && survives(shorter.migrations) ? shorter : withoutBalancing(plan, shouldStop);
+}
+
+function withoutBalancing(plan: Plan, shouldStop: TimeCheck): Plan {
+  return {
+    ...withoutMigrations(plan),
+    exhausted: plan.balanced === false ? CAPACITY_REASON : undefined,
+    // With more time, the failover check might have found enough capacity.
+    cutShort: plan.cutShort || shouldStop(),
+  };
+}

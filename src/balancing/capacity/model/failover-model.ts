@@ -1,0 +1,101 @@
+import { availableMemoryBytes, TARGET_UPTIME_SECONDS } from '../../constraints/target-block.ts';
+import { withSwappedMemory } from '../../load/load.ts';
+import { withoutZfsCache } from '../../load/zfs-cache.ts';
+import { type Cluster, type Guest, onlineNodes } from '../../model/cluster.ts';
+import { isOpen } from '../../model/exclusions.ts';
+import type { HaSchedulerName } from '../../model/high-availability.ts';
+import { sortCluster } from '../../model/order.ts';
+import type { BalanceSettings } from '../../model/plan.ts';
+import { hasCapacity } from '../../optimize/problem/problem.ts';
+import { indexCluster } from '../../rules/cluster-index.ts';
+import { type HaCounting, type HaNode, toHaNode } from './ha-scheduler.ts';
+import { type Sizing, withSizing } from './sizing.ts';
+import { spillOver } from './spill-over.ts';
+
+/** The precomputed cluster data that the checks of all losses share. */
+export type FailoverModel = ReturnType<typeof buildFailoverModel>;
+
+export function buildFailoverModel(given: Cluster, settings: BalanceSettings, sizing: Sizing = {}) {
+  const { cluster: sized, resized } = withSizing(
+    withSwappedMemory(withoutZfsCache(sortCluster(given), settings)),
+    sizing,
+  );
+  // Temporary blocks, such as locks and cooldowns, are cleared because they do not affect capacity.
+  const unblocked: Cluster = {
+    ...sized,
+    unsettledLoad: 'loads do not matter',
+    nodes: sized.nodes.map(({ closedReason: _, ...node }) => ({
+      ...node,
+      uptimeSeconds: Math.max(node.uptimeSeconds, TARGET_UPTIME_SECONDS),
+    })),
+    guests: sized.guests.map(withoutTemporaryBlocks),
+  };
+  const { cluster, migrations } = sizing.growth
+    ? spillOver(unblocked, settings)
+    : { cluster: unblocked, migrations: [] };
+  const index = indexCluster(cluster, settings);
+  const guests = Map.groupBy(cluster.guests, ({ node }) => node);
+  const online = onlineNodes(cluster);
+  const grown = new Set(resized.map(({ node }) => node));
+  const haViews = new Map<string, readonly Readonly<HaNode>[]>();
+  return {
+    /** The cluster, with its nodes sorted by name. */
+    cluster,
+    index,
+    settings,
+    /** The guests, by node name. */
+    guests,
+    online,
+    /** The nodes on which the policy lets an admin start guests. */
+    open: online.filter((node) => hasCapacity(node) && isOpen(node.name, settings)),
+    /** The free memory for guests in bytes, by node name. Nodes with unknown statistics are left out. */
+    freeMemory: new Map(
+      online.map((node) => [node.name, availableMemoryBytes(node, index, settings.placement)]),
+    ),
+    /** The guests that are counted with more memory than they use now. */
+    resized,
+    /** The migrations that keep growing guests from overfilling their nodes. `cluster` includes them. */
+    migrations,
+    /** The nodes that cannot hold their own resized guests. */
+    overfull: online.filter(
+      ({ name, stats }) => grown.has(name) && stats.memoryUsedBytes > stats.memoryTotalBytes,
+    ),
+    /** The guests of offline nodes. They are down already, and no placement includes them. */
+    offlineGuests: cluster.nodes
+      .flatMap(({ name, availability }) => (availability === 'Offline' ? (guests.get(name) ?? []) : []))
+      .filter(({ template }) => !template),
+    disarmed: new Set(cluster.ha.disarmedVmids),
+    hasGuestsOutsideHa: cluster.guests.some(
+      ({ ha, status }) => status === 'running' && ha?.state !== 'started',
+    ),
+    /** The nodes that HA may use, before any loss. */
+    haNodes(scheduler: HaSchedulerName, counting: HaCounting) {
+      const key = scheduler + counting;
+      const view =
+        haViews.get(key) ??
+        cluster.nodes
+          .filter(({ availability }) => availability === 'Online' || availability === 'Unknown')
+          .map((node) => toHaNode(node, guests.get(node.name) ?? [], scheduler, counting));
+      haViews.set(key, view);
+      return view;
+    },
+  };
+}
+
+/** The running guests of these nodes. Those of an offline node are down already. */
+export function runningOn({ guests, index }: FailoverModel, nodes: readonly string[]): readonly Guest[] {
+  const running: Guest[] = [];
+  for (const name of nodes.filter((each) => index.node(each)?.availability !== 'Offline')) {
+    for (const guest of guests.get(name) ?? [])
+      if (guest.status !== 'stopped' && !guest.template) running.push(guest);
+  }
+  return running;
+}
+
+/** Returns the guest without its temporary blocks. Most guests have none, and are not copied. */
+function withoutTemporaryBlocks(guest: Guest): Guest {
+  const { cooldownUntil, leftNodes, lock, activeTask, settling } = guest;
+  if (!settling && (cooldownUntil ?? leftNodes ?? lock ?? activeTask) === undefined) return guest;
+  const { cooldownUntil: _, leftNodes: __, ...unblocked } = guest;
+  return { ...unblocked, lock: undefined, activeTask: undefined, settling: false };
+}

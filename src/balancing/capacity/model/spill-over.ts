@@ -1,0 +1,41 @@
+import { guestBlock } from '../../constraints/guest-block.ts';
+import { availableMemoryBytes, targetBlock } from '../../constraints/target-block.ts';
+import { memoryDemandBytes } from '../../load/load.ts';
+import { type Cluster, type OnlineNode, onlineNodes, requiredMemoryBytes } from '../../model/cluster.ts';
+import type { BalanceSettings } from '../../model/plan.ts';
+import { indexCluster } from '../../rules/cluster-index.ts';
+import type { PriorMigration } from './verdict.ts';
+import { withGuestsMoved } from './what-if.ts';
+
+/**
+ * Migrates guests off the nodes that they have outgrown, each to the node with the most free memory. Guests
+ * with rules stay, because migrations are checked one at a time and could break a rule together.
+ */
+export function spillOver(cluster: Cluster, settings: BalanceSettings) {
+  const index = indexCluster(cluster, settings);
+  const nodes = onlineNodes(cluster);
+  const free = new Map(nodes.map((node) => [node, availableMemoryBytes(node, index, settings.placement)]));
+  const freeOn = (node: OnlineNode) => free.get(node) ?? 0;
+  const largestFirst = cluster.guests.toSorted(
+    (one, other) => requiredMemoryBytes(other) - requiredMemoryBytes(one),
+  );
+  const migrations: PriorMigration[] = [];
+  for (const { name, stats } of nodes) {
+    let excessBytes = stats.memoryUsedBytes - stats.memoryTotalBytes;
+    for (const guest of largestFirst) {
+      if (excessBytes <= 0) break;
+      if (guest.node !== name || guest.status !== 'running' || guestBlock(guest, index, settings)) continue;
+      if (index.rulesOf(guest.vmid).length + index.requiredRulesOf(guest.vmid).length > 0) continue;
+      const target = nodes
+        .filter((node) => freeOn(node) >= requiredMemoryBytes(guest))
+        .sort((one, other) => freeOn(other) - freeOn(one))
+        .find((node) => targetBlock(guest, node, { index, settings }) === undefined);
+      if (target === undefined) continue;
+      migrations.push({ guest, source: name, target: target.name });
+      free.set(target, freeOn(target) - memoryDemandBytes(guest));
+      excessBytes -= memoryDemandBytes(guest);
+    }
+  }
+  const targets = new Map(migrations.map(({ guest, target }) => [guest.vmid, target]));
+  return { cluster: withGuestsMoved(cluster, targets), migrations };
+}

@@ -1,0 +1,88 @@
+import { memoryDemandBytes } from '../../load/load.ts';
+import {
+  type Cluster,
+  examined,
+  type FailoverFacts,
+  type Guest,
+  type OnlineNode,
+  onlineNodes,
+  withStats,
+} from '../../model/cluster.ts';
+
+export interface NewNode {
+  readonly memoryBytes: number;
+  readonly cpus: number;
+}
+
+/** Returns the cluster after migrations, if nothing else changes. `targets` maps VMIDs to node names. */
+export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, string>): Cluster {
+  const added = new Map<string, number>();
+  const add = (node: string, bytes: number) => added.set(node, (added.get(node) ?? 0) + bytes);
+  const guests = cluster.guests.map((guest) => {
+    const target = targets.get(guest.vmid);
+    if (target === undefined) return guest;
+    add(guest.node, -memoryDemandBytes(guest));
+    add(target, memoryDemandBytes(guest));
+    // Proxmox reverses a replication job if the guest moves to its target.
+    const replicationTargets = guest.replicationTargets?.map((name) => (name === target ? guest.node : name));
+    return { ...guest, node: target, replicationTargets };
+  });
+  const services = cluster.ha.services.map(({ vmid, node }) => ({ vmid, node: targets.get(vmid) ?? node }));
+  return withStats({ ...cluster, guests, ha: { ...cluster.ha, services } }, ({ name, stats }) => ({
+    memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + (added.get(name) ?? 0)),
+  }));
+}
+
+/**
+ * Returns the cluster with one more node, or undefined if no node is online. Apart from its size, the new
+ * node copies the largest one. It has one vote, all shared storages and no Ceph daemon.
+ */
+export function withNode(cluster: Cluster, { memoryBytes, cpus }: NewNode): Cluster | undefined {
+  const [like] = onlineNodes(cluster).toSorted(
+    (left, right) => right.stats.memoryTotalBytes - left.stats.memoryTotalBytes,
+  );
+  if (like === undefined) return undefined;
+  const names = new Set(cluster.nodes.map((node) => node.name));
+  let name = 'new-node';
+  for (let number = 2; names.has(name); number += 1) name = `new-node-${number}`;
+  const { zfsCacheBytes: _, swappedBytes: __, ...stats } = like.stats;
+  const node: OnlineNode = {
+    name,
+    availability: 'Online',
+    uptimeSeconds: like.uptimeSeconds,
+    stats: {
+      ...stats,
+      cpuThreads: cpus,
+      cpuCores: cpus,
+      loadAverage: [0, 0, 0],
+      cpuUsedShare: 0,
+      memoryTotalBytes: memoryBytes,
+      memoryUsedBytes: 0,
+      memoryFreeBytes: memoryBytes,
+      ksmSharedBytes: 0,
+    },
+  };
+  return {
+    ...cluster,
+    ...(cluster.failoverFacts && { failoverFacts: withVote(cluster.failoverFacts, name) }),
+    nodes: [...cluster.nodes, node],
+    guests: cluster.guests.map((guest) => allowedOn(guest, name)),
+    storages: cluster.storages.map((storage) =>
+      storage.shared ? { ...storage, nodes: [...storage.nodes, name] } : storage,
+    ),
+  };
+}
+
+/** Adds a hypothetical node to the migration targets that Proxmox reported for the guest. */
+function allowedOn(guest: Guest, node: string): Guest {
+  const examination = examined(guest);
+  if (examination?.allowedNodes === undefined || examination.mappedDevices) return guest;
+  return { ...guest, examination: { ...examination, allowedNodes: [...examination.allowedNodes, node] } };
+}
+
+function withVote(facts: FailoverFacts, node: string): FailoverFacts {
+  if (facts.quorum.kind !== 'Read') return facts;
+  const { members, qdevice } = facts.quorum.value;
+  const value = { members: [...members, { node, votes: 1, isOnline: true }], qdevice };
+  return { ...facts, quorum: { kind: 'Read', value } };
+}

@@ -1,0 +1,163 @@
+import type { Guest } from '../../model/cluster.ts';
+import { type HaSchedulerName, type NodeAffinity, serviceId } from '../../model/high-availability.ts';
+import { compareNames } from '../../model/order.ts';
+import type { ClusterIndex } from '../../rules/cluster-index.ts';
+import type { FailoverModel } from '../model/failover-model.ts';
+import {
+  addUsage,
+  createHaScheduler,
+  type HaCounting,
+  type HaNode,
+  isActiveService,
+} from '../model/ha-scheduler.ts';
+import type { Obstacle } from '../model/verdict.ts';
+import { asRestarted, boundBy } from './restart.ts';
+import { boundObstacle, type StartObstacle, startObstacle } from './start-obstacle.ts';
+
+/** What Proxmox HA does with a guest of a lost node. */
+export type HaRecovery =
+  /** HA moves the guest to the node, where it starts unless there is an obstacle. */
+  | { readonly kind: 'Moved'; readonly node: string; readonly obstacle: Obstacle | undefined }
+  /** Every remaining node runs a guest that an HA rule keeps apart from this one. */
+  | { readonly kind: 'KeptApart' }
+  /** HA has no node for the guest. */
+  | { readonly kind: 'Stranded'; readonly obstacle: Obstacle };
+
+/** HA leaves guests in these states where they are. */
+const UNRECOVERED_STATES: readonly (string | undefined)[] = ['error', 'freeze', 'disabled', 'ignored'];
+
+/**
+ * Predicts HA's recovery. HA assigns all guests in the order of their IDs, and then relocates those that fail
+ * to start (docs/development/proxmox-api.md §10.2). Guests that HA ignores are not in the result.
+ */
+export function recoverByHa(
+  known: FailoverModel,
+  lost: readonly string[],
+  scheduler: HaSchedulerName,
+  counting: HaCounting,
+): ReadonlyMap<Guest, HaRecovery> {
+  const { index } = known;
+  const found = new Map<Guest, HaRecovery>();
+  const services = servicesOn(known, lost);
+  if (services.length === 0) return found;
+  const nodes = known
+    .haNodes(scheduler, counting)
+    .filter(({ name }) => !lost.includes(name))
+    .map((node) => ({ ...node }));
+  const online = new Set(nodes.map(({ name }) => name));
+  const choose = createHaScheduler(scheduler, nodes);
+  const places = new Map<number, HaNode>();
+  const placeOf = (vmid: number): string | undefined => {
+    const guest = index.guest(vmid);
+    if (guest === undefined || !isActiveService(guest)) return undefined;
+    return places.get(vmid)?.name ?? (lost.includes(guest.node) ? undefined : guest.node);
+  };
+
+  /** Returns the nodes that HA considers for the guest, or undefined if it considers all of them. */
+  function candidatesFor({ vmid }: Guest, tried: readonly string[]): ReadonlySet<string> | undefined {
+    if (tried.length === 0 && index.rulesOf(vmid).length === 0) return undefined;
+    const taken = new Set(index.apartFrom(vmid).map(placeOf));
+    const free = preferredNodes(vmid, online, index).filter((node) => !taken.has(node));
+    return new Set(
+      preferPartnerNode(free, index.partnersOf(vmid).map(placeOf)).filter((node) => !tried.includes(node)),
+    );
+  }
+
+  const attempts = services.map((guest): { guest: Guest; tried: readonly string[] } => ({
+    guest,
+    tried: [],
+  }));
+  // The loop also visits the relocations that it adds.
+  for (const { guest, tried } of attempts) {
+    const source = places.get(guest.vmid);
+    const node = choose(guest, candidatesFor(guest, tried));
+    if (node === undefined) {
+      if (!source)
+        found.set(guest, withoutNode(guest, online, index.apartFrom(guest.vmid).map(placeOf), index));
+      continue;
+    }
+    if (source) addUsage(source, guest, -1);
+    addUsage(node, guest, 1);
+    places.set(guest.vmid, node);
+    const obstacle = obstacleOn(guest, node.name, index);
+    found.set(guest, { kind: 'Moved', node: node.name, obstacle });
+    const canRelocate = obstacle?.allowsRelocation && !(source && obstacle.blocksMigration);
+    if (canRelocate && tried.length < (guest.ha?.maxRelocate ?? 1))
+      attempts.push({ guest, tried: [...tried, node.name] });
+  }
+  return found;
+}
+
+/** Returns the guests that HA recovers, sorted by service ID as strings: `ct:200`, `vm:1000`, `vm:101`. */
+function servicesOn({ guests, disarmed }: FailoverModel, lost: readonly string[]): readonly Guest[] {
+  return lost
+    .flatMap((node) => guests.get(node) ?? [])
+    .filter(
+      ({ vmid, ha, template }) =>
+        ha && !template && !UNRECOVERED_STATES.includes(ha.state) && !disarmed.has(vmid),
+    )
+    .map((guest) => ({ guest, id: serviceId(guest) }))
+    .sort((one, other) => compareNames(one.id, other.id))
+    .map(({ guest }) => guest);
+}
+
+function obstacleOn(guest: Guest, name: string, index: ClusterIndex): StartObstacle | undefined {
+  if (guest.status === 'stopped') return undefined;
+  const bound = boundBy(guest, index);
+  if (bound) return boundObstacle(guest, bound);
+  const node = index.node(name);
+  return node?.availability === 'Online' ? startObstacle(asRestarted(guest, index), node, index) : undefined;
+}
+
+/**
+ * Explains why HA finds no node for the guest.
+ *
+ * @param taken The nodes of the guests that HA keeps apart from this one.
+ */
+function withoutNode(
+  { vmid }: Guest,
+  online: ReadonlySet<string>,
+  taken: readonly (string | undefined)[],
+  index: ClusterIndex,
+): HaRecovery {
+  const spare = [...online].find((node) => !taken.includes(node));
+  if (spare === undefined && online.size > 0) return { kind: 'KeptApart' };
+  const rule = index.rulesOf(vmid).find(({ kind }) => kind === 'NodeAffinity');
+  if (rule === undefined || spare === undefined)
+    return { kind: 'Stranded', obstacle: { why: 'no node is left', remedy: 'add a node' } };
+  const affinity = `node affinity '${rule.name}'`;
+  const remedy =
+    rule.affinity === 'Positive'
+      ? `add ${spare} to the ${affinity}, with its highest priority`
+      : `remove ${spare} from the ${affinity}`;
+  return { kind: 'Stranded', obstacle: { why: `its ${affinity} leaves HA no node`, remedy } };
+}
+
+/** Returns the online nodes with the highest priority in the guest's node affinity. */
+function preferredNodes(vmid: number, online: ReadonlySet<string>, index: ClusterIndex): readonly string[] {
+  const rule = index.rulesOf(vmid).find((each): each is NodeAffinity => each.kind === 'NodeAffinity');
+  if (rule === undefined) return [...online];
+  const listed = rule.nodes.filter(({ name }) => online.has(name));
+  if (rule.affinity === 'Positive' && (listed.length > 0 || rule.strict)) {
+    const highest = Math.max(...listed.map(({ priority }) => priority));
+    const preferred = listed.filter(({ priority }) => priority === highest);
+    return preferred.map(({ name }) => name).sort(compareNames);
+  }
+  const names = new Set(listed.map(({ name }) => name));
+  const others = [...online].filter((name) => !names.has(name));
+  return others.length > 0 || rule.strict ? others : [...online];
+}
+
+/** Returns the node that runs most of the guest's affinity partners, or all nodes if none runs a partner. */
+function preferPartnerNode(
+  nodes: readonly string[],
+  partners: readonly (string | undefined)[],
+): readonly string[] {
+  const partnersOn = (node: string) => partners.filter((place) => place === node).length;
+  const most = Math.max(0, ...nodes.map(partnersOn));
+  if (most === 0) return nodes;
+  return nodes
+    .filter((node) => partnersOn(node) === most)
+    .sort(compareNames)
+    .slice(0, 1);
+}

@@ -1,0 +1,168 @@
+import { memoryDemandBytes, nodesWithGuests } from '../../load/load.ts';
+import {
+  type Cluster,
+  type ClusterNode,
+  type Guest,
+  onlineNodes,
+  requiredMemoryBytes,
+} from '../../model/cluster.ts';
+import { isOpen } from '../../model/exclusions.ts';
+import type { HaSchedulerName } from '../../model/high-availability.ts';
+import { hasCapacity } from '../../optimize/problem/problem.ts';
+import { createSearch, type TimeCheck } from '../../optimize/state/search-context.ts';
+import { type FailoverModel, runningOn } from '../model/failover-model.ts';
+import type { HaCounting } from '../model/ha-scheduler.ts';
+import type { Loss } from '../model/loss.ts';
+import {
+  type LossPlacement,
+  type Restart,
+  type UnplacedGuest,
+  type WaitingGuest,
+  worstAnswer,
+} from '../model/verdict.ts';
+import { recoverByHa } from './ha-recovery.ts';
+import { openNodes, placeQuickly, staticObstacle } from './quick-placement.ts';
+import { asRestarted, boundBy } from './restart.ts';
+import { searchPlacement } from './search-placement.ts';
+
+/**
+ * Finds where the guests of lost nodes would start: first the HA guests, then those that an admin starts. The
+ * result is optimistic about unreadable data, so use `assessFailover` for a verdict.
+ *
+ * @param shouldStop Limits the search, which only nearly full clusters need.
+ */
+export function placeAfterLoss(
+  known: FailoverModel,
+  loss: Loss,
+  shouldStop: TimeCheck = () => false,
+  scheduler: HaSchedulerName = known.cluster.ha.scheduler ?? 'basic',
+): LossPlacement {
+  return countingsOf(known, loss)
+    .map((counting) => placeOthers(known, loss, followHa(known, loss, scheduler, counting), shouldStop))
+    .reduce((one, other) => ({
+      ...(worstAnswer([one, other]) === one.answer ? one : other),
+      isCutShort: one.isCutShort || other.isCutShort,
+    }));
+}
+
+/**
+ * Returns the ways in which HA may count load. Proxmox VE 9.2 counts all running guests, and older releases
+ * count only HA guests. In 9.1 it depends on the installed updates, so both are checked.
+ */
+function countingsOf(known: FailoverModel, loss: Loss): readonly HaCounting[] {
+  if (!known.hasGuestsOutsideHa || !loss.nodes.some((node) => known.guests.get(node)?.some(({ ha }) => ha)))
+    return ['Services'];
+  const left = known.online.filter(({ name }) => !loss.nodes.includes(name));
+  const versions = [...new Set(left.map(({ stats }) => stats.pveVersion))];
+  const isSince = (version: string, minor: number) => {
+    const [major = 0, own = 0] = version.split('.').map(Number);
+    return version === '' || major > 9 || (major === 9 && own >= minor);
+  };
+  if (!versions.some((version) => isSince(version, 1))) return ['Services'];
+  return versions.every((version) => version !== '' && isSince(version, 2))
+    ? ['Guests']
+    : ['Services', 'Guests'];
+}
+
+/** Groups the running guests by the outcome of HA's recovery. An admin has to start the `others`. */
+function followHa(known: FailoverModel, loss: Loss, scheduler: HaSchedulerName, counting: HaCounting) {
+  const running = new Set(runningOn(known, loss.nodes));
+  const recoveries = recoverByHa(known, loss.nodes, scheduler, counting);
+  const freeMemory = new Map(known.freeMemory);
+  const restarts: Restart[] = [];
+  const unplaced: UnplacedGuest[] = [];
+  const waiting: WaitingGuest[] = [];
+  const others: Guest[] = [];
+  for (const guest of running) {
+    const recovery = recoveries.get(guest);
+    if (recovery?.kind === 'Moved') {
+      const { node, obstacle } = recovery;
+      const freeBytes = freeMemory.get(node) ?? -1;
+      if (obstacle || requiredMemoryBytes(guest) > freeBytes) {
+        unplaced.push({ guest, haNode: node, ...(obstacle && { obstacle }) });
+        continue;
+      }
+      freeMemory.set(node, freeBytes - memoryDemandBytes(guest));
+      restarts.push({ guest, node, by: 'HA' });
+      continue;
+    }
+    const bound = boundBy(guest, known.index);
+    if (bound || recovery?.kind === 'KeptApart') waiting.push({ guest, why: bound ?? 'KeptApart' });
+    else if (recovery) unplaced.push({ guest, haNode: undefined, obstacle: recovery.obstacle });
+    else others.push(asRestarted(guest, known.index));
+  }
+  return { guests: running.size, freeMemory, restarts, unplaced, waiting, others };
+}
+
+function placeOthers(
+  known: FailoverModel,
+  loss: Loss,
+  ha: ReturnType<typeof followHa>,
+  shouldStop: TimeCheck,
+): LossPlacement {
+  const { index, cluster, settings } = known;
+  const lost = new Set(loss.nodes);
+  const nodes = openNodes(known, loss.nodes);
+  const first = placeQuickly(ha.others, known, loss.nodes, ha.freeMemory);
+  const stuck = first.unplaced.flatMap((guest): readonly UnplacedGuest[] => {
+    if (nodes.some((node) => !staticObstacle(guest, node, index))) return [];
+    const obstacles = nodes.flatMap((node) => staticObstacle(guest, node, index) ?? []);
+    const obstacle = obstacles.find(({ isUncertain }) => isUncertain) ?? obstacles[0];
+    return obstacle ? [{ guest, haNode: undefined, obstacle }] : [];
+  });
+  const others = ha.others.filter((guest) => !stuck.some((each) => each.guest === guest));
+  const quick = stuck.length === 0 ? first : placeQuickly(others, known, loss.nodes, ha.freeMemory);
+  const found =
+    quick.isProven || shouldStop()
+      ? quick
+      : searchPlacement(afterHa(known, lost, ha.restarts, others), lost, settings, shouldStop);
+  const blocked = [...ha.unplaced, ...stuck];
+  const unplaced = [...blocked, ...found.unplaced.map((guest) => ({ guest, haNode: undefined }))];
+  const isUndecided = found.unplaced.length > 0 && !found.isProven;
+  const isCertain =
+    cluster.nodes.every(({ name, availability }) => availability !== 'Unknown' || lost.has(name)) &&
+    (blocked.some(({ obstacle }) => !obstacle?.isUncertain) || (found.unplaced.length > 0 && found.isProven));
+  const waiting = [...ha.waiting, ...found.keptApart.map((guest) => ({ guest, why: 'KeptApart' as const }))];
+  return {
+    loss,
+    answer: unplaced.length === 0 ? 'Yes' : isCertain ? 'No' : 'Unknown',
+    guests: ha.guests,
+    restarts: [...ha.restarts, ...found.restarts],
+    migrations: found.migrations,
+    unplaced: unplaced.sort(
+      (one, other) => requiredMemoryBytes(other.guest) - requiredMemoryBytes(one.guest),
+    ),
+    waiting: waiting.sort((one, other) => one.guest.vmid - other.guest.vmid),
+    isCutShort: isUndecided && createSearch(shouldStop).isStopped(),
+  };
+}
+
+/**
+ * Returns the cluster after HA's recovery. The lost nodes keep only the guests that still need a node.
+ *
+ * @param others The guests that an admin has to start.
+ */
+function afterHa(
+  { cluster: { nodes, guests, ...cluster }, settings }: FailoverModel,
+  lost: ReadonlySet<string>,
+  restarts: readonly Restart[],
+  others: readonly Guest[],
+): Cluster {
+  const arrived = restarts.map(({ guest, node }) => ({ ...guest, node }));
+  const loads = arrived.map((guest) => ({ ...guest, memoryBytes: memoryDemandBytes(guest) }));
+  // The planner ignores guests on nodes without statistics, so such a lost node borrows another node's.
+  const isKnown = (node: ClusterNode) => node.availability === 'Online' && hasCapacity(node);
+  const template = onlineNodes({ nodes }).find(hasCapacity);
+  const measurable = (node: ClusterNode): ClusterNode =>
+    template === undefined || isKnown(node)
+      ? node
+      : { ...template, name: node.name, stats: { ...template.stats, cpuModel: '', cpuFlags: [] } };
+  return {
+    ...cluster,
+    nodes: nodesWithGuests(
+      loads,
+      nodes.filter(({ name }) => lost.has(name) || isOpen(name, settings)),
+    ).map((node) => (lost.has(node.name) ? measurable(node) : node)),
+    guests: [...guests.filter(({ node }) => !lost.has(node)), ...arrived, ...others],
+  };
+}

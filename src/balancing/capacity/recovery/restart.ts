@@ -1,0 +1,81 @@
+import { tiesAtRestart } from '../../constraints/node-ties.ts';
+import { isInUse, isLocal } from '../../constraints/volumes.ts';
+import { examined, type Guest } from '../../model/cluster.ts';
+import type { GuestVolume } from '../../model/guest-examination.ts';
+import type { ClusterIndex } from '../../rules/cluster-index.ts';
+import type { BoundBy } from '../model/verdict.ts';
+
+/** Proxmox lists these among a VM's local resources, but every node can provide them. */
+const ONLY_BLOCK_MIGRATION = ['clipboard=vnc', 'ivshmem', 'virtiofs'];
+
+/**
+ * Returns the local resource that keeps the guest from starting on any other node, if there is one. A guest
+ * that was not examined is assumed to have none.
+ */
+export function boundBy(
+  { examination, replicationTargets }: Guest,
+  index: ClusterIndex,
+): BoundBy | undefined {
+  if (examination?.kind !== 'Examined') return undefined;
+  const isMapped = (device: string) => examination.mappedDevices?.devices.some(({ key }) => key === device);
+  if (examination.devices.some((key) => !isMapped(key) && !ONLY_BLOCK_MIGRATION.includes(key)))
+    return 'Passthrough';
+  const lost = neededVolumes(examination.volumes).filter(
+    (volume) =>
+      isLocal(volume, index) && !(volume.replicated && volume.kind === 'Disk' && replicationTargets?.length),
+  );
+  if (lost.length === 0) return undefined;
+  return lost.every(({ kind }) => kind === 'Disk') ? 'LocalDisk' : 'LocalImage';
+}
+
+/**
+ * Returns the volumes that a guest needs to start. Unused and snapshot-only disks are not needed, and Proxmox
+ * regenerates a cloud-init disk.
+ */
+function neededVolumes(volumes: readonly GuestVolume[]): readonly GuestVolume[] {
+  return volumes.filter((volume) => volume.kind !== 'CloudInit' && isInUse(volume));
+}
+
+/**
+ * Returns the guest as it would start on another node after a failure. Migration preconditions no longer
+ * apply, and a VM with the CPU type `host` uses the new node's CPU.
+ */
+export function asRestarted(guest: Guest, index: ClusterIndex): Guest {
+  const examination = examined(guest);
+  // A container's memory is only a limit, so it starts on a smaller node too.
+  const memoryMaxBytes = guest.type === 'lxc' ? 0 : guest.memoryMaxBytes;
+  if (examination === undefined) return { ...guest, memoryMaxBytes, examination };
+  const { cpu, mappedDevices } = examination;
+  const volumes = neededVolumes(examination.volumes);
+  return {
+    ...guest,
+    memoryMaxBytes,
+    replicationTargets: volumes.some((volume) => isLocal(volume, index))
+      ? guest.replicationTargets
+      : undefined,
+    examination: {
+      ...examination,
+      allowedNodes: mappedDevices?.nodes,
+      refusals: [],
+      dependents: undefined,
+      devices: [],
+      ...(examination.ties && { ties: tiesAtRestart(examination.ties) }),
+      volumes: volumes
+        .filter((volume) => !isHidden(volume, index))
+        .map((volume) => (volume.inSnapshot ? { ...volume, inSnapshot: false } : volume)),
+      cpu: cpu?.kind === 'Named' ? cpu : undefined,
+    },
+  };
+}
+
+/**
+ * Returns a storage that the guest needs and the credentials cannot see. `asRestarted` assumes that such a
+ * storage is available on every node.
+ */
+export function hiddenStorage(guest: Guest, index: ClusterIndex): string | undefined {
+  return neededVolumes(examined(guest)?.volumes ?? []).find((volume) => isHidden(volume, index))?.storage;
+}
+
+function isHidden({ storage }: GuestVolume, index: ClusterIndex): boolean {
+  return storage !== undefined && index.storage(storage) === undefined;
+}

@@ -1,0 +1,179 @@
+import { partitionGuests } from '../../constraints/movable-guests.ts';
+import { requiredFreeBytes } from '../../load/load.ts';
+import { type Cluster, type Guest, onlineNodes } from '../../model/cluster.ts';
+import type { BalanceSettings } from '../../model/plan.ts';
+import type { Step } from '../../optimize/order/migration-order.ts';
+import { buildProblem, type Problem } from '../../optimize/problem/problem.ts';
+import { at } from '../../optimize/problem/typed-arrays.ts';
+import { formUnits, type Unit, unitGuests } from '../../optimize/problem/unit.ts';
+import { searchExhaustively } from '../../optimize/search/exhaustive-search.ts';
+import { searchGreedily } from '../../optimize/search/greedy-search.ts';
+import { searchRound } from '../../optimize/search/search-round.ts';
+import { type Assignment, currentAssignment } from '../../optimize/state/assignment.ts';
+import { findLoadGoal } from '../../optimize/state/load-goal.ts';
+import { createSearch, type TimeCheck } from '../../optimize/state/search-context.ts';
+import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
+import { isExclusive, keepsTogether } from '../../rules/rule-types.ts';
+import type { PriorMigration, Restart } from '../model/verdict.ts';
+
+/** What the search found for the guests of lost nodes. */
+export interface PlacementResult {
+  readonly restarts: readonly Restart[];
+  readonly migrations: readonly PriorMigration[];
+  /** The guests for which no node was found. */
+  readonly unplaced: readonly Guest[];
+  /** Whether the result is certain, so that no further search could place all guests. */
+  readonly isProven: boolean;
+  /** The guests that a required anti-affinity keeps down because too few nodes or domains remain. */
+  readonly keptApart: readonly Guest[];
+}
+
+/**
+ * Finds a node for each guest of the lost nodes. If the guests do not fit, it searches for migrations of
+ * other guests that free enough capacity, as it would for a drain.
+ *
+ * @param cluster Includes the lost nodes, which must hold only the guests to place.
+ */
+export function searchPlacement(
+  cluster: Cluster,
+  lost: ReadonlySet<string>,
+  given: BalanceSettings,
+  shouldStop: TimeCheck,
+): PlacementResult {
+  const settings = settingsAfter(given, lost);
+  const index = indexCluster(cluster, settings);
+  const isLost = ({ node }: Guest) => lost.has(node);
+  const keptApart = findExcessMembers(cluster, index, lost);
+  const unplaced = cluster.guests.filter((guest) => isLost(guest) && !keptApart.has(guest));
+  const found = { restarts: [], migrations: [], unplaced: [], isProven: true, keptApart: [...keptApart] };
+  if (unplaced.length === 0) return found;
+  if (onlineNodes(cluster).every(({ name }) => lost.has(name))) return { ...found, unplaced };
+  const units = joinUnits(unplaced, index);
+  const search = createSearch(shouldStop);
+  const problemFor = (all: readonly Unit[]) => withoutRepairs(buildProblem(cluster, all, index, settings));
+
+  const alone = problemFor(units);
+  const greedy = currentAssignment(alone);
+  searchGreedily({ assignment: greedy, goal: findLoadGoal(alone), held: alone.held, search });
+  const direct = { ...found, ...outcomeOf(greedy, [], lost) };
+  if (direct.unplaced.length === 0) return direct;
+  if (search.isStopped()) return { ...direct, isProven: false };
+
+  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
+  const others = formUnits(
+    movable.filter((guest) => !isLost(guest)),
+    index,
+  );
+  const problem = problemFor([...units, ...others]);
+  if (isInfeasible(problem)) return direct;
+  const every = searchExhaustively(problem, findLoadGoal(problem), search);
+  const order = every ?? searchRound(problem, search);
+  const best = order && outcomeOf(order.reached, order.migrations, lost);
+  const isBetter = best !== undefined && best.unplaced.length < direct.unplaced.length;
+  return { ...direct, ...(isBetter && best), isProven: every !== undefined && !search.isStopped() };
+}
+
+/** Returns the settings after a failure: only required rules and memory count, and lost nodes are drained. */
+function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): BalanceSettings {
+  const { memoryOvercommitRatio: _, cpuOvercommitRatio: __, ...placement } = settings.placement;
+  return {
+    ...settings,
+    strategy: 'Optimize',
+    exclusions: { ...settings.exclusions, nodes: [] },
+    relieveAbove: { cpu: 1, memory: 1 },
+    placement: {
+      ...placement,
+      rules: placement.rules.filter(({ enforcement }) => enforcement === 'Required'),
+      spreadsKubernetesNodes: false,
+      drainNodes: [...lost],
+    },
+  };
+}
+
+/** Returns the problem without the goal of repairing rules that were already broken. */
+export function withoutRepairs(problem: Problem): Problem {
+  const { separations } = problem.rules;
+  const rules = separations.rules.map((rule) => ({ ...rule, restore: false }));
+  return { ...problem, rules: { ...problem.rules, separations: { ...separations, rules } } };
+}
+
+/** Converts an assignment into restarts, unplaced guests and the migrations that must come first. */
+function outcomeOf({ problem, place }: Assignment, steps: readonly Step[], lost: ReadonlySet<string>) {
+  const nameOf = (node: number) => problem.nodes[node]?.name ?? '';
+  const places = problem.units.flatMap((unit, position) =>
+    lost.has(unit.guest.node)
+      ? unitGuests(unit).map((guest): Restart => ({ guest, node: nameOf(at(place, position)), by: 'Admin' }))
+      : [],
+  );
+  const migrations = steps.flatMap(({ unit, source, target }) => {
+    const moved = problem.units[unit];
+    if (moved === undefined || lost.has(moved.guest.node)) return [];
+    return unitGuests(moved).map((guest) => ({ guest, source: nameOf(source), target: nameOf(target) }));
+  });
+  return {
+    restarts: places.filter(({ node }) => !lost.has(node)),
+    unplaced: places.filter(({ node }) => lost.has(node)).map(({ guest }) => guest),
+    migrations,
+  };
+}
+
+/** Groups the guests that must start together. Required affinities that share a guest form one group. */
+export function joinUnits(guests: readonly Guest[], index: ClusterIndex): readonly Unit[] {
+  const left = new Map(guests.map((guest) => [guest.vmid, guest]));
+  return guests.flatMap((guest) => {
+    if (!left.delete(guest.vmid)) return [];
+    const members = [guest];
+    // The loop also visits the members that it adds.
+    for (const member of members) {
+      const rules = index.requiredRulesOf(member.vmid).filter(keepsTogether);
+      for (const partner of rules.flatMap(({ vmids }) => vmids.flatMap((vmid) => left.get(vmid) ?? []))) {
+        if (left.delete(partner.vmid)) members.push(partner);
+      }
+    }
+    return [{ guest, companions: members.slice(1) }];
+  });
+}
+
+/**
+ * Returns the guests of required anti-affinities that outnumber the remaining nodes or domains. The largest
+ * guests are the ones that stay down.
+ */
+function findExcessMembers(
+  cluster: Cluster,
+  index: ClusterIndex,
+  lost: ReadonlySet<string>,
+): ReadonlySet<Guest> {
+  const open = onlineNodes(cluster).filter(({ name }) => !lost.has(name));
+  const waiting = new Set<Guest>();
+  for (const { vmids, domainOf } of index.placementRules.filter(isExclusive)) {
+    const guests = vmids.flatMap((vmid) => index.guest(vmid) ?? []);
+    const taken = new Set(guests.filter(({ node }) => !lost.has(node)).map(({ node }) => domainOf.get(node)));
+    const free = new Set(open.map(({ name }) => domainOf.get(name)).filter((domain) => !taken.has(domain)));
+    free.delete(undefined);
+    const displaced = guests
+      .filter((guest) => lost.has(guest.node) && !waiting.has(guest))
+      .sort((one, other) => requiredFreeBytes(one) - requiredFreeBytes(other));
+    for (const guest of displaced.slice(free.size)) waiting.add(guest);
+  }
+  return waiting;
+}
+
+/** Whether no migrations can help: one guest fits on no node, or the total demand exceeds the free memory. */
+function isInfeasible(problem: Problem): boolean {
+  const { units, nodes, origin, misplaced, mayReceive, memoryBudget, allowedTargets } = problem;
+  const most = Float64Array.from(memoryBudget.free);
+  for (const unit of units.keys()) {
+    const node = at(origin, unit);
+    if (at(misplaced, unit) === 0) most[node] = at(most, node) + at(memoryBudget.taken, unit);
+  }
+  let [free, needed] = [0, 0];
+  for (const node of nodes.keys()) if (mayReceive[node]) free += Math.max(0, at(memoryBudget.free, node));
+  for (const unit of units.keys()) {
+    if (at(misplaced, unit) === 0) continue;
+    needed += at(memoryBudget.taken, unit);
+    const fits = (node: number) =>
+      at(most, node) >= at(memoryBudget.demand, unit) && allowedTargets.allows(unit, node);
+    if (![...nodes.keys()].some(fits)) return true;
+  }
+  return needed > free;
+}

@@ -1,0 +1,84 @@
+import { ownTargetBlock } from '../../constraints/target-block.ts';
+import { describeTargetBlock } from '../../model/block.ts';
+import { examined, type Guest, type OnlineNode } from '../../model/cluster.ts';
+import type { ClusterIndex } from '../../rules/cluster-index.ts';
+import type { BoundBy, Obstacle } from '../model/verdict.ts';
+
+export interface StartObstacle extends Obstacle {
+  /**
+   * Whether the start certainly fails and HA can then relocate the guest, which requires access to its disks.
+   */
+  readonly allowsRelocation?: boolean;
+  /** Whether Proxmox also rejects a migration to the node. */
+  readonly blocksMigration?: boolean;
+}
+
+/**
+ * Returns what keeps a guest from starting on a node, regardless of free memory.
+ *
+ * @param guest The guest as `asRestarted` returns it.
+ */
+export function startObstacle(
+  guest: Guest,
+  node: OnlineNode,
+  index: ClusterIndex,
+): StartObstacle | undefined {
+  const block = ownTargetBlock(guest, node, index);
+  if (block === undefined) return undefined;
+  const { name } = node;
+  const why = describeTargetBlock(block, name);
+  const remedy = `change the configuration of ${guest.vmid} so that it can start on ${name}`;
+  switch (block.kind) {
+    case 'NotReplicated':
+      return { why, remedy: `replicate ${guest.vmid} to ${name} too` };
+    case 'StorageUnavailable':
+      return { why, remedy: `make storage ${block.volume.storage} available on ${name}` };
+    case 'NetworkMissing':
+      return { why, remedy: `create ${block.network} on ${name}`, allowsRelocation: true };
+    case 'TargetNotAllowed': {
+      const mappings = examined(guest)
+        ?.mappedDevices?.devices.map(({ mapping }) => mapping)
+        .join(', ');
+      return {
+        why: `${name} lacks a device of the mapping ${mappings}`,
+        remedy: `add a device of ${name} to the mapping ${mappings}`,
+        allowsRelocation: true,
+        blocksMigration: true,
+      };
+    }
+    case 'TiedToNode':
+      return {
+        why: block.detail,
+        remedy: `provide it on ${name}, or set ${block.setting} if it is there`,
+        isUncertain: block.isUncertain === true,
+      };
+    case 'TooFewCpus':
+      return { why, remedy, allowsRelocation: true };
+    case 'HardwareMissing':
+      return block.unknown
+        ? { why, remedy: `add a Pin for ${guest.vmid} to the policy`, isUncertain: true }
+        : { why, remedy, allowsRelocation: true };
+    case 'QemuTooOld':
+      // The VM can still start with an older QEMU unless its machine version is pinned.
+      return { why, remedy: `upgrade ${name}`, isUncertain: true };
+    default:
+      return { why, remedy };
+  }
+}
+
+/** The reason why a guest cannot start on another node, for each kind of local resource. */
+export const BOUND_REASONS: Readonly<Record<BoundBy, string>> = {
+  LocalDisk: 'it has disks on local storage',
+  LocalImage: 'it has an image or a directory of its node',
+  Passthrough: 'it uses devices of its node',
+};
+
+/** The obstacle for a guest that HA takes away from the only node on which it can run. */
+export function boundObstacle({ vmid }: Guest, bound: BoundBy): Obstacle {
+  const fixes: Readonly<Record<BoundBy, string>> = {
+    LocalDisk: `replicate the disks of ${vmid}`,
+    LocalImage: `move the local image or directory of ${vmid} to shared storage`,
+    Passthrough: `give ${vmid} mapped devices`,
+  };
+  return { why: BOUND_REASONS[bound], remedy: `${fixes[bound]}, or remove it from HA` };
+}

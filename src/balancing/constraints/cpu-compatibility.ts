@@ -1,0 +1,59 @@
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { NodeStats } from '../model/cluster.ts';
+import type { GuestCpu } from '../model/guest-examination.ts';
+import { cpuTypeFeatures } from './cpu-types.ts';
+
+/** The node stats that describe the CPU. */
+export type NodeCpu = Pick<NodeStats, 'architecture' | 'cpuModel' | 'cpuFlags'>;
+
+/**
+ * Returns why a VM might crash or fail to start on the target's CPU, or undefined if the CPU is compatible.
+ * PVE does not check this before a migration (docs/development/proxmox-api.md §6.6).
+ *
+ * - A VM that uses the host CPU needs the same model, with at least the same features.
+ * - A VM with a named CPU type needs the features of that type which the source has.
+ * - A VM with an unrecognised type needs all features of the source.
+ */
+export function cpuIncompatibility(
+  cpu: GuestCpu | undefined,
+  source: NodeCpu,
+  target: NodeCpu,
+): string | undefined {
+  // Nodes report their architecture since PVE 8.1.
+  const known = source.architecture !== '' && target.architecture !== '';
+  if (known && source.architecture !== target.architecture) {
+    return `its architecture is ${target.architecture}, and the guest needs ${source.architecture}`;
+  }
+  if (cpu === undefined) return undefined;
+  const what = `its CPU type is ${cpu.type}`;
+  const isArm = source.architecture === 'aarch64';
+  const isNamed = cpu.kind === 'Named' || (cpu.kind === 'Default' && !isArm);
+  if (!isNamed) {
+    if (source.cpuModel !== target.cpuModel) return `${what}, and it is another model than that of its node`;
+    // ARM nodes report no flags. On ARM, QEMU rejects a different CPU and the VM keeps running on its source.
+    if (isArm && target.architecture === 'aarch64') return undefined;
+    if (source.cpuModel === '' || source.cpuFlags.length === 0)
+      return `${what}, and the CPU of its node is not known`;
+  } else if (target.cpuFlags.length === 0) return undefined;
+  const lacking = lackingFlags(source.cpuFlags, target.cpuFlags);
+  if (lacking.length === 0) return undefined;
+  const type = cpu.kind === 'Default' ? 'kvm64' : (cpu.model ?? cpu.type);
+  const needed = isNamed ? cpuTypeFeatures(type, cpu.flags) : undefined;
+  const missing = lacking.filter((flag) => needed?.has(flag) ?? true);
+  return missing.length === 0 ? undefined : `${what}, and it lacks ${abbreviateList(missing)}`;
+}
+
+type Flags = readonly string[];
+
+const differences = new WeakMap<Flags, WeakMap<Flags, Flags>>();
+
+/** Returns the source's flags that the target lacks. The result is memoised, because every guest needs it. */
+function lackingFlags(source: Flags, target: Flags): Flags {
+  const byTarget = differences.get(source) ?? new WeakMap<Flags, Flags>();
+  const known = byTarget.get(target);
+  if (known) return known;
+  const present = new Set(target);
+  const lacking = source.filter((flag) => !present.has(flag));
+  differences.set(source, byTarget.set(target, lacking));
+  return lacking;
+}

@@ -1,0 +1,159 @@
+import type { GuestBlock } from '../model/block.ts';
+import { examined, type Guest } from '../model/cluster.ts';
+import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
+import type { GuestExamination } from '../model/guest-examination.ts';
+import { type HaService, serviceId } from '../model/high-availability.ts';
+import type { BalanceSettings } from '../model/plan.ts';
+import { SPEC_TERMS } from '../model/setting-terms.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { followerBlock } from '../rules/ha-placement.ts';
+import { tieBlockEverywhere } from './node-ties.ts';
+import { keptTogether } from './placement-block.ts';
+import { isLocal, localDisks } from './volumes.ts';
+
+/**
+ * The maximum number of companions in a migration record. Larger groups stay, as every move must be recorded.
+ */
+export const MAX_COMPANIONS = 16;
+
+/** Returns the first reason why a guest may not leave its node now, or undefined if it may. */
+export function guestBlock(
+  guest: Guest,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): GuestBlock | undefined {
+  return ownBlock(guest, index, settings) ?? companionBlock(guest, index, settings);
+}
+
+/** Considers only the guest itself, not the guests that would move along. */
+function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
+  const { status, lock, activeTask: task, kubernetesNode, cooldownUntil, ha, examination } = guest;
+  if (guest.template) return { kind: 'Template' };
+  const node = index.node(guest.node);
+  if (node === undefined) return { kind: 'NodeUnavailable', availability: 'Missing' };
+  if (isExcludedNode(node.name, settings.exclusions)) return { kind: 'NodeExcluded' };
+  if (node.availability !== 'Online') return { kind: 'NodeUnavailable', availability: node.availability };
+  // Stopped guests move only when their node is drained.
+  const mayMove = status === 'running' || (status === 'stopped' && isDrained(node.name, settings.placement));
+  if (!mayMove) return { kind: 'NotRunning', status };
+  const by = exclusionOf(guest, settings, index);
+  if (by !== undefined) return { kind: 'Excluded', by };
+  if (lock !== undefined) return { kind: 'Locked', lock };
+  if (task !== undefined) return { kind: 'BusyWithTask', task };
+  if (guest.settling) return { kind: 'Settling' };
+  if (kubernetesNode?.unfit !== undefined)
+    return { kind: 'KubernetesNode', name: kubernetesNode.name, why: kubernetesNode.unfit };
+  if (cooldownUntil !== undefined) return { kind: 'CoolingDown', until: cooldownUntil };
+  if (guest.type === 'lxc' && status !== 'stopped' && settings.containers === 'Never')
+    return { kind: 'ContainerNeedsRestart', setting: (settings.terms ?? SPEC_TERMS).containersNever };
+  return (
+    keptTogether(guest, index) ??
+    (ha && haBlock(ha, status, index)) ??
+    (examination && examinationBlock(examination, guest, index, settings)) ??
+    tieBlockEverywhere(guest, index)
+  );
+}
+
+function haBlock(ha: HaService, status: string, index: ClusterIndex): GuestBlock | undefined {
+  const { hold, nativeRebalancing } = index.ha;
+  if (hold !== undefined) return { kind: 'HaHeld', why: hold };
+  if (nativeRebalancing) return { kind: 'HaRebalancing', takesPart: ha.autoRebalance };
+  if (ha.fault !== undefined) return { kind: 'HaUnclear', fault: ha.fault };
+  // HA moves a stopped guest as well, and leaves it stopped.
+  if (ha.state !== (status === 'stopped' ? 'stopped' : 'started'))
+    return { kind: 'HaState', state: ha.state };
+  return undefined;
+}
+
+/** Returns the block, if any, that the guest's examination reveals for all targets. */
+export function examinationBlock(
+  examination: GuestExamination,
+  { replicationTargets }: Guest,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): GuestBlock | undefined {
+  if (examination.kind === 'Refused') return { kind: 'RefusedByProxmox', detail: examination.detail };
+  if (examination.kind === 'Unread') return { kind: 'NotExamined', detail: examination.detail };
+  const { devices, volumes } = examination;
+  if (devices.length > 0) return { kind: 'Passthrough', devices };
+  const local = volumes.filter((volume) => isLocal(volume, index));
+  const image = local.find(({ kind }) => kind === 'Image' || kind === 'NodePath');
+  if (image) return { kind: 'LocalImage', volume: image };
+  const disks = localDisks(examination, index);
+  const fixed = disks.find((disk) => disk.fixed !== undefined);
+  if (fixed) return { kind: 'FixedDisk', volume: fixed };
+  if (disks.length === 0 || settings.localDisks) return undefined;
+  // A replicated guest goes to its replication targets only.
+  const isReplicated = replicationTargets !== undefined && disks.every(({ replicated }) => replicated);
+  if (isReplicated && settings.replicatedDisks) return undefined;
+  return { kind: 'LocalDisk', volumes: disks, ...(isReplicated && { isReplicated }) };
+}
+
+/**
+ * Returns the block, if any, caused by guests that Proxmox HA would move with or after this guest. HA moves
+ * all guests of a positive affinity in one migration.
+ *
+ * - CSLB never moves such a group.
+ * - Optimize moves the members that share a node, if all of them may leave it.
+ * - If the group is split across nodes, one part may only move to join the other.
+ * - If Proxmox has reported which guests would move along, its list must match the group.
+ */
+function companionBlock(
+  guest: Guest,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): GuestBlock | undefined {
+  const partners = guest.ha === undefined ? [] : index.partnersOf(guest.vmid);
+  const known = new Set(partners.flatMap((vmid) => [`vm:${vmid}`, `ct:${vmid}`]));
+  const unknown = examined(guest)?.dependents?.filter((sid) => !known.has(sid)) ?? [];
+  if (unknown.length > 0) return { kind: 'MovesWithOthers', others: unknown };
+  if (partners.length === 0) return guest.ha && followerBlock([guest], index);
+  const together = { kind: 'MovesWithOthers', others: partners.map((vmid) => `guest ${vmid}`) } as const;
+  if (settings.strategy !== 'Optimize') return together;
+  const companions = index.movesWith(guest.vmid);
+  if (companions.length > MAX_COMPANIONS) return { ...together, most: MAX_COMPANIONS };
+  const group = [guest, ...guestsOf(partners, index)];
+  const moved = [guest, ...guestsOf(companions, index)];
+  const allMayMove = moved.every(
+    (each) => (each === guest || ownBlock(each, index, settings) === undefined) && takesAlong(each, group),
+  );
+  return moved.length > companions.length && allMayMove && isPartToMove(moved, group, settings)
+    ? followerBlock(moved, index)
+    : together;
+}
+
+/** Returns the readable guests that Proxmox HA moves along with this guest. */
+export function companionsOf({ vmid, ha }: Guest, index: ClusterIndex): readonly Guest[] {
+  return ha === undefined ? [] : guestsOf(index.movesWith(vmid), index);
+}
+
+function guestsOf(vmids: readonly number[], index: ClusterIndex): readonly Guest[] {
+  return vmids.flatMap((vmid) => index.guest(vmid) ?? []);
+}
+
+/**
+ * Whether this part of a split group is the one that should move. The part on a drained node moves, and
+ * otherwise the smaller part. A group on three or more nodes stays, because HA would also move guests from
+ * nodes that the plan has not checked.
+ */
+function isPartToMove(
+  part: readonly Guest[],
+  group: readonly Guest[],
+  { placement }: BalanceSettings,
+): boolean {
+  const others = group.filter((each) => !part.includes(each));
+  const [here, there, ...more] = new Set([...part, ...others].map(({ node }) => node));
+  if (here === undefined || there === undefined) return true;
+  if (more.length > 0 || isDrained(there, placement)) return false;
+  if (isDrained(here, placement) || part.length < others.length) return true;
+  return part.length === others.length && there < here;
+}
+
+/** Whether Proxmox would move exactly the rest of the group with the guest. True if Proxmox was not asked. */
+function takesAlong(guest: Guest, group: readonly Guest[]): boolean {
+  const dependents = examined(guest)?.dependents;
+  if (dependents === undefined) return true;
+  const sids = new Set(dependents);
+  const others = group.filter((each) => each !== guest);
+  return sids.size === others.length && others.every((each) => sids.has(serviceId(each)));
+}

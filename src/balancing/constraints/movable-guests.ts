@@ -1,0 +1,58 @@
+import { describeGuestBlock, type GuestBlock } from '../model/block.ts';
+import type { Cluster, Guest } from '../model/cluster.ts';
+import { isDrained } from '../model/exclusions.ts';
+import type { BalanceSettings, SkippedGuest } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { companionsOf, guestBlock } from './guest-block.ts';
+
+export interface PartitionedGuests {
+  /** The movable guests by node name. */
+  readonly movable: ReadonlyMap<string, readonly Guest[]>;
+  readonly skipped: readonly SkippedGuest[];
+}
+
+/**
+ * Partitions the guests into movable and skipped ones. Stopped guests are omitted, unless they should leave a
+ * drained node.
+ *
+ * @param whyNotDrained If set, the guests of drained nodes are skipped with this reason.
+ */
+export function partitionGuests(
+  cluster: Cluster,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+  whyNotDrained?: string,
+): PartitionedGuests {
+  const { strategy, placement } = settings;
+  const movable: Guest[] = [];
+  const skipped: SkippedGuest[] = [];
+  for (const guest of cluster.guests) {
+    const isStopped = guest.status === 'stopped' && !guest.template;
+    if (isStopped && !(strategy === 'Optimize' && isDrained(guest.node, placement))) continue;
+    const block = guestBlock(guest, index, settings) ?? lastResortBlock(guest, index, settings);
+    if (block !== undefined) skipped.push(skippedGuest(guest, block.kind, describeGuestBlock(block)));
+    else if (whyNotDrained !== undefined && isDrained(guest.node, placement))
+      skipped.push(skippedGuest(guest, 'NoRoom', whyNotDrained));
+    else movable.push(guest);
+  }
+  return { movable: Map.groupBy(movable, ({ node }) => node), skipped };
+}
+
+/** Blocks a guest that is hard to migrate, or that HA would move together with one, unless its node is drained. */
+function lastResortBlock(
+  guest: Guest,
+  index: ClusterIndex,
+  { placement }: BalanceSettings,
+): GuestBlock | undefined {
+  const until =
+    guest.hardToMigrateUntil ??
+    companionsOf(guest, index).find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
+  return until === undefined || isDrained(guest.node, placement)
+    ? undefined
+    : { kind: 'HardToMigrate', until };
+}
+
+export function skippedGuest(guest: Guest, block: SkippedGuest['block'], reason: string): SkippedGuest {
+  const { vmid, name, node } = guest;
+  return { vmid, name, node, block, reason };
+}

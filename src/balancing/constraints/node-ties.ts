@@ -1,0 +1,101 @@
+import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
+import { isDrained } from '../model/exclusions.ts';
+import type { NodeTie } from '../model/guest-examination.ts';
+import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
+import { SPEC_TERMS } from '../model/setting-terms.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
+
+/**
+ * Returns a block if a tie forbids the guest's migration to the target. Balancing respects every tie that the
+ * policy does not ignore. A drain or a Pin overrides ties that cause no outage (docs/development/decisions/node-ties.md).
+ */
+export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
+  const { ignoredTies, terms = SPEC_TERMS } = index.settings;
+  const ties = tiesAgainst(guest, target, ignoredTies);
+  if (ties.length === 0) return undefined;
+  const tie = isMandated(guest, target, index)
+    ? ties.find(({ harm }) => harm === 'Outage' && guest.status !== 'stopped')
+    : ties[0];
+  return (
+    tie &&
+    ({
+      kind: 'TiedToNode',
+      detail: tie.detail,
+      ...(tie.isUncertain && { isUncertain: true }),
+      setting: terms.ignoreTie.replace('KIND', tie.kind),
+    } as const)
+  );
+}
+
+/** Returns the first block if the guest's ties rule out every other online node. */
+export function tieBlockEverywhere(guest: Guest, index: ClusterIndex) {
+  if (examined(guest)?.ties === undefined) return undefined;
+  const blocks = onlineNodes(index)
+    .filter(({ name }) => name !== guest.node)
+    .map(({ name }) => tieBlock(guest, name, index));
+  return blocks.includes(undefined) ? undefined : blocks[0];
+}
+
+/** Returns the ties that matter if a guest restarts after a node failure. No drain or Pin overrides them. */
+export function tiesAtRestart(ties: readonly NodeTie[] = []): readonly NodeTie[] {
+  return ties
+    .filter(({ kind }) => kind !== 'BackupJob')
+    .map((tie) => ({
+      isUncertain: tie.harm === 'Possible' || tie.harm === 'Unread',
+      ...tie,
+      harm: 'Outage',
+    }));
+}
+
+function tiesAgainst(
+  guest: Guest,
+  target: string,
+  ignored: BalanceSettings['ignoredTies'],
+): readonly NodeTie[] {
+  const ties = examined(guest)?.ties ?? [];
+  return ties.filter(({ kind, nodes }) => nodes.includes(target) && !ignored?.includes(kind));
+}
+
+/**
+ * Whether a drain or a Pin demands this move. Maintenances also use a Pin to return guests after a reboot.
+ */
+function isMandated({ vmid, node }: Guest, target: string, index: ClusterIndex): boolean {
+  return (
+    isDrained(node, index.settings.placement) ||
+    index.placementRules.some(
+      (rule) => vouchesForNode(rule, target) && forbidsNode(rule, node) && rule.vmids.includes(vmid),
+    )
+  );
+}
+
+/** Returns a warning for each guest that the migration moves despite ties. */
+export function tieWarnings(
+  { vmid, companions, target }: PlannedMigration,
+  { guests }: Pick<Cluster, 'guests'>,
+  { ignoredTies }: BalanceSettings,
+): readonly string[] {
+  return guests
+    .filter((guest) => guest.vmid === vmid || companions.some((each) => each.vmid === guest.vmid))
+    .flatMap((guest) => {
+      const details = tiesAgainst(guest, target, ignoredTies).map(({ detail }) => detail);
+      return details.length === 0
+        ? []
+        : [
+            `Check ${guest.name} (${guest.vmid}) after it moves to ${target}: ${[...new Set(details)].join('; ')}.`,
+          ];
+    });
+}
+
+/**
+ * Adds the tie warnings to the reasons of a plan's migrations, so that users see them before they approve.
+ */
+export function withTieWarnings(plan: Plan, cluster: Cluster, settings: BalanceSettings): Plan {
+  const guests = cluster.guests.filter((guest) => examined(guest)?.ties !== undefined);
+  if (guests.length === 0) return plan;
+  const migrations = plan.migrations.map((migration) => ({
+    ...migration,
+    reason: [...tieWarnings(migration, { guests }, settings), migration.reason].join(' '),
+  }));
+  return { ...plan, migrations };
+}

@@ -1,0 +1,131 @@
+import { memoryDemandBytes } from '../load/load.ts';
+import type { TargetBlock } from '../model/block.ts';
+import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { isOpen } from '../model/exclusions.ts';
+import type { BalanceSettings, PlacementSettings } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+
+/**
+ * The memory and CPUs that are committed to running guests, and the limits for them. Balancing checks these
+ * in addition to usage, because a guest that has just started will use more memory later.
+ */
+export interface Overcommitment {
+  /** Returns the memory that the guest may grow to, or 0 if it is stopped. */
+  guestCommittedBytes(guest: Guest): number;
+  /** Returns the memory committed to all guests that are on the node or migrating to it. */
+  nodeCommittedBytes(node: string): number;
+  /** Whether the strict mode of `measureOvercommitment` makes a difference in this cluster. */
+  readonly isStrict: boolean;
+  /** Returns the node's limit of committed memory for balancing migrations, or Infinity. */
+  limitBytes(node: OnlineNode): number;
+  /** Returns the guest's configured CPUs, or 0 if it is stopped. */
+  guestCommittedCpus(guest: Guest): number;
+  /** Returns how many more configured CPUs balancing may move to the node, or Infinity. */
+  remainingCpus(node: OnlineNode): number;
+}
+
+/** The rounding tolerance for CPU counts. A container's CPU limit may be fractional. */
+export const CPU_EPSILON = 1e-6;
+
+/** The uptime after which a guest's memory usage is assumed to have stopped growing: one full day. */
+const WARM_UP_SECONDS = 86_400;
+
+/**
+ * Measures the committed resources of each node.
+ *
+ * @param isStrictMode Selects the strict mode: guests count with their configured memory even in an
+ *   overcommitted cluster, and the currently highest ratio is the limit. Configured memory predicts peak
+ *   usage, so strict plans stay valid for longer.
+ */
+export function measureOvercommitment(
+  cluster: Cluster,
+  index: Pick<ClusterIndex, 'guest'>,
+  settings: PlacementSettings,
+  isStrictMode = false,
+): Overcommitment {
+  const { memoryOvercommitRatio: wanted = Number.POSITIVE_INFINITY } = settings.placement;
+  const configured = measureMemory(cluster, index, settings, configuredMemoryBytes);
+  const isExceeded = configured.share > wanted;
+  // In a cluster that is already overcommitted, the limit may be unreachable. Long-running guests are
+  // unlikely to grow suddenly, so only recently started guests count with their full size.
+  const { share, ...claims } =
+    isExceeded && !isStrictMode ? measureMemory(cluster, index, settings, expectedMemoryBytes) : configured;
+  return {
+    ...claims,
+    ...measureCpus(cluster, index, settings.placement),
+    limitBytes: ({ stats }) => Math.max(share, wanted) * stats.memoryTotalBytes,
+    isStrict: isExceeded && isStrictMode,
+  };
+}
+
+/** Measures committed CPUs. A node that already exceeds the limit may keep its count, but not raise it. */
+function measureCpus(
+  { guests, incoming }: Cluster,
+  index: Pick<ClusterIndex, 'guest'>,
+  { cpuOvercommitRatio: share }: BalanceSettings['placement'],
+): Pick<Overcommitment, 'guestCommittedCpus' | 'remainingCpus'> {
+  const guestCommittedCpus = ({ status, cpuCount }: Guest) => (status === 'stopped' ? 0 : cpuCount);
+  const claimed = new Map<string, number>();
+  const present = new Map<string, number>();
+  const add = (counts: Map<string, number>, node: string, cpus: number) =>
+    counts.set(node, (counts.get(node) ?? 0) + cpus);
+  for (const guest of guests) {
+    add(claimed, guest.node, guestCommittedCpus(guest));
+    // A guest that does not exist yet must not raise the limit.
+    if (guest.architecture === undefined) add(present, guest.node, guestCommittedCpus(guest));
+  }
+  for (const { node, vmid } of incoming) {
+    const guest = index.guest(vmid);
+    if (guest !== undefined && guest.node !== node) add(claimed, node, guestCommittedCpus(guest));
+  }
+  const remainingCpus = ({ name, stats }: OnlineNode) =>
+    share === undefined
+      ? Number.POSITIVE_INFINITY
+      : Math.max(share * stats.cpuThreads, present.get(name) ?? 0) - (claimed.get(name) ?? 0);
+  return { guestCommittedCpus, remainingCpus };
+}
+
+/** Measures committed memory, and the highest ratio of committed to total memory on any open node. */
+function measureMemory(
+  cluster: Cluster,
+  index: Pick<ClusterIndex, 'guest'>,
+  settings: PlacementSettings,
+  guestCommittedBytes: Overcommitment['guestCommittedBytes'],
+): Pick<Overcommitment, 'guestCommittedBytes' | 'nodeCommittedBytes'> & { readonly share: number } {
+  const claimed = new Map<string, number>();
+  const add = (node: string, bytes: number) => claimed.set(node, (claimed.get(node) ?? 0) + bytes);
+  for (const guest of cluster.guests) add(guest.node, guestCommittedBytes(guest));
+  for (const { node, vmid, bytes } of cluster.incoming) {
+    const guest = index.guest(vmid);
+    if (guest?.node !== node) add(node, guest ? guestCommittedBytes(guest) : bytes);
+  }
+  const nodeCommittedBytes = (node: string) => claimed.get(node) ?? 0;
+  const shares = onlineNodes(cluster)
+    .filter(({ name, stats }) => stats.memoryTotalBytes > 0 && isOpen(name, settings))
+    .map(({ name, stats }) => nodeCommittedBytes(name) / stats.memoryTotalBytes);
+  return { guestCommittedBytes, nodeCommittedBytes, share: Math.max(0, ...shares) };
+}
+
+function configuredMemoryBytes({ status, memoryMaxBytes }: Guest): number {
+  return status === 'stopped' ? 0 : memoryMaxBytes;
+}
+
+function expectedMemoryBytes(guest: Guest): number {
+  const bytes = configuredMemoryBytes(guest);
+  return guest.uptimeSeconds < WARM_UP_SECONDS ? bytes : Math.min(bytes, memoryDemandBytes(guest));
+}
+
+/** Returns a block if moving these guests to the target for balance would exceed an overcommit limit. */
+export function overcommitmentBlock(
+  moved: readonly Guest[],
+  target: OnlineNode,
+  { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus }: Overcommitment,
+): TargetBlock | undefined {
+  const more = moved.reduce((sum, guest) => sum + guestCommittedBytes(guest), 0);
+  const isWithin = more === 0 || nodeCommittedBytes(target.name) + more <= limitBytes(target);
+  if (!isWithin) return { kind: 'Overcommitted' };
+  const cpus = moved.reduce((sum, guest) => sum + guestCommittedCpus(guest), 0);
+  return cpus === 0 || cpus <= remainingCpus(target) + CPU_EPSILON
+    ? undefined
+    : { kind: 'Overcommitted', resource: 'cpu' };
+}

@@ -1,0 +1,77 @@
+import { matchesShortened } from '../../lib/text/shortened-text.ts';
+import { withoutZfsCache } from '../load/zfs-cache.ts';
+import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
+import { type Cluster, type Guest, hasHugepages } from '../model/cluster.ts';
+import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
+import { indexCluster } from '../rules/cluster-index.ts';
+import { companionsOf, guestBlock } from './guest-block.ts';
+import { ownTargetBlock, targetBlock } from './target-block.ts';
+import { copiedBytes } from './volumes.ts';
+
+/**
+ * Returns why a planned migration must not start now, or undefined if it may. This checks only safety, not
+ * whether the migration still improves the balance.
+ */
+export function whyNoLongerPossible(
+  migration: PlannedMigration,
+  given: Cluster,
+  settings: BalanceSettings,
+): string | undefined {
+  const cluster = withoutZfsCache(given, settings);
+  const guest = cluster.guests.find(({ vmid }) => vmid === migration.vmid);
+  if (!guest) return 'the guest is gone, or the operator cannot read it';
+  if (!isSameGuest(guest, migration)) {
+    return `VMID ${guest.vmid} is now another guest (${guest.type} '${guest.name}')`;
+  }
+  if (guest.node !== migration.source) return `the guest is now on ${guest.node}`;
+  const index = indexCluster(cluster, settings);
+  const block = guestBlock(guest, index, settings);
+  if (block) return describeGuestBlock(block);
+  const target = index.node(migration.target);
+  if (!target) return `${migration.target} is no longer in the cluster`;
+  const companions = companionsOf(guest, index);
+  if (!isSameGroup(companions, migration)) return 'Proxmox HA would now move other guests along';
+  const targetsBlock = targetBlock(guest, target, { index, settings }, companions);
+  return targetsBlock && describeTargetBlock(targetsBlock, target.name);
+}
+
+function isSameGroup(companions: readonly Guest[], migration: PlannedMigration): boolean {
+  const { companions: planned } = migration;
+  const isPlanned = (guest: Guest) =>
+    planned.some((each) => each.vmid === guest.vmid && isSameGuest(guest, each));
+  return companions.length === planned.length && companions.every(isPlanned);
+}
+
+/** Compares type and name. The name may be truncated in a plan that was stored for approval. */
+function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
+  return planned.type === type && matchesShortened(planned.name, name);
+}
+
+/**
+ * Whether a plan is still valid after the given guests were examined. Planning assumed that they have no
+ * obstacles, no disks to copy and no hidden hugepages. Only obstacles on the planned targets matter.
+ */
+export function isConfirmed(
+  { migrations }: Plan,
+  examined: ReadonlySet<number>,
+  cluster: Cluster,
+  settings: BalanceSettings,
+): boolean {
+  const index = indexCluster(cluster, settings);
+  const isAsAssumed = (vmid: number, { source, target }: PlannedMigration) => {
+    const [guest, node] = [index.guest(vmid), index.node(target)];
+    return (
+      guest !== undefined &&
+      node?.availability === 'Online' &&
+      guestBlock(guest, index, settings) === undefined &&
+      ownTargetBlock({ ...guest, node: source }, node, index) === undefined &&
+      copiedBytes([guest], index).size === 0 &&
+      hasHugepages(guest) === hasHugepages({ ...guest, examination: undefined })
+    );
+  };
+  return migrations.every((migration) =>
+    [migration, ...migration.companions]
+      .filter(({ vmid }) => examined.has(vmid))
+      .every(({ vmid }) => isAsAssumed(vmid, migration)),
+  );
+}

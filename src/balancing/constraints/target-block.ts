@@ -1,0 +1,241 @@
+import type { TargetBlock } from '../model/block.ts';
+import {
+  type ClusterNode,
+  examined,
+  type Guest,
+  type NodeStats,
+  type OnlineNode,
+  onlineNodes,
+  requiredMemoryBytes,
+} from '../model/cluster.ts';
+import { isDrained, isExcludedNode } from '../model/exclusions.ts';
+import type { ExaminedGuest, HardwareRequirements } from '../model/guest-examination.ts';
+import type { Placement } from '../model/placement.ts';
+import type { BalanceSettings } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { haTargetBlock } from '../rules/ha-placement.ts';
+import { vouchesForNode } from '../rules/rule-types.ts';
+import { cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
+import { tieBlock } from './node-ties.ts';
+import { placementTargetBlock } from './placement-block.ts';
+import { fullStorage, isLocal } from './volumes.ts';
+
+/** The minimum uptime of a target node. Before that, booting still distorts the node's stats. */
+export const TARGET_UPTIME_SECONDS = 300;
+
+const GIGABYTE_PAGES = 'hugepages of 1 GiB';
+
+/**
+ * Returns the first reason why a guest may not go to the target now, or undefined if it may. `guestBlock`
+ * decides whether it may leave its own node. Capacity is checked last, because it changes most often.
+ *
+ * @param companions The guests that Proxmox HA moves along. All of them must be allowed on the target and fit
+ *   there.
+ */
+export function targetBlock(
+  guest: Guest,
+  target: ClusterNode,
+  { index, settings }: { readonly index: ClusterIndex; readonly settings: BalanceSettings },
+  companions: readonly Guest[] = [],
+): TargetBlock | undefined {
+  if (target.availability !== 'Online') {
+    return { kind: 'TargetUnavailable', why: `is not available: ${target.detail}` };
+  }
+  const why = whyNotATarget(target, settings);
+  if (why !== undefined) return { kind: 'TargetUnavailable', why };
+  const lasting = lastingTargetBlock(guest, target, index, companions);
+  if (lasting) return lasting;
+  const moved = [guest, ...companions];
+  if (!hasFreeMemory(moved, target, index, settings.placement)) {
+    const isReserved = hasFreeMemory(moved, target, index, {
+      ...settings.placement,
+      memoryReserveFraction: 0,
+    });
+    return { kind: 'NoRoom', ...(isReserved && { isReserved }) };
+  }
+  const storage = fullStorage(moved, target.name, index);
+  return storage === undefined ? undefined : { kind: 'StorageFull', storage };
+}
+
+/** Like `targetBlock`, but ignores the target's free capacity and whether it currently accepts guests. */
+export function lastingTargetBlock(
+  guest: Guest,
+  target: OnlineNode,
+  index: ClusterIndex,
+  companions: readonly Guest[] = [],
+): TargetBlock | undefined {
+  const moved = [guest, ...companions];
+  for (const each of moved) {
+    const block =
+      haTargetBlock(each, target.name, index) ??
+      placementTargetBlock(each, target.name, index, moved) ??
+      ownTargetBlock(each, target, index);
+    if (block) return block;
+  }
+  return undefined;
+}
+
+/** Checks only the guest's own requirements, ignoring other guests and the target's free capacity. */
+export function ownTargetBlock(
+  guest: Guest,
+  target: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
+  const { replicationTargets } = guest;
+  if (replicationTargets?.includes(target.name) === false) return { kind: 'NotReplicated' };
+  const examination = examined(guest);
+  const node = index.node(guest.node);
+  const source = node?.availability === 'Online' ? node.stats : undefined;
+  const block =
+    (examination && examinedBlock(guest, examination, target, index)) ??
+    startBlock(guest, examination, source, target, index);
+  if (block !== undefined) return block;
+  const cpu = source ?? neededCpu(guest, index);
+  const why = cpu && cpuIncompatibility(examination?.cpu, cpu, target.stats);
+  return why === undefined ? tieBlock(guest, target.name, index) : { kind: 'CpuIncompatible', why };
+}
+
+/** Returns why an online node accepts no guests, as a phrase that follows the node's name. */
+export function whyNotATarget(
+  node: OnlineNode,
+  { exclusions, placement }: BalanceSettings,
+): string | undefined {
+  if (isExcludedNode(node.name, exclusions)) return 'is excluded';
+  if (isDrained(node.name, placement)) return 'is being drained';
+  if (node.uptimeSeconds < TARGET_UPTIME_SECONDS) return 'has been up for less than 5 minutes';
+  return node.closedReason;
+}
+
+function hasFreeMemory(
+  moved: readonly Guest[],
+  target: OnlineNode,
+  index: ClusterIndex,
+  placement: Placement,
+): boolean {
+  // Stopped guests need no memory, so they may also go to a node that is already too full.
+  const demanding = moved.filter(({ status }) => status !== 'stopped');
+  const demand = demanding.reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
+  return demanding.length === 0 || availableMemoryBytes(target, index, placement) >= demand;
+}
+
+/** Returns a node's free memory minus its reserve and incoming migrations. The result may be negative. */
+export function availableMemoryBytes(
+  target: OnlineNode,
+  index: ClusterIndex,
+  { memoryReserveFraction }: Placement,
+): number {
+  const { memoryTotalBytes, memoryUsedBytes } = target.stats;
+  const reserved = memoryTotalBytes * memoryReserveFraction;
+  return memoryTotalBytes - memoryUsedBytes - reserved - index.incomingBytes(target.name);
+}
+
+function examinedBlock(
+  guest: Guest,
+  { allowedNodes, refusals, volumes }: ExaminedGuest,
+  { name }: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
+  for (const volume of volumes) {
+    if (volume.storage === undefined) continue;
+    const storage = index.storage(volume.storage);
+    if (storage?.nodes.includes(name)) continue;
+    // When PVE lists the allowed nodes of a VM, it has already checked storages that the user cannot see.
+    if (storage === undefined && guest.type === 'qemu' && allowedNodes !== undefined) continue;
+    return { kind: 'StorageUnavailable', volume, visible: storage !== undefined };
+  }
+  const reasons = refusals.find(({ node }) => node === name)?.reasons ?? [];
+  if (reasons.length > 0) return { kind: 'TargetNotAllowed', reasons };
+  if (allowedNodes !== undefined && !allowedNodes.includes(name)) {
+    return { kind: 'TargetNotAllowed', reasons: ['it is not among the allowed nodes'] };
+  }
+  const snapshot = volumes.find(
+    (volume) =>
+      volume.kind === 'Disk' &&
+      volume.inSnapshot &&
+      isLocal(volume, index) &&
+      !(volume.replicated && guest.replicationTargets?.includes(name)),
+  );
+  return snapshot && { kind: 'LocalSnapshot', volume: snapshot };
+}
+
+/** The CPU flags of all online nodes, cached because every target needs them. */
+const clusterCpuFlags = new WeakMap<ClusterIndex, readonly string[]>();
+
+/** Returns a stand-in source CPU for a new guest, with every feature that any online node has. */
+function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | undefined {
+  if (architecture === undefined) return undefined;
+  const cpuFlags = clusterCpuFlags.get(index) ?? [
+    ...new Set(onlineNodes(index).flatMap(({ stats }) => stats.cpuFlags)),
+  ];
+  clusterCpuFlags.set(index, cpuFlags);
+  return { architecture, cpuModel: '', cpuFlags };
+}
+
+/**
+ * Returns why the guest could not start on the target, or could outgrow it. Proxmox checks none of this
+ * before a migration (docs/development/proxmox-api.md §6.6). If the start fails, a VM keeps running on its
+ * source, but a container stays down.
+ *
+ * @param source The stats of the guest's current node, or undefined if they are unknown.
+ */
+function startBlock(
+  guest: Guest,
+  examined: ExaminedGuest | undefined,
+  source: NodeStats | undefined,
+  { name, stats }: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
+  const vcpus = Math.max(guest.cpuCount, examined?.needs?.vcpus ?? 0);
+  // A container can start on a node with fewer CPUs than it is configured with.
+  if (guest.type === 'qemu' && vcpus > stats.cpuThreads) return { kind: 'TooFewCpus' };
+  // If a guest is configured with more memory than even its current node has, only its usage is checked.
+  const fitsNow = source === undefined || guest.memoryMaxBytes <= source.memoryTotalBytes;
+  if (fitsNow && guest.memoryMaxBytes > stats.memoryTotalBytes) return { kind: 'TooLittleMemory' };
+  const missing = examined?.needs && missingHardware(examined.needs, source, stats);
+  if (missing !== undefined) return { kind: 'HardwareMissing', what: missing };
+  // No API reports which nodes reserved 1 GiB pages at boot. A Pin counts as the user's confirmation.
+  const isPinned = () =>
+    index.placementRules.some((rule) => vouchesForNode(rule, name) && rule.vmids.includes(guest.vmid));
+  if (needsGigabytePages(examined?.needs, source, stats) && source !== undefined && !isPinned()) {
+    return { kind: 'HardwareMissing', what: GIGABYTE_PAGES, unknown: true };
+  }
+  const lack = examined?.lacks.find(({ node }) => node === name);
+  if (lack === undefined) return undefined;
+  return lack.kind === 'Network'
+    ? { kind: 'NetworkMissing', network: lack.network }
+    : { kind: 'QemuTooOld', machine: lack.machine, newest: lack.newest };
+}
+
+function missingHardware(
+  needs: HardwareRequirements,
+  source: NodeStats | undefined,
+  target: NodeStats,
+): string | undefined {
+  const { cpus, numaNodes } = needs;
+  if (cpus > target.cpuThreads) return `CPU ${cpus - 1}`;
+  // PVE does not report NUMA nodes. Each socket has at least one, and identical hardware has the same number.
+  if (numaNodes > target.cpuSockets && !isSameHardware(source, target)) return `NUMA node ${numaNodes - 1}`;
+  return needsGigabytePages(needs, source, target) && lacksGigabytePages(target) ? GIGABYTE_PAGES : undefined;
+}
+
+function needsGigabytePages(
+  needs: HardwareRequirements | undefined,
+  source: NodeStats | undefined,
+  target: NodeStats,
+): boolean {
+  if (needs?.hugepages !== 'Gigabyte') return false;
+  return !(needs.acceptsSmallPages && lacksGigabytePages(source ?? target) && lacksGigabytePages(target));
+}
+
+function lacksGigabytePages({ cpuFlags }: NodeStats): boolean {
+  return cpuFlags.length > 0 && !cpuFlags.includes('pdpe1gb');
+}
+
+function isSameHardware(source: NodeStats | undefined, target: NodeStats): boolean {
+  return (
+    source !== undefined &&
+    source.cpuModel === target.cpuModel &&
+    source.cpuSockets === target.cpuSockets &&
+    source.cpuThreads === target.cpuThreads
+  );
+}

@@ -1,0 +1,139 @@
+import { guestBlock } from '../constraints/guest-block.ts';
+import { partitionGuests } from '../constraints/movable-guests.ts';
+import { measureOvercommitment, overcommitmentBlock } from '../constraints/overcommitment.ts';
+import { targetBlock, whyNotATarget } from '../constraints/target-block.ts';
+import { describeMissingStats } from '../diagnostics/missing-stats.ts';
+import { assessNodes, type NodeOutcome } from '../diagnostics/node-assessment.ts';
+import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
+import { findViolations } from '../diagnostics/violations.ts';
+import { type Cluster, examined } from '../model/cluster.ts';
+import type { BalanceSettings, NodeRole, Plan } from '../model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
+import { dependsOnOtherGuests } from '../rules/rule-types.ts';
+import { imbalanceOf, isBalanced } from './imbalance.ts';
+import { describeMove, describeStandstill } from './messages.ts';
+import {
+  type CslbContext,
+  type CslbMove,
+  findBlockedByCapacity,
+  findLighter,
+  findSources,
+  findStranded,
+  isAboveLimit,
+} from './moves.ts';
+import { findParticipants, normalizeWeights, type Participant } from './weight.ts';
+import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
+
+/**
+ * Plans one run of CSLB. The order of the lists in the cluster and in the settings does not change the plan.
+ * docs/guides/coming-from-pve-cslb.md describes where this deliberately differs from pve-cslb.
+ */
+export function planCslb(cluster: Cluster, settings: BalanceSettings) {
+  const shares = normalizeWeights(settings.weights);
+  const index = indexCluster(cluster, settings);
+  const sorted = partitionGuests(cluster, index, settings);
+  const all = findParticipants(cluster, settings, sorted.movable, shares);
+  const imbalance = imbalanceOf(all, settings.tolerance);
+  const undecided = describeMissingStats(cluster, settings.exclusions);
+  const balanced = undecided === undefined ? isBalanced(imbalance) : undefined;
+  const acting = balanced === false;
+  const overcommitment = measureOvercommitment(cluster, index, settings);
+  const blockOf: CslbContext['blockOf'] = (guest, { node }, after = []) =>
+    targetBlock(guest, node, { index: indexAfter(after, cluster, index, settings), settings }) ??
+    overcommitmentBlock([guest], node, overcommitment);
+
+  const lighter = acting ? findLighter(all, imbalance) : [];
+  const targets = lighter.filter(({ node }) => whyNotATarget(node, settings) === undefined);
+  const heavy = all.filter((node) => isAboveLimit(node, imbalance, all.length));
+  const stranded = findStranded(
+    heavy.flatMap(({ movable }) => movable),
+    targets.length === 0 ? lighter : targets,
+    blockOf,
+  );
+  // Ignoring stranded guests makes CSLB pick the next lightest one. If there is no target, they are only
+  // reported.
+  const ignored = new Set(targets.length === 0 ? [] : stranded.map(({ vmid }) => vmid));
+  const participants = all.map((node) =>
+    heavy.includes(node) ? { ...node, movable: node.movable.filter(({ vmid }) => !ignored.has(vmid)) } : node,
+  );
+  const heldOn = (name: string) =>
+    cluster.guests
+      .filter((guest) => guest.node === name && guest.status === 'running' && examined(guest))
+      .map((guest) => ({ ...guest, examination: undefined }))
+      .filter(
+        (guest) =>
+          !guestBlock(guest, index, settings) && findStranded([guest], targets, blockOf).length === 0,
+      );
+  const sources = acting ? findSources(participants, imbalance, shares, heldOn) : [];
+  const context = { settings, shares, participants, imbalance, sources, targets, blockOf };
+  const choice = chooseWorthwhileMoves(context);
+  const { moves, predicted } = choice;
+  const skipped = [...sorted.skipped, ...stranded, ...findBlockedByCapacity(context)].sort(
+    (left, right) => left.vmid - right.vmid,
+  );
+  return {
+    strategy: 'Cslb',
+    balanced,
+    imbalance,
+    nodes: assessNodes(cluster, settings, nodeOutcomes(moves, context)),
+    migrations: moves.map(({ guest, source, target }) => ({
+      vmid: guest.vmid,
+      type: guest.type,
+      name: guest.name,
+      source: source.node.name,
+      target: target.node.name,
+      memoryBytes: guest.memoryBytes,
+      companions: [],
+      reason: describeMove({ guest, source, target }, imbalance),
+    })),
+    predicted,
+    skipped,
+    exhausted: acting && moves.length === 0 ? describeStandstill(context, choice, skipped) : undefined,
+    undecided,
+    problems: findPlacementProblems(cluster, index, settings),
+    violations: findViolations(cluster, index, settings),
+    evensOut: 'No',
+    imbalanceIsNew: false,
+    fullNodes: [],
+    idleBelow: undefined,
+    cutShort: false,
+    unmet: { before: 0, after: 0 },
+  } satisfies Plan;
+}
+
+/**
+ * Returns the index of the cluster after the given moves. Rules that relate several guests need it, because
+ * two moves that are each allowed may break such a rule together.
+ */
+function indexAfter(
+  moves: readonly CslbMove[],
+  cluster: Cluster,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): ClusterIndex {
+  const bound = moves.some(({ guest }) => index.requiredRulesOf(guest.vmid).some(dependsOnOtherGuests));
+  if (!bound) return index;
+  const places = new Map(moves.map(({ guest, target }) => [guest.vmid, target.node.name]));
+  const moved = <T extends { readonly vmid: number; readonly node: string }>(each: T): T => ({
+    ...each,
+    node: places.get(each.vmid) ?? each.node,
+  });
+  const ha = { ...cluster.ha, services: cluster.ha.services.map(moved) };
+  return indexCluster({ ...cluster, ha, guests: cluster.guests.map(moved) }, settings);
+}
+
+function nodeOutcomes(moves: readonly CslbMove[], context: CslbContext): ReadonlyMap<string, NodeOutcome> {
+  const { participants, sources, targets } = context;
+  const loads = plannedLoads(moves, context);
+  const roleOf = (participant: Participant): NodeRole => {
+    if (participant.overloaded) return 'Overloaded';
+    if (sources.includes(participant)) return 'Source';
+    return targets.includes(participant) ? 'Target' : 'Neutral';
+  };
+  return new Map(
+    participants.map((each) => {
+      const planned = loads.get(each.node.name);
+      return [each.node.name, { role: roleOf(each), weight: each.weight, ...(planned && { planned }) }];
+    }),
+  );
+}

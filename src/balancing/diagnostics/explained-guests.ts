@@ -1,0 +1,247 @@
+import { formatBytes } from '../../lib/bytes.ts';
+import { companionsOf, examinationBlock } from '../constraints/guest-block.ts';
+import { tieBlockEverywhere } from '../constraints/node-ties.ts';
+import { lastingTargetBlock, whyNotATarget } from '../constraints/target-block.ts';
+import { targetProfile } from '../constraints/target-profile.ts';
+import { describeGuestBlock, describeTargetBlock, type GuestBlock, isAboutTarget } from '../model/block.ts';
+import {
+  type Cluster,
+  examined,
+  type Guest,
+  type GuestType,
+  onlineNodes,
+  type UnavailableNode,
+} from '../model/cluster.ts';
+import { compareNames, groupPairs } from '../model/order.ts';
+import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from '../model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
+import { dependsOnOtherGuests } from '../rules/rule-types.ts';
+
+/** Why each guest of a cluster stays, and where it could go. */
+export interface ExplainedGuests {
+  /** The nodes, sorted by name. */
+  readonly nodes: readonly ExplainedNode[];
+  /** The guests, sorted by VMID. */
+  readonly guests: readonly ExplainedGuest[];
+}
+
+/** The parts of a plan that say what happens to each guest. */
+export type GuestDecisions = Pick<Plan, 'migrations' | 'skipped' | 'postponed'>;
+
+export interface ExplainedNode {
+  readonly name: string;
+  /** Why the node accepts no guests, as a phrase that follows its name. */
+  readonly closed?: string;
+}
+
+export interface ExplainedGuest {
+  readonly vmid: number;
+  /** The type and the name are absent for an unreadable guest. */
+  readonly type?: GuestType;
+  readonly name?: string;
+  readonly node: string;
+  /** The configured memory, such as `8Gi`. The memory in use would change the report at every evaluation. */
+  readonly memory?: string;
+  readonly tags: readonly string[];
+  /** The name of the Kubernetes node that runs in the guest. */
+  readonly kubernetesNode?: string;
+  /**
+   * A `BlockKind` (possibly one from a newer operator version), or one of these:
+   *
+   * - `NotNeeded`: the guest can move, but the plan does not need that or would gain nothing;
+   * - `DailyLimitReached`: the guest would migrate if `maxMigrationsPerDay` allowed it;
+   * - `Stopped`: only a drain migrates stopped guests;
+   * - `Planned`: the plan migrates the guest.
+   */
+  readonly reason: string;
+  /** A phrase with the details of the reason. */
+  readonly detail?: string;
+  /** Set if the guest's configuration has not been read, so that `obstacles` may be incomplete. */
+  readonly unexamined?: boolean;
+  /** The node to which the plan migrates the guest. */
+  readonly target?: string;
+  /** The names of the required placement rules that apply to the guest. */
+  readonly rules: readonly string[];
+  /** The names of the HA rules that apply to the guest. */
+  readonly haRules: readonly string[];
+  /** Why the guest may not go to certain nodes. Guests in the same situation share one array. */
+  readonly obstacles: readonly Obstacle[];
+}
+
+/** A reason why a guest may not go to certain nodes. */
+export interface Obstacle {
+  /** A phrase that refers to each of the nodes as "this node". */
+  readonly detail: string;
+  readonly nodes: readonly string[];
+}
+
+/**
+ * Explains what the plan does with each guest, and why. The result should not change with every load
+ * fluctuation, so a lack of free memory is not listed as an obstacle.
+ */
+export function explainGuests(
+  cluster: Cluster,
+  plan: GuestDecisions,
+  settings: BalanceSettings,
+): ExplainedGuests {
+  return {
+    nodes: explainNodes(cluster, settings),
+    guests: [...explainOneByOne(cluster, plan, settings)],
+  };
+}
+
+/** Explains which nodes accept no guests. A node's message changes only when its state does. */
+export function explainNodes({ nodes }: Cluster, settings: BalanceSettings): readonly ExplainedNode[] {
+  return nodes
+    .map((node) => {
+      const closed =
+        node.availability === 'Online' ? whyNotATarget(node, settings) : ABSENT[node.availability];
+      return { name: node.name, ...(closed !== undefined && { closed }) };
+    })
+    .sort((left, right) => compareNames(left.name, right.name));
+}
+
+const ABSENT: Readonly<Record<UnavailableNode['availability'], string>> = {
+  Offline: 'is offline',
+  Maintenance: 'is in maintenance',
+  Unknown: 'has an unknown load',
+};
+
+/** Yields the guests of `explainGuests` one at a time, so that the caller can do other work in between. */
+export function* explainOneByOne(
+  cluster: Cluster,
+  plan: GuestDecisions,
+  settings: BalanceSettings,
+): Generator<ExplainedGuest, void, void> {
+  const index = indexCluster(cluster, settings);
+  const obstaclesOf = obstacleFinder(cluster, index, settings);
+  const targets = targetsOf(plan.migrations);
+  const postponed = new Set(plan.postponed);
+  const skips = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
+  const all = [...cluster.guests, ...cluster.unreadable].sort((left, right) => left.vmid - right.vmid);
+  for (const guest of all) {
+    if (!('type' in guest)) {
+      const { vmid, node, detail } = guest;
+      yield {
+        vmid,
+        node,
+        reason: 'NotExamined',
+        detail,
+        unexamined: true,
+        tags: [],
+        rules: index.requiredRulesOf(vmid).map((rule) => rule.name),
+        haRules: [],
+        obstacles: NONE,
+      };
+      continue;
+    }
+    const { vmid, type, name, node, tags, ha, template, kubernetesNode } = guest;
+    yield {
+      ...{ vmid, type, name, node, tags },
+      ...(guest.memoryMaxBytes > 0 && { memory: formatBytes(guest.memoryMaxBytes) }),
+      ...(kubernetesNode && { kubernetesNode: kubernetesNode.name }),
+      ...reasonOf(
+        guest,
+        targets.get(vmid),
+        skips.get(vmid) ?? lateSkip(guest, index, settings),
+        postponed.has(vmid),
+      ),
+      ...(!template && examined(guest) === undefined && { unexamined: true }),
+      rules: index.requiredRulesOf(vmid).map((rule) => rule.name),
+      haRules: ha ? [...new Set(index.rulesOf(vmid).map((rule) => rule.name))] : [],
+      obstacles: template ? NONE : obstaclesOf(guest),
+    };
+  }
+}
+
+/** Returns why a running guest stays, according to an examination that arrived after the plan was made. */
+function lateSkip(guest: Guest, index: ClusterIndex, settings: BalanceSettings) {
+  const examination = examined(guest);
+  if (examination === undefined || guest.status === 'stopped') return undefined;
+  const block = examinationBlock(examination, guest, index, settings) ?? tieBlockEverywhere(guest, index);
+  return block && { block: block.kind, reason: describeGuestBlock(block) };
+}
+
+function reasonOf(
+  { status }: Guest,
+  target: string | undefined,
+  skip: Pick<SkippedGuest, 'block' | 'reason'> | undefined,
+  isPostponed: boolean,
+): Pick<ExplainedGuest, 'reason' | 'detail' | 'target'> {
+  if (target !== undefined) return { reason: 'Planned', target };
+  // `NoGain` is not reported, because the guests that have it change constantly with the load.
+  if (skip === undefined || skip.block === 'NoGain') {
+    if (isPostponed)
+      return {
+        reason: 'DailyLimitReached',
+        detail: 'its migration has to wait for the daily limit (maxMigrationsPerDay)',
+      };
+    return { reason: status === 'stopped' ? 'Stopped' : 'NotNeeded' };
+  }
+  // A target block names the currently best target, which changes often. The obstacles are more complete and
+  // stable.
+  return { reason: skip.block, ...(!isAboutTarget(skip.block) && { detail: skip.reason }) };
+}
+
+const NONE: readonly Obstacle[] = [];
+
+/**
+ * Describes a block that applies to all targets. It names no volume, so that guests can share the obstacle.
+ */
+function describeGlobalBlock({ kind }: GuestBlock): string {
+  return kind === 'Passthrough'
+    ? 'it uses devices of its own node'
+    : 'it has volumes that only its own node has';
+}
+
+/**
+ * Returns a function that finds a guest's obstacles. It caches the result for guests in the same situation,
+ * because a large cluster has a million guest-node pairs.
+ */
+function obstacleFinder(
+  cluster: Cluster,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): (guest: Guest) => readonly Obstacle[] {
+  const known = new Map<string, readonly Obstacle[]>();
+  const online = onlineNodes(cluster).toSorted((left, right) => compareNames(left.name, right.name));
+  const cpus = Math.min(...online.map(({ stats }) => stats.cpuThreads));
+  const memoryBytes = Math.min(...online.map(({ stats }) => stats.memoryTotalBytes));
+
+  function find(guest: Guest): readonly Obstacle[] {
+    const examination = examined(guest);
+    const globalBlock = examination && examinationBlock(examination, guest, index, settings);
+    const others = online.map(({ name }) => name).filter((name) => name !== guest.node);
+    if (globalBlock)
+      return others.length === 0 ? NONE : [{ detail: describeGlobalBlock(globalBlock), nodes: others }];
+    const companions = companionsOf(guest, index);
+    const blocked = online.flatMap((node) => {
+      const block = node.name === guest.node ? undefined : lastingTargetBlock(guest, node, index, companions);
+      return block ? [[describeTargetBlock(block, 'this node'), node.name] as const] : [];
+    });
+    return blocked.length === 0
+      ? NONE
+      : [...groupPairs(blocked)].map(([detail, nodes]) => ({ detail, nodes }));
+  }
+
+  /** Returns the guest's cache key, or undefined if its targets depend on where other guests are. */
+  function cacheKeyOf(guest: Guest): string | undefined {
+    const { vmid, type, node, ha, cpuCount, memoryMaxBytes, replicationTargets } = guest;
+    const rules = index.requiredRulesOf(vmid);
+    const haRules = ha === undefined ? [] : index.rulesOf(vmid);
+    const isBound = rules.some(dependsOnOtherGuests) || haRules.some((rule) => rule.kind !== 'NodeAffinity');
+    if (isBound) return undefined;
+    const size = cpuCount <= cpus && memoryMaxBytes <= memoryBytes ? '' : [type, cpuCount, memoryMaxBytes];
+    const moves = haRules.length === 0 ? '' : [ha?.state, ha?.failback];
+    const names = [rules, haRules].map((each) => each.map(({ name }) => name));
+    return JSON.stringify([node, size, replicationTargets, moves, names]) + targetProfile(guest);
+  }
+
+  return (guest) => {
+    const key = cacheKeyOf(guest);
+    if (key === undefined) return find(guest);
+    const obstacles = known.get(key) ?? find(guest);
+    known.set(key, obstacles);
+    return obstacles;
+  };
+}

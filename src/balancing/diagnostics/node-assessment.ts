@@ -1,0 +1,60 @@
+import { currentNodeLoad } from '../load/load.ts';
+import { averagePressure } from '../load/pressure.ts';
+import type { Cluster, ClusterNode, Load, OnlineNode } from '../model/cluster.ts';
+import { isExcludedNode } from '../model/exclusions.ts';
+import { compareNames } from '../model/order.ts';
+import type { BalanceSettings, NodeAssessment, Utilization } from '../model/plan.ts';
+
+/** A node's role, weight and predicted load in a plan. */
+export type NodeOutcome = Pick<NodeAssessment, 'role' | 'weight' | 'planned'>;
+
+/** Describes every node of the cluster, sorted by name, including nodes that take no part in the plan. */
+export function assessNodes(
+  cluster: Cluster,
+  settings: Pick<BalanceSettings, 'exclusions' | 'pressureWindowMs'>,
+  /** The nodes that take part in the plan, by name. */
+  parts: ReadonlyMap<string, NodeOutcome>,
+): NodeAssessment[] {
+  const running = Map.groupBy(
+    cluster.guests.filter(({ status }) => status === 'running'),
+    ({ node }) => node,
+  );
+  return cluster.nodes
+    .toSorted((left, right) => compareNames(left.name, right.name))
+    .map((node) => {
+      const part = parts.get(node.name);
+      const isExcluded = node.availability === 'Online' || isExcludedNode(node.name, settings.exclusions);
+      const pressure = node.availability === 'Online' ? averagePressure(node, settings) : undefined;
+      return {
+        name: node.name,
+        role: part?.role ?? (isExcluded ? 'Excluded' : node.availability),
+        weight: part?.weight,
+        ...nodeUtilization(node),
+        ...(pressure && { pressure }),
+        ...(part?.planned && { planned: part.planned }),
+        guests: running.get(node.name)?.length ?? 0,
+      };
+    });
+}
+
+/**
+ * Returns the node's utilisation as the strategy sees it. If that is an average, `present` holds the current
+ * values. The values are undefined for a node without stats.
+ */
+export function nodeUtilization(
+  node: ClusterNode,
+): Pick<NodeAssessment, 'cpuUsedShare' | 'memoryUsedShare' | 'present'> {
+  if (node.availability !== 'Online') return { cpuUsedShare: undefined, memoryUsedShare: undefined };
+  const present = utilizationAt(node, currentNodeLoad(node));
+  return node.average === undefined ? present : { ...utilizationAt(node, node.average), present };
+}
+
+function utilizationAt(
+  { stats: { cpuThreads, memoryTotalBytes } }: OnlineNode,
+  { busyCpus, memoryBytes }: Load,
+): Utilization {
+  return {
+    cpuUsedShare: cpuThreads > 0 ? busyCpus / cpuThreads : undefined,
+    memoryUsedShare: memoryTotalBytes > 0 ? memoryBytes / memoryTotalBytes : undefined,
+  };
+}

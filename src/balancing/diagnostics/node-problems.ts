@@ -1,0 +1,76 @@
+import { isLiteralGlob, matchesAnyGlob } from '../../lib/text/glob.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { isDrained, isExcludedNode } from '../model/exclusions.ts';
+import { compareNames } from '../model/order.ts';
+import type { PlacementProblem, PlacementSettings } from '../model/plan.ts';
+import { listProblem, missingNodes, unmatched } from './unmatched-exclusions.ts';
+
+/** Finds configuration problems in `domains` and `drainNodes`. */
+export function findNodeProblems(cluster: Cluster, settings: PlacementSettings): readonly PlacementProblem[] {
+  const names = cluster.nodes.map(({ name }) => name).sort(compareNames);
+  return [...findDomainProblems(names, settings), ...findDrainProblems(names, cluster, settings)];
+}
+
+/** Finds unknown, shared and unassigned nodes in `domains`. They undermine rules across domains. */
+function findDomainProblems(
+  names: readonly string[],
+  { exclusions, placement: { domains = [], rules } }: PlacementSettings,
+): readonly PlacementProblem[] {
+  const domainsOf = (node: string) =>
+    domains.filter(({ nodes }) => matchesAnyGlob(nodes, node)).map(({ name }) => name);
+  const shared = names.filter((node) => domainsOf(node).length > 1);
+  const left = rules.some(({ acrossDomains }) => acrossDomains)
+    ? names.filter((node) => domainsOf(node).length === 0 && !isExcludedNode(node, exclusions))
+    : [];
+  return [
+    ...domains.flatMap(({ name, nodes }) =>
+      listProblem(`domain '${name}'`, 'has nodes that the cluster does not have', missingNodes(nodes, names)),
+    ),
+    ...listProblem(
+      'domains',
+      'have nodes in common',
+      shared.map((node) => `${node} (${domainsOf(node).join(', ')})`),
+    ),
+    ...listProblem(
+      'domains',
+      'leave out nodes, which get no guests of rules across domains',
+      left,
+      'NoGuests',
+    ),
+  ];
+}
+
+/**
+ * Finds problems in `drainNodes`. An unknown node name is a conflict, because a user might power off the node
+ * that they meant to drain. A pattern that matches nothing is only a warning.
+ */
+function findDrainProblems(
+  names: readonly string[],
+  { guests, unreadable }: Cluster,
+  { exclusions, placement }: PlacementSettings,
+): readonly PlacementProblem[] {
+  const subject = 'drainNodes';
+  const literal = placement.drainNodes.filter(isLiteralGlob);
+  const patterns = placement.drainNodes.filter((glob) => !isLiteralGlob(glob));
+  const inUse = new Set(
+    [...guests.filter(({ template }) => !template), ...unreadable].map(({ node }) => node),
+  );
+  const held = names.filter(
+    (name) => isDrained(name, placement) && isExcludedNode(name, exclusions) && inUse.has(name),
+  );
+  const open = names.filter((name) => !isExcludedNode(name, exclusions));
+  const isAll = open.length > 0 && open.every((name) => isDrained(name, placement));
+  const reason = 'matches every node, so none is left for the guests';
+  return [
+    ...listProblem(subject, 'has nodes that are not in the cluster', unmatched(literal, names)),
+    ...listProblem(subject, 'has nodes that exclusions.nodes also has, so no guest may leave them', held),
+    ...(isAll ? [{ subject, kind: 'Conflict' as const, reason }] : []),
+    ...listProblem(subject, 'has patterns that match no node now', unmatched(patterns, names), 'NoGuests'),
+  ];
+}
+
+/** Returns the conflict in `drainNodes` that prevents a drain from completing, without a final period. */
+export function whyDrainImpossible(problems: readonly PlacementProblem[]): string | undefined {
+  const found = problems.find(({ subject, kind }) => subject === 'drainNodes' && kind === 'Conflict');
+  return found && `${found.subject} ${found.reason}`;
+}

@@ -1,0 +1,85 @@
+import { ruleAgainstNode } from '../constraints/placement-block.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { isOpen } from '../model/exclusions.ts';
+import { compareNames } from '../model/order.ts';
+import type { PlacementRule } from '../model/placement.ts';
+import type { BalanceSettings, PlacementProblem } from '../model/plan.ts';
+import { MAX_TAGS, matchingTags } from '../rules/bind-rules.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { dependsOnOtherGuests, keepsTogether, RULE_TYPES } from '../rules/rule-types.ts';
+import { findNodeProblems } from './node-problems.ts';
+import { findUnhonouredTags } from './unhonoured-tags.ts';
+import { findUnmatchedExclusions, listProblem, missingNodes } from './unmatched-exclusions.ts';
+
+/**
+ * Finds exclusions that match nothing, and rules and drains that cannot be satisfied. Problems with
+ * exclusions come first, and the others are sorted by subject.
+ */
+export function findPlacementProblems(
+  cluster: Cluster,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): readonly PlacementProblem[] {
+  const { rules, proxlbTags } = settings.placement;
+  const ofExclusions = [
+    ...findUnhonouredTags(cluster, settings),
+    ...findUnmatchedExclusions(cluster, settings.exclusions),
+  ];
+  const ofNodes = findNodeProblems(cluster, settings);
+  if (rules.length === 0 && !proxlbTags) return [...ofExclusions, ...ofNodes];
+  const names = cluster.nodes.map(({ name }) => name);
+  const context = {
+    index,
+    groupOf: groupsTogether(index),
+    usable: names.filter((name) => isOpen(name, settings)),
+    ruleAgainst: (vmid: number, node: string) => ruleAgainstNode(vmid, node, index),
+  };
+  const globsOf = new Map(rules.map(({ name, nodes }) => [name, nodes]));
+  const ofRules = index.placementRules.flatMap((rule): readonly PlacementProblem[] => {
+    const subject = `rule '${rule.name}'`;
+    if (rule.vmids.length + rule.possibleMembers.length === 0)
+      return [{ subject, kind: 'NoGuests', reason: 'matches no guest of the cluster now' }];
+    // One misspelled node is already a conflict, because the rule would evict guests from the intended node.
+    const missing = dependsOnOtherGuests(rule) ? [] : missingNodes(globsOf.get(rule.name) ?? [], names);
+    if (missing.length > 0) return listProblem(subject, 'has nodes that are not in the cluster', missing);
+    // A preferred rule cannot conflict, because it yields to everything else.
+    if (rule.enforcement === 'Preferred') return [];
+    const reason = RULE_TYPES[rule.type].findConflict(rule, context);
+    return reason === undefined ? [] : [{ subject, kind: 'Conflict', reason }];
+  });
+  const others = [...ofNodes, ...tooManyTags(cluster, rules), ...ofRules];
+  return [...ofExclusions, ...others.sort((left, right) => compareNames(left.subject, right.subject))];
+}
+
+function tooManyTags(cluster: Cluster, rules: readonly PlacementRule[]): readonly PlacementProblem[] {
+  return rules.flatMap(({ name, type, perTag }): readonly PlacementProblem[] => {
+    const count =
+      perTag === undefined || !dependsOnOtherGuests({ type }) ? 0 : matchingTags(perTag, cluster).length;
+    if (count <= MAX_TAGS) return [];
+    const reason = `matches ${count} tags, and applies to the first ${MAX_TAGS} only`;
+    return [{ subject: `rule '${name}'`, kind: 'Conflict', reason }];
+  });
+}
+
+/**
+ * Maps each guest that must share a node with others to the name of its group. Placement rules and HA rules
+ * with a common guest form one group, which is named after one of the rules.
+ */
+function groupsTogether(index: ClusterIndex): ReadonlyMap<number, string> {
+  const ofPolicy = index.placementRules.filter(
+    (rule) => keepsTogether(rule) && rule.enforcement === 'Required',
+  );
+  const ofHa = index.ha.rules.filter(
+    (rule) => rule.kind === 'ResourceAffinity' && rule.affinity === 'Positive',
+  );
+  const groupOf = new Map<number, string>();
+  const join = (rule: string, vmids: readonly number[]) => {
+    const joined = new Set(vmids.flatMap((vmid) => groupOf.get(vmid) ?? []));
+    const [name = rule] = joined;
+    for (const vmid of vmids) groupOf.set(vmid, name);
+    for (const [vmid, group] of groupOf) if (joined.has(group)) groupOf.set(vmid, name);
+  };
+  for (const { name, vmids } of ofPolicy) join(`rule '${name}'`, vmids);
+  for (const { name, vmids } of ofHa) join(`HA rule '${name}'`, vmids);
+  return groupOf;
+}

@@ -1,0 +1,36 @@
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { isDrained } from '../model/exclusions.ts';
+import type { PlacementSettings, Violation } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import type { PlacedGuest } from '../rules/rule-behavior.ts';
+import { RULE_TYPES } from '../rules/rule-types.ts';
+
+/** Finds the required rules that the current placement breaks, and the drained nodes that still have guests. */
+export function findViolations(
+  { guests, unreadable }: Cluster,
+  { placementRules }: ClusterIndex,
+  { placement }: PlacementSettings,
+): readonly Violation[] {
+  const required = placementRules.filter(({ enforcement }) => enforcement === 'Required');
+  if (required.length === 0 && placement.drainNodes.length === 0) return [];
+  const placed = [...guests.filter(({ template }) => !template), ...unreadable.filter(({ node }) => node)];
+  const byVmid = new Map(placed.map((guest) => [guest.vmid, guest]));
+  const broken = required.flatMap((rule) => {
+    const members = rule.vmids.flatMap((vmid) => byVmid.get(vmid) ?? []);
+    const offenders = RULE_TYPES[rule.type].findOffenders(rule, members);
+    if (offenders.length === 0) return [];
+    return { subject: `rule '${rule.name}'`, reason: `is broken (${describePlaces(offenders)})` };
+  });
+  const left = placed.filter(({ node }) => isDrained(node, placement));
+  if (left.length === 0) return broken;
+  return [...broken, { subject: 'drainNodes', reason: `still has guests (${describePlaces(left)})` }];
+}
+
+function describePlaces(guests: readonly PlacedGuest[]): string {
+  const sorted = guests.toSorted((left, right) => left.vmid - right.vmid);
+  return abbreviateList(
+    sorted.map(({ vmid, node }) => `${vmid} on ${node}`),
+    3,
+  );
+}

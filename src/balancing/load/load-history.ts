@@ -1,0 +1,86 @@
+import type { Load } from '../model/cluster.ts';
+
+/**
+ * The VMID of a guest, or the name of a node. A node's entry is its overhead: its load minus the load of its
+ * guests. The overhead can be negative if guests share memory.
+ */
+export type LoadKey = number | string;
+
+export type Loads = ReadonlyMap<LoadKey, Load>;
+
+/**
+ * The loads of a cluster at one moment. The operator keeps an hour of samples for each cluster, so the format
+ * is compact: samples with the same keys share one key list, and each load takes 8 bytes.
+ */
+export interface LoadSample {
+  /** The sample's time, in epoch milliseconds on the Proxmox clock. */
+  readonly time: number;
+  readonly keys: readonly LoadKey[];
+  /** Two values for each key: the busy CPUs and the memory in bytes. */
+  readonly values: Float32Array;
+}
+
+/** Packs loads into a sample. It reuses the key list of the earlier sample `before` if possible. */
+export function packLoads(time: number, loads: Loads, before?: LoadSample): LoadSample {
+  const isSame = before?.keys.length === loads.size && before.keys.every((key) => loads.has(key));
+  const keys = isSame ? before.keys : [...loads.keys()];
+  const values = new Float32Array(2 * keys.length);
+  keys.forEach((key, position) => {
+    const load = loads.get(key);
+    values[2 * position] = load?.busyCpus ?? 0;
+    values[2 * position + 1] = load?.memoryBytes ?? 0;
+  });
+  return { time, keys, values };
+}
+
+/** Returns the average load of each key, over the samples that contain the key. */
+export function averageLoads(samples: readonly LoadSample[]): Loads {
+  const sums = new Map<LoadKey, { busyCpus: number; memoryBytes: number; count: number }>();
+  for (const { keys, values } of samples) {
+    keys.forEach((key, position) => {
+      const sum = sums.get(key) ?? { busyCpus: 0, memoryBytes: 0, count: 0 };
+      sum.busyCpus += values[2 * position] ?? 0;
+      sum.memoryBytes += values[2 * position + 1] ?? 0;
+      sum.count += 1;
+      sums.set(key, sum);
+    });
+  }
+  return new Map(
+    [...sums].map(([key, { busyCpus, memoryBytes, count }]) => [
+      key,
+      { busyCpus: busyCpus / count, memoryBytes: memoryBytes / count },
+    ]),
+  );
+}
+
+/** A guest that runs on a node. */
+export interface GuestWithLoad {
+  readonly vmid: number;
+  readonly node: string;
+  readonly load: Load;
+  /** Whether the guest arrived or started so recently that its stats and its node's stats are stale. */
+  readonly settling: boolean;
+}
+
+/**
+ * Splits each node's load into the loads of its guests and its own overhead. It omits values that are stale:
+ * the loads of settling guests, and the overhead of their nodes.
+ */
+export function splitLoads(
+  nodes: ReadonlyMap<string, Load>,
+  guests: readonly GuestWithLoad[],
+): Map<LoadKey, Load> {
+  const loads = new Map<LoadKey, Load>(nodes);
+  for (const { vmid, node, load, settling } of guests) {
+    const rest = loads.get(node);
+    if (settling) loads.delete(node);
+    if (settling) continue;
+    loads.set(vmid, load);
+    if (rest === undefined) continue;
+    loads.set(node, {
+      busyCpus: rest.busyCpus - load.busyCpus,
+      memoryBytes: rest.memoryBytes - load.memoryBytes,
+    });
+  }
+  return loads;
+}

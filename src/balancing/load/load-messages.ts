@@ -1,0 +1,39 @@
+import { formatPercent } from '../../lib/percent.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { FullNode, Resource } from '../model/plan.ts';
+
+export const RESOURCE_NAMES: Readonly<Record<Resource, string>> = { cpu: 'CPU', memory: 'memory' };
+
+/**
+ * Describes full nodes: `pve1 uses 99.4% of its memory (relieveAbove is 90.0%)`, or `pve1 waits for memory
+ * 14.0% of the time (memoryPressure is 10.0%)`.
+ */
+export function describeFullNodes(nodes: readonly FullNode[]): string {
+  return abbreviateList(nodes.map(describeFullNode));
+}
+
+function describeFullNode({
+  name,
+  resource,
+  usedShare,
+  relieveAbove,
+  pressure,
+  isContended,
+}: FullNode): string {
+  if (pressure !== undefined) {
+    return `${name} ${describePressure(resource, pressure.share)} (${resource}Pressure is ${formatPercent(pressure.limit)})`;
+  }
+  const amount = `${formatPercent(usedShare)} of its ${RESOURCE_NAMES[resource]}`;
+  if (isContended) return `${name} used ${amount} in the last five minutes`;
+  return `${name} uses ${amount} (relieveAbove is ${formatPercent(relieveAbove)})`;
+}
+
+/** Describes a node's pressure, as a phrase that follows the node's name. */
+export function describePressure(resource: Resource, share: number): string {
+  return `waits for ${RESOURCE_NAMES[resource]} ${formatPercent(share)} of the time`;
+}
+
+/** Explains why an idle cluster is not balanced further. */
+export function describeIdleness(idleBelow: number): string {
+  return `every node is below ignoreBelow (${formatPercent(idleBelow)})`;
+}

@@ -1,0 +1,95 @@
+import {
+  type Cluster,
+  type ClusterNode,
+  type Guest,
+  hasHugepages,
+  type Load,
+  type OnlineNode,
+  requiredMemoryBytes,
+  withStats,
+} from '../model/cluster.ts';
+
+const NO_LOAD: Load = { busyCpus: 0, memoryBytes: 0 };
+/** These caps are far above any real machine. They keep sums finite whatever Proxmox reports. */
+const MAX_CPUS = 1e9;
+export const MAX_BYTES = 1e18;
+
+export function currentLoad(guest: Guest): Load {
+  if (guest.status === 'stopped') return NO_LOAD;
+  return {
+    busyCpus: Math.min(MAX_CPUS, guest.cpuUsedShare * guest.cpuCount),
+    memoryBytes: memoryDemandBytes(guest),
+  };
+}
+
+/** Returns the guest's load for balancing: its average if known, and otherwise its current load. */
+export function comparedLoad(guest: Guest): Load {
+  if (guest.status === 'stopped') return NO_LOAD;
+  const { average } = guest;
+  if (average === undefined) return currentLoad(guest);
+  return hasHugepages(guest) ? { ...average, memoryBytes: memoryDemandBytes(guest) } : average;
+}
+
+/** Returns the node's current load, including its guests. */
+export function currentNodeLoad({ stats }: OnlineNode): Load {
+  return { busyCpus: stats.cpuUsedShare * stats.cpuThreads, memoryBytes: stats.memoryUsedBytes };
+}
+
+export function comparedNodeLoad(node: OnlineNode): Load {
+  return node.average ?? currentNodeLoad(node);
+}
+
+export function sumOfLoads(loads: readonly Load[]): Load {
+  return loads.reduce(
+    (sum, load) => ({
+      busyCpus: sum.busyCpus + load.busyCpus,
+      memoryBytes: sum.memoryBytes + load.memoryBytes,
+    }),
+    NO_LOAD,
+  );
+}
+
+/**
+ * Counts swapped memory as used on nodes that are actively swapping. Such a node is short of memory even if
+ * its stats show some as free.
+ */
+export function withSwappedMemory(cluster: Cluster): Cluster {
+  return withStats(cluster, ({ stats: { memoryUsedBytes, swappedBytes = 0 } }) => ({
+    memoryUsedBytes: memoryUsedBytes + swappedBytes,
+  }));
+}
+
+/** Returns the memory that the guest frees on its source and uses on its target, or 0 if it is stopped. */
+export function memoryDemandBytes(guest: Guest): number {
+  if (guest.status === 'stopped') return 0;
+  if (hasHugepages(guest)) return requiredFreeBytes(guest);
+  return Math.min(MAX_BYTES, guest.memoryHostBytes > 0 ? guest.memoryHostBytes : guest.memoryBytes);
+}
+
+/** Returns the memory that must be free on the guest's target, or 0 if the guest is stopped. */
+export function requiredFreeBytes(guest: Guest): number {
+  return guest.status === 'stopped' ? 0 : Math.min(MAX_BYTES, requiredMemoryBytes(guest));
+}
+
+/** Returns the nodes with the load of the given guests added. */
+export function nodesWithGuests(
+  guests: readonly Guest[],
+  nodes: readonly ClusterNode[],
+): readonly ClusterNode[] {
+  const byNode = Map.groupBy(guests, ({ node }) => node);
+  return nodes.map((node) =>
+    (byNode.get(node.name) ?? []).reduce((loaded, guest) => nodeWithGuest(guest, loaded), node),
+  );
+}
+
+/** Returns the node with the guest's load added. */
+export function nodeWithGuest(guest: Guest, node: ClusterNode): ClusterNode {
+  if (node.availability !== 'Online') return node;
+  const { cpuUsedShare, cpuThreads, memoryUsedBytes } = node.stats;
+  const stats = {
+    ...node.stats,
+    cpuUsedShare: cpuUsedShare + (guest.cpuUsedShare * guest.cpuCount) / Math.max(1, cpuThreads),
+    memoryUsedBytes: memoryUsedBytes + guest.memoryBytes,
+  };
+  return { ...node, stats };
+}

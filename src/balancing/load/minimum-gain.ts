@@ -1,0 +1,14 @@
+import { formatPercent } from '../../lib/percent.ts';
+import type { Imbalance } from '../model/plan.ts';
+
+const EPSILON = 1e-9;
+
+/** Whether a plan lowers the imbalance by less than `minimumGain`. */
+export function isBelowMinimumGain(before: Imbalance, after: Imbalance, minimumGain: number): boolean {
+  return minimumGain > 0 && (before.value ?? 0) - (after.value ?? 0) < minimumGain - EPSILON;
+}
+
+/** Explains that the best plan gains too little. The message has no final period. */
+export function describeSlightGain(before: Imbalance, after: Imbalance, minimumGain: number): string {
+  return `The best plan would bring the imbalance from ${formatPercent(before.value)} to ${formatPercent(after.value)}, which gains less than stabilization.minimumGain (${formatPercent(minimumGain)})`;
+}

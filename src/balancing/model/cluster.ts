@@ -1,0 +1,308 @@
+import type { ClusterServices } from '../outage/assess-outage.ts';
+import type { CpuHistory } from './cpu-history.ts';
+import type { ExaminedGuest, GuestExamination } from './guest-examination.ts';
+import type { ClusterHa, HaService } from './high-availability.ts';
+
+/**
+ * The model of a Proxmox cluster that all planning uses. It is plain data. Its producers
+ * (`proxmox/inventory`, snapshots, tests) validate their input, so every number is finite and non-negative.
+ */
+
+export type GuestType = 'qemu' | 'lxc';
+
+interface NodeBase {
+  readonly name: string;
+  readonly uptimeSeconds: number;
+  /** Why the node is temporarily not a migration target, as a phrase that follows the node's name. */
+  readonly closedReason?: string;
+}
+
+/** An online node with current stats. */
+export interface OnlineNode extends NodeBase {
+  readonly availability: 'Online';
+  readonly stats: NodeStats;
+  /** The average load, which Optimize compares. If it is absent, Optimize uses the current stats. */
+  readonly average?: Load;
+  /** The average load of a few minutes ago, computed from the node's current guests. */
+  readonly earlier?: Load;
+  /**
+   * The pressure samples of the last hour, oldest first. The list is empty if the node reports none, and
+   * undefined if they were not read.
+   */
+  readonly pressures?: readonly PressureMinute[];
+  /**
+   * When a guest last migrated off the node, in epoch milliseconds on the Proxmox clock. Undefined if no
+   * guest has left recently.
+   */
+  readonly lastLeftTime?: number;
+}
+
+/** The fraction of time, 0 to 1, in which some task on the node waited for each resource (Linux PSI). */
+export interface Pressure {
+  readonly cpu: number;
+  readonly memory: number;
+}
+
+export interface PressureMinute extends Pressure {
+  /** The sample's time, in epoch milliseconds on the Proxmox clock. */
+  readonly time: number;
+}
+
+/** The resource usage of a node or a guest. */
+export interface Load {
+  readonly busyCpus: number;
+  readonly memoryBytes: number;
+}
+
+/** A node that takes no part in balancing. */
+export interface UnavailableNode extends NodeBase {
+  /**
+   * `Unknown` means that the node is online, but its stats are missing or stale. No guest moves from or to
+   * such a node.
+   */
+  readonly availability: 'Maintenance' | 'Offline' | 'Unknown';
+  /** Why the node is unavailable, for condition messages. */
+  readonly detail: string;
+  /** Whether the stats of an `Unknown` node are unreadable or stale. */
+  readonly statsProblem?: 'Unread' | 'Stale';
+  /** Whether an admin requested the `Maintenance` state from HA, in which case it survives a reboot. */
+  readonly byRequest?: boolean;
+}
+
+export type ClusterNode = OnlineNode | UnavailableNode;
+
+export interface NodeStats {
+  /**
+   * The clock speed (`cpuinfo.mhz`), or 0 if unknown. It fluctuates on nodes with frequency scaling
+   * (docs/development/proxmox-api.md §4.5).
+   */
+  readonly cpuMhz: number;
+  /** The physical cores of all sockets (`cpuinfo.cores`). PVE always reports 1 on ARM. */
+  readonly cpuCores: number;
+  readonly cpuSockets: number;
+  /** The number of logical CPUs. */
+  readonly cpuThreads: number;
+  /** The CPU model, or '' if unknown. */
+  readonly cpuModel: string;
+  /** The CPU features (`cpuinfo.flags`). The list is empty if they are unknown, as on ARM. */
+  readonly cpuFlags: readonly string[];
+  /** The kernel's architecture, such as `x86_64` or `aarch64`, or '' if unknown. */
+  readonly architecture: string;
+  /** The Proxmox VE version, such as `9.1.2`, or '' if unknown. */
+  readonly pveVersion: string;
+  /** The load averages over 1, 5 and 15 minutes. */
+  readonly loadAverage: readonly [number, number, number];
+  /** The utilisation of all logical CPUs over the last 10 s, 0 to 1 (`/cluster/resources`). */
+  readonly cpuUsedShare: number;
+  readonly memoryTotalBytes: number;
+  readonly memoryUsedBytes: number;
+  /**
+   * PVE's `memory.free`. On PVE 9 it is less than total − used, because the page cache counts as neither used
+   * nor free (docs/development/proxmox-api.md §4.5).
+   */
+  readonly memoryFreeBytes: number;
+  readonly ksmSharedBytes: number;
+  /** The size of the ZFS ARC, which PVE counts as used memory. Undefined if the node does not report it. */
+  readonly zfsCacheBytes?: number;
+  /**
+   * The swap in use. It is set only if the node is actively swapping, since most nodes always use a little.
+   */
+  readonly swappedBytes?: number;
+  /** The swap in use. It is set only if the swap is nearly full. */
+  readonly fullSwapBytes?: number;
+}
+
+export interface Guest {
+  readonly vmid: number;
+  readonly type: GuestType;
+  readonly name: string;
+  readonly node: string;
+  /** The status as PVE reports it: `running`, `stopped`, `paused`, `unknown`, ... */
+  readonly status: string;
+  readonly template: boolean;
+  readonly lock: string | undefined;
+  readonly tags: readonly string[];
+  readonly pool: string | undefined;
+  /** The guest's HA state, or undefined if HA does not manage the guest. */
+  readonly ha: HaService | undefined;
+  /** The target nodes of the guest's replication jobs, or undefined if it has no such jobs. */
+  readonly replicationTargets: readonly string[] | undefined;
+  /** The UPID type of a running task on the guest, such as a backup or a migration. */
+  readonly activeTask: string | undefined;
+  /** The utilisation of the guest's own CPUs. It may slightly exceed 1. */
+  readonly cpuUsedShare: number;
+  /** The number of configured CPUs. A container's CPU limit may be fractional. */
+  readonly cpuCount: number;
+  readonly memoryBytes: number;
+  /** The host memory that the guest uses, or 0 if unknown. Only PVE 9.x reports it, for running VMs. */
+  readonly memoryHostBytes: number;
+  readonly memoryMaxBytes: number;
+  /** The average load, which Optimize balances. Capacity checks use the current stats instead. */
+  readonly average?: Load;
+  readonly uptimeSeconds: number;
+  /** Set if a VM's uptime counts from a recent live migration, not from its boot. */
+  readonly arrivedLive?: true;
+  /**
+   * Whether the guest migrated or started so recently that its statistics are stale
+   * (docs/development/proxmox-api.md §4.3, Staleness).
+   */
+  readonly settling: boolean;
+  /** The end of the guest's cooldown after a successful or failed migration, in RFC 3339 format. */
+  readonly cooldownUntil?: string;
+  /**
+   * The nodes that the guest left recently. Only a rule, a drain or a full node makes Optimize move it back.
+   */
+  readonly leftNodes?: readonly string[];
+  /** The time until which the VM moves only as a last resort (`last-resort.ts`), formatted for messages. */
+  readonly hardToMigrateUntil?: string;
+  /** The Kubernetes node that runs in this guest, if the operator knows of one. */
+  readonly kubernetesNode?: KubernetesNodeRole;
+  /**
+   * The CPU architecture of a guest that does not exist yet. An existing guest has its node's architecture.
+   */
+  readonly architecture?: string;
+  /** The result of the guest's examination. Planning assumes that an unexamined guest has no obstacles. */
+  readonly examination: GuestExamination | undefined;
+}
+
+export interface KubernetesNodeRole {
+  /** The name of the Node. */
+  readonly name: string;
+  /** The name of the Kubernetes cluster, or '' for the cluster in which the operator runs. */
+  readonly cluster: string;
+  readonly isControlPlane: boolean;
+  /**
+   * The groups that the node belongs to and that must not fail together: API servers, etcd, a worker pool.
+   */
+  readonly groups: readonly string[];
+  /** Why the node must not migrate now, as a phrase that follows its name. */
+  readonly unfit?: string | undefined;
+}
+
+/** A storage that is visible to the operator's Proxmox user. */
+export interface ClusterStorage {
+  readonly name: string;
+  /** Whether all nodes with this storage see the same content. */
+  readonly shared: boolean;
+  /** The nodes on which the storage is enabled and available. */
+  readonly nodes: readonly string[];
+  /** The usage of a local storage on each node for which Proxmox reports it. */
+  readonly fills?: readonly StorageUsage[];
+}
+
+export interface StorageUsage {
+  readonly node: string;
+  readonly totalBytes: number;
+  readonly usedBytes: number;
+}
+
+export interface Cluster {
+  readonly nodes: readonly ClusterNode[];
+  /** Every guest that could be read, in no particular order. */
+  readonly guests: readonly Guest[];
+  /** Guests that exist but could not be read. They never move, and the condition `DataComplete` names them. */
+  readonly unreadable: readonly UnreadableGuest[];
+  /** The memory of all in-flight migrations, including untracked ones. It counts as used on the target. */
+  readonly incoming: readonly IncomingMemory[];
+  readonly ha: ClusterHa;
+  readonly storages: readonly ClusterStorage[];
+  /** Whether Proxmox treats tags as case-sensitive. By default it does not. */
+  readonly caseSensitiveTags: boolean;
+  /** Why load balancing has to wait, as a message without a final period. Full nodes are still relieved. */
+  readonly unsettledLoad?: string;
+  /** The CPU usage of the last day. If it is absent, Optimize treats the given loads as steady. */
+  readonly cpuHistory?: CpuHistory;
+  /** The data that is read only for the failover check. The check cannot pass without it. */
+  readonly failoverFacts?: FailoverFacts | undefined;
+}
+
+export interface FailoverFacts extends ClusterServices {
+  /** Whether the credentials are known to see every guest. */
+  readonly seesAllGuests: boolean;
+}
+
+/**
+ * A guest without usable stats. Its optional fields are undefined if they are unknown. Proxmox reports tags
+ * and pool even without stats, but not the name or the template flag.
+ */
+export interface UnreadableGuest {
+  readonly vmid: number;
+  readonly node: string;
+  readonly detail: string;
+  readonly name?: string | undefined;
+  readonly tags?: readonly string[] | undefined;
+  /** The guest's pool, or '' if it is in none. */
+  readonly pool?: string | undefined;
+  readonly template?: boolean | undefined;
+}
+
+export interface IncomingMemory {
+  readonly node: string;
+  readonly vmid: number;
+  readonly bytes: number;
+}
+
+export function onlineNodes({ nodes }: Pick<Cluster, 'nodes'>): readonly OnlineNode[] {
+  return nodes.filter((node) => node.availability === 'Online');
+}
+
+/** Returns the guest's examination, or undefined if there was none or it did not succeed. */
+export function examined({ examination }: Guest): ExaminedGuest | undefined {
+  return examination?.kind === 'Examined' ? examination : undefined;
+}
+
+/** Returns how much free memory the guest needs on a target. */
+export function requiredMemoryBytes(guest: Guest): number {
+  const { memoryBytes, memoryHostBytes, memoryMaxBytes } = guest;
+  return Math.max(memoryBytes, memoryHostBytes, hasHugepages(guest) ? memoryMaxBytes : 0);
+}
+
+/**
+ * Whether a VM allocates all of its configured memory as hugepages. Proxmox omits hugepages from a VM's host
+ * memory, so an unexamined VM is assumed to have them if its own usage far exceeds its host memory.
+ */
+export function hasHugepages(guest: Guest): boolean {
+  const { type, memoryBytes, memoryHostBytes, memoryMaxBytes, examination } = guest;
+  if (examination?.kind === 'Examined') return examination.needs?.hugepages !== undefined;
+  const isHidden = memoryHostBytes > 0 && memoryBytes > 4 * memoryHostBytes;
+  return type === 'qemu' && isHidden && memoryBytes <= memoryMaxBytes;
+}
+
+/** Even an idle system uses more than this fraction of its memory. */
+const MIN_USED_FRACTION = 0.04;
+/** Below this VM size, QEMU's own overhead is too large a part of the usage to draw conclusions. */
+const LARGE_BYTES = 8 * 2 ** 30;
+
+/**
+ * Whether a VM might have hugepages that only an examination can reveal. Without a balloon driver, Proxmox
+ * does not know the VM's own memory usage.
+ */
+export function mayHideHugepages(guest: Guest): boolean {
+  const { type, status, memoryBytes, memoryHostBytes, memoryMaxBytes, examination } = guest;
+  return (
+    type === 'qemu' &&
+    status === 'running' &&
+    examination === undefined &&
+    memoryMaxBytes >= LARGE_BYTES &&
+    Math.max(memoryBytes, memoryHostBytes) < MIN_USED_FRACTION * memoryMaxBytes
+  );
+}
+
+/** Returns the cluster with some stats of its online nodes overridden. */
+export function withStats(cluster: Cluster, statsOf: (node: OnlineNode) => Partial<NodeStats>): Cluster {
+  const nodes = cluster.nodes.map((node) =>
+    node.availability === 'Online' ? { ...node, stats: { ...node.stats, ...statsOf(node) } } : node,
+  );
+  return { ...cluster, nodes };
+}
+
+export function withExaminations(
+  cluster: Cluster,
+  examinations: ReadonlyMap<number, GuestExamination>,
+): Cluster {
+  const guests = cluster.guests.map((guest) => {
+    const examination = examinations.get(guest.vmid);
+    return examination ? { ...guest, examination } : guest;
+  });
+  return { ...cluster, guests };
+}

@@ -1,0 +1,149 @@
+import { withoutRepairs } from '../capacity/recovery/search-placement.ts';
+import { partitionGuests } from '../constraints/movable-guests.ts';
+import { nodeWithGuest } from '../load/load.ts';
+import { withoutZfsCache } from '../load/zfs-cache.ts';
+import { type Cluster, type Guest, onlineNodes } from '../model/cluster.ts';
+import { sortCluster } from '../model/order.ts';
+import type { BalanceSettings, Resource, Utilization } from '../model/plan.ts';
+import { type Migration, reachedIfPossible } from '../optimize/order/migration-order.ts';
+import { buildProblem, hasCapacity, type Problem } from '../optimize/problem/problem.ts';
+import { at } from '../optimize/problem/typed-arrays.ts';
+import { formUnits, type Unit } from '../optimize/problem/unit.ts';
+import { searchRound } from '../optimize/search/search-round.ts';
+import { currentAssignment, moveUnit } from '../optimize/state/assignment.ts';
+import { overfullOf } from '../optimize/state/full-nodes.ts';
+import { createSearch, type TimeCheck } from '../optimize/state/search-context.ts';
+import { utilizationOf } from '../optimize/state/spread.ts';
+import { indexCluster } from '../rules/cluster-index.ts';
+import type { ExpectedGuest } from './new-guest.ts';
+
+/** The migrations that free enough capacity on a node for a new guest. */
+export interface CapacityForGuest extends Utilization {
+  /** The chosen node. The utilisation fields describe this node with the new guest. */
+  readonly node: string;
+  /** The migrations in execution order. No step leaves a node short of memory. */
+  readonly migrations: readonly CapacityMigration[];
+}
+
+export interface CapacityMigration extends Unit {
+  readonly source: string;
+  readonly target: string;
+}
+
+/** The name of the placeholder node that holds the new guest. Real node names cannot contain spaces. */
+const PLACEHOLDER_NODE = 'new guest';
+
+/**
+ * Finds migrations that free capacity for a guest that currently fits nowhere, by draining a placeholder node
+ * that holds the guest. Returns undefined if no solution is found that keeps every node below `relieveAbove`.
+ * The result exceeds `placement.overcommit` only if there is no other way.
+ */
+export function findCapacityForGuest(
+  { cluster, guest }: ExpectedGuest,
+  given: BalanceSettings,
+  shouldStop: TimeCheck = () => false,
+): CapacityForGuest | undefined {
+  const settings: BalanceSettings = {
+    ...given,
+    ...{ strategy: 'Optimize', tolerance: 1, targetSpread: 1, minimumGain: 0, continues: false },
+    relievesNone: ['cpu', 'memory'],
+    placement: { ...given.placement, drainNodes: [...given.placement.drainNodes, PLACEHOLDER_NODE] },
+  };
+  const { memoryOvercommitRatio, cpuOvercommitRatio, ...placement } = settings.placement;
+  const waiting = {
+    cluster: withoutZfsCache(sortCluster(cluster), settings),
+    guest: { ...guest, node: PLACEHOLDER_NODE },
+  };
+  const found = search(waiting, settings, shouldStop);
+  if (found !== undefined || (memoryOvercommitRatio ?? cpuOvercommitRatio) === undefined) return found;
+  return search(waiting, { ...settings, placement }, shouldStop);
+}
+
+function search(
+  { cluster, guest }: ExpectedGuest,
+  settings: BalanceSettings,
+  shouldStop: TimeCheck,
+): CapacityForGuest | undefined {
+  const problem = buildPlacementProblem(cluster, guest, settings);
+  const unit = problem?.units.findIndex((each) => each.guest === guest) ?? -1;
+  if (problem === undefined || unit === -1) return undefined;
+  const found = searchRound(problem, createSearch(shouldStop))?.migrations ?? [];
+  const arrival = found.findLast((each) => each.unit === unit);
+  if (arrival === undefined) return undefined;
+  const before = found.slice(0, found.indexOf(arrival)).filter((each) => each.unit !== unit);
+  const needed = withoutNeedless(problem, before, arrival);
+  return fullnessAfter(problem, [...needed, arrival]) > 0 ? undefined : describe(problem, needed, arrival);
+}
+
+function buildPlacementProblem(
+  cluster: Cluster,
+  guest: Guest,
+  settings: BalanceSettings,
+): Problem | undefined {
+  const like = onlineNodes(cluster).find(hasCapacity);
+  if (like === undefined) return undefined;
+  const stats = { ...like.stats, cpuUsedShare: 0, memoryUsedBytes: 0 };
+  const place = nodeWithGuest(guest, {
+    name: PLACEHOLDER_NODE,
+    availability: 'Online',
+    uptimeSeconds: 0,
+    stats,
+  });
+  const all = { ...cluster, guests: [...cluster.guests, guest] };
+  // The index omits the placeholder node, so that rules do not count it and its CPU does not restrict the
+  // targets.
+  const index = indexCluster(all, settings);
+  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
+  const units = [...formUnits(movable, index), { guest, companions: [] }];
+  const problem = buildProblem({ ...all, nodes: [...cluster.nodes, place] }, units, index, settings);
+  const misplaced = Int16Array.from(problem.units, (unit) => Number(unit.guest === guest));
+  return withoutRepairs(withoutAffinities({ ...problem, misplaced }));
+}
+
+/** Holds the guests of broken Affinities in place, unless the new guest belongs to an Affinity. */
+function withoutAffinities(problem: Problem): Problem {
+  const { ofUnit } = problem.rules.affinities;
+  if (ofUnit.some((rules, unit) => rules.length > 0 && at(problem.misplaced, unit) > 0)) return problem;
+  const held = Uint8Array.from(ofUnit, (rules) => Number(rules.length > 0));
+  const affinities = { rules: [], ofUnit: ofUnit.map(() => []) };
+  return { ...problem, held, rules: { ...problem.rules, affinities } };
+}
+
+/** Removes the migrations that the new guest does not need, such as those that repair a rule. */
+function withoutNeedless(
+  problem: Problem,
+  before: readonly Migration[],
+  arrival: Migration,
+): readonly Migration[] {
+  return before.reduceRight((needed, migration) => {
+    const others = needed.filter((each) => each !== migration);
+    return fullnessAfter(problem, [...others, arrival]) === 0 ? others : needed;
+  }, before);
+}
+
+/** Returns how far nodes exceed `relieveAbove` after the migrations, or Infinity if a step is impossible. */
+function fullnessAfter(problem: Problem, migrations: readonly Migration[]): number {
+  const reached = reachedIfPossible(problem, migrations);
+  return reached === undefined ? Number.POSITIVE_INFINITY : overfullOf(reached);
+}
+
+function describe(problem: Problem, migrations: readonly Migration[], arrival: Migration): CapacityForGuest {
+  const { nodes, units, resources } = problem;
+  const assignment = currentAssignment(problem);
+  const nameOf = (node: number) => nodes[node]?.name ?? '';
+  const described = migrations.flatMap(({ unit, target }) => {
+    const source = at(assignment.place, unit);
+    moveUnit(assignment, unit, target);
+    const moved = units[unit];
+    return moved === undefined ? [] : [{ ...moved, source: nameOf(source), target: nameOf(target) }];
+  });
+  moveUnit(assignment, arrival.unit, arrival.target);
+  const shareOf = (resource: Resource) =>
+    utilizationOf(assignment, arrival.target)[resources.findIndex(({ name }) => name === resource)];
+  return {
+    node: nameOf(arrival.target),
+    cpuUsedShare: shareOf('cpu'),
+    memoryUsedShare: shareOf('memory'),
+    migrations: described,
+  };
+}

@@ -1,0 +1,225 @@
+import { partitionGuests } from '../constraints/movable-guests.ts';
+import { placementTargetBlock } from '../constraints/placement-block.ts';
+import { targetBlock } from '../constraints/target-block.ts';
+import { nodeUtilization } from '../diagnostics/node-assessment.ts';
+import { nodeWithGuest } from '../load/load.ts';
+import { withoutZfsCache } from '../load/zfs-cache.ts';
+import type { TargetBlock } from '../model/block.ts';
+import { describeTargetBlock } from '../model/block.ts';
+import type { ClusterNode, OnlineNode } from '../model/cluster.ts';
+import { compareNames, sortCluster } from '../model/order.ts';
+import type { BalanceSettings, NodeAssessment, Resource } from '../model/plan.ts';
+import { planOptimize } from '../optimize/optimize.ts';
+import { buildProblem, hasCapacity } from '../optimize/problem/problem.ts';
+import { formUnits } from '../optimize/problem/unit.ts';
+import { currentAssignment, moveUnit } from '../optimize/state/assignment.ts';
+import { isBetterIgnoringCost, type Score, scoreOf } from '../optimize/state/objective.ts';
+import type { TimeCheck } from '../optimize/state/search-context.ts';
+import { EPSILON, utilizationOf } from '../optimize/state/spread.ts';
+import { indexCluster } from '../rules/cluster-index.ts';
+import { type ExpectedGuest, expectAnother, withGuestOn, withStoppedRunning } from './new-guest.ts';
+
+/** The best node for a new guest, and why the others are worse. */
+export interface NodeChoice {
+  /** The chosen node, or undefined if no node can take the guest. */
+  readonly best: ConsideredNode | undefined;
+  /**
+   * Whether Optimize would leave the guest on the chosen node. It may not in an uneven or nearly full
+   * cluster.
+   */
+  readonly stays: boolean;
+  /** The resources of the best node that the guest would fill above `relieveAbove`. */
+  readonly overfilled: readonly Resource[];
+  /** The best node's load with its stopped guests running, if they would push it above `relieveAbove`. */
+  readonly crowded: ConsideredNode | undefined;
+  /** The other nodes: the eligible ones from best to worst, then the blocked ones by name. */
+  readonly others: readonly RejectedNode[];
+}
+
+/** A node with the load that it would have with the new guest. */
+export type ConsideredNode = Pick<NodeAssessment, 'name' | 'cpuUsedShare' | 'memoryUsedShare'>;
+
+export interface RejectedNode extends ConsideredNode {
+  /** A phrase that explains why the node was not chosen. */
+  readonly whyNot: string;
+}
+
+/**
+ * Chooses a node by Optimize's objective: required rules, then balance, then preferred rules. Ties go to the
+ * node with the lowest resulting utilisation. Nodes from which Optimize would move the guest again are
+ * avoided.
+ *
+ * @param shouldStop Polled during the search. Once it returns true, the best node so far is chosen.
+ */
+export function chooseNode(
+  { cluster, guest }: ExpectedGuest,
+  given: BalanceSettings,
+  shouldStop: TimeCheck = () => false,
+): NodeChoice {
+  const settings: BalanceSettings = { ...given, strategy: 'Optimize' };
+  const expected = { cluster: withoutZfsCache(sortCluster(cluster), settings), guest };
+  const { free, blocked } = partitionNodes(expected, settings);
+  const later = withStoppedRunning(expected);
+  const ranked = rank(later, free, settings);
+  const staying = ranked.find(({ node }) => !shouldStop() && wouldStay(expected, node, settings, shouldStop));
+  const best = staying ?? ranked[0];
+  if (best === undefined) {
+    return { best: undefined, stays: false, overfilled: [], crowded: undefined, others: blocked };
+  }
+  const others = ranked
+    .filter((each) => each !== best)
+    .map((each) => ({
+      ...loadWith(expected, each.node),
+      whyNot: `possible, but ${whyWorse(each, best, expected, settings)}`,
+    }));
+  const load = loadWith(expected, best.node);
+  const overfilled = overfilledBy(load, settings);
+  const crowded = later.cluster.nodes
+    .filter(({ name }) => name === best.node.name)
+    .map((node) => loadWith(later, node))
+    .find((each) => overfilledBy(each, settings).length > overfilled.length);
+  return {
+    best: load,
+    stays: staying !== undefined,
+    overfilled,
+    crowded,
+    others: [...others, ...blocked],
+  };
+}
+
+/**
+ * Chooses nodes for several identical guests in turn. Stops at the first guest that no node can take.
+ *
+ * @param count The number of guests, at least 1.
+ */
+export function chooseNodes(
+  first: ExpectedGuest,
+  count: number,
+  settings: BalanceSettings,
+  shouldStop?: TimeCheck,
+): readonly NodeChoice[] {
+  const choices: NodeChoice[] = [];
+  let expected = first;
+  while (choices.length < count) {
+    const choice = chooseNode(expected, settings, shouldStop);
+    choices.push(choice);
+    if (choice.best === undefined) break;
+    expected = expectAnother(expected, choice.best.name);
+  }
+  return choices;
+}
+
+function overfilledBy(
+  { cpuUsedShare = 0, memoryUsedShare = 0 }: ConsideredNode,
+  { relieveAbove }: BalanceSettings,
+): readonly Resource[] {
+  const used = { memory: memoryUsedShare, cpu: cpuUsedShare };
+  return (['memory', 'cpu'] as const).filter(
+    (name) => relieveAbove[name] < 1 && used[name] > relieveAbove[name] + EPSILON,
+  );
+}
+
+function wouldStay(
+  expected: ExpectedGuest,
+  { name }: OnlineNode,
+  settings: BalanceSettings,
+  shouldStop: TimeCheck,
+): boolean {
+  const { migrations } = planOptimize(withGuestOn(expected, name), settings, shouldStop);
+  const moved = migrations.flatMap(({ vmid, companions }) => [vmid, ...companions.map((each) => each.vmid)]);
+  return !moved.includes(expected.guest.vmid);
+}
+
+/** Separates the nodes that may take the guest from the others. Both lists are sorted by name. */
+function partitionNodes(
+  expected: ExpectedGuest,
+  settings: BalanceSettings,
+): { readonly free: readonly OnlineNode[]; readonly blocked: readonly RejectedNode[] } {
+  const { cluster, guest } = expected;
+  const index = indexCluster({ ...cluster, guests: [...cluster.guests, guest] }, settings);
+  const free: OnlineNode[] = [];
+  const blocked: RejectedNode[] = [];
+  for (const node of [...cluster.nodes].sort((left, right) => compareNames(left.name, right.name))) {
+    const block = targetBlock(guest, node, { index, settings }) ?? withoutCapacity(node);
+    if (block === undefined && node.availability === 'Online') free.push(node);
+    if (block) blocked.push({ ...loadWith(expected, node), whyNot: describeTargetBlock(block, node.name) });
+  }
+  return { free, blocked };
+}
+
+function withoutCapacity(node: ClusterNode): TargetBlock | undefined {
+  return node.availability === 'Online' && !hasCapacity(node)
+    ? { kind: 'TargetUnavailable', why: 'reports no CPU or no memory' }
+    : undefined;
+}
+
+interface RankedNode {
+  readonly node: OnlineNode;
+  /** The score of the assignment with the guest on this node. */
+  readonly score: Score;
+  /** The node's highest utilisation of any resource, including the guest. */
+  readonly fullness: number;
+}
+
+/** Ranks the eligible nodes, best first. */
+function rank(
+  expected: ExpectedGuest,
+  free: readonly OnlineNode[],
+  settings: BalanceSettings,
+): readonly RankedNode[] {
+  const [first] = free;
+  if (first === undefined) return [];
+  const cluster = withGuestOn(expected, first.name);
+  const index = indexCluster(cluster, settings);
+  const guest = { ...expected.guest, node: first.name };
+  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
+  const others = formUnits(
+    movable.filter(({ vmid }) => vmid !== guest.vmid),
+    index,
+  );
+  // The new guest is a unit even if it cannot migrate, because it still needs its initial placement.
+  const problem = buildProblem(cluster, [...others, { guest, companions: [] }], index, settings);
+  const assignment = currentAssignment(problem);
+  const unit = problem.units.findIndex((each) => each.guest.vmid === guest.vmid);
+  return free
+    .map((node) => {
+      const position = problem.nodes.findIndex(({ name }) => name === node.name);
+      moveUnit(assignment, unit, position);
+      return { node, score: scoreOf(assignment), fullness: Math.max(...utilizationOf(assignment, position)) };
+    })
+    .sort(compareRanked);
+}
+
+function compareRanked(left: RankedNode, right: RankedNode): number {
+  if (isBetterIgnoringCost(left.score, right.score)) return -1;
+  if (isBetterIgnoringCost(right.score, left.score)) return 1;
+  return left.fullness - right.fullness || compareNames(left.node.name, right.node.name);
+}
+
+function loadWith({ guest }: ExpectedGuest, node: ClusterNode): ConsideredNode {
+  return { name: node.name, ...nodeUtilization(nodeWithGuest(guest, node)) };
+}
+
+/** Explains why an eligible node was not chosen. */
+function whyWorse(
+  ranked: RankedNode,
+  best: RankedNode,
+  expected: ExpectedGuest,
+  settings: BalanceSettings,
+): string {
+  const { node, score } = ranked;
+  if (compareRanked(ranked, best) < 0) return 'Optimize would soon migrate the guest away';
+  if (score.unmet > best.score.unmet) {
+    const index = indexCluster(withGuestOn(expected, best.node.name), settings);
+    const block = placementTargetBlock({ ...expected.guest, node: best.node.name }, node.name, index);
+    return block ? describeTargetBlock(block, node.name) : 'more guests would break required rules';
+  }
+  if (score.overfull > best.score.overfull) return 'a node would be fuller than relieveAbove';
+  if (score.overcommitted > best.score.overcommitted)
+    return 'its guests would be configured with more than placement.overcommit allows';
+  const isLessEven = score.intolerable > best.score.intolerable;
+  if (!isLessEven && score.unpreferred > best.score.unpreferred)
+    return 'more guests would break preferred rules';
+  if (isLessEven || score.excess > best.score.excess) return 'the nodes would be less evenly loaded';
+  return ranked.fullness > best.fullness ? 'fuller' : `no better than ${best.node.name}`;
+}

@@ -1,0 +1,120 @@
+import { formatPercent } from '../../../lib/percent.ts';
+import { describePressure, RESOURCE_NAMES } from '../../load/load-messages.ts';
+import { type Migration, reachedBy } from '../order/migration-order.ts';
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import {
+  type Assignment,
+  brokenSeparation,
+  currentAssignment,
+  isMisplaced,
+  moveUnit,
+} from '../state/assignment.ts';
+import { countBroken, rulesOf } from '../state/counted-rules.ts';
+import { fullNodes } from '../state/full-nodes.ts';
+import { spreadOf, utilizationOf } from '../state/spread.ts';
+
+/** Returns a message for each migration, with its purpose and its effect at that step of the plan. */
+export function describeMigrations(problem: Problem, migrations: readonly Migration[]): readonly string[] {
+  const before = currentAssignment(problem);
+  const after = currentAssignment(problem);
+  const end = reachedBy(problem, migrations);
+  return migrations.map((migration, position) => {
+    const { unit, target } = migration;
+    moveUnit(after, unit, target);
+    const purpose =
+      restoredBy(before, end, migration) ??
+      relievedBy(before, migration) ??
+      migration.purpose ??
+      preferredBy(before, end, migration) ??
+      (isEvening(before, after, migration) ? 'evens out the load' : undefined) ??
+      helpOf(problem, migration, migrations.slice(position + 1));
+    const message = `${purpose}: ${effectOf(before, after, migration)}`;
+    moveUnit(before, unit, target);
+    return message;
+  });
+}
+
+/** Describes the purpose of a migration that is a detour, repairs a required rule or drains a node. */
+function restoredBy(
+  before: Assignment,
+  end: Assignment,
+  { unit, source, target, detour }: Migration,
+): string | undefined {
+  const { problem } = before;
+  const from = problem.nodes[source]?.name;
+  if (detour) return `makes room on ${from} for another guest, and migrates again later`;
+  if (isMisplaced(before, unit)) {
+    const rule = problem.forbiddenBy[unit];
+    return rule === undefined ? `${from} is being drained` : `${rule} does not allow ${from}`;
+  }
+  const separation = brokenSeparation(before, unit);
+  if (separation?.behavior.relation === 'Apart') {
+    const { title, domains, domainOf } = separation;
+    return `${title} ${separation.behavior.describeExcess(domains[at(domainOf, source)] ?? '')}`;
+  }
+  const ended = rulesOf(end.rules.affinities, unit);
+  const affinity = rulesOf(before.rules.affinities, unit).find((counted, position) => {
+    const then = ended[position] ?? counted;
+    // The rule counts only if the plan gathers its guests on this target.
+    return countBroken(then) < countBroken(counted) && Math.max(...then.counts) === at(then.counts, target);
+  });
+  if (affinity === undefined) return undefined;
+  return `${affinity.rule.title} keeps it together with guests on ${problem.nodes[target]?.name}`;
+}
+
+/** Describes the purpose of a migration off a full node. */
+function relievedBy(before: Assignment, { source }: Migration): string | undefined {
+  const { name } = before.problem.nodes[source] ?? {};
+  const full = fullNodes(before).find((node) => node.name === name);
+  if (full === undefined) return undefined;
+  const { resource, pressure } = full;
+  return `relieves ${name}, which ${pressure === undefined ? 'is too full' : describePressure(resource, pressure.share)}`;
+}
+
+function preferredBy(before: Assignment, end: Assignment, { unit }: Migration): string | undefined {
+  const ended = rulesOf(end.rules.preferred, unit);
+  const kept = rulesOf(before.rules.preferred, unit).find(
+    (counted, position) => countBroken(ended[position] ?? counted) < countBroken(counted),
+  );
+  return kept && `${kept.rule.title} prefers it elsewhere`;
+}
+
+/** Whether the migration narrows the gap between source and target for any resource. */
+function isEvening(before: Assignment, after: Assignment, { source, target }: Migration): boolean {
+  const distances = (assignment: Assignment) => {
+    const there = utilizationOf(assignment, target);
+    return utilizationOf(assignment, source).map((share, resource) =>
+      Math.abs(share - (there[resource] ?? 0)),
+    );
+  };
+  const then = distances(after);
+  return distances(before).some((distance, resource) => (then[resource] ?? 0) < distance);
+}
+
+/** Describes the purpose of a migration that only helps together with later ones. */
+function helpOf({ nodes }: Problem, { source }: Migration, later: readonly Migration[]): string {
+  return later.some(({ target }) => target === source)
+    ? `makes room on ${nodes[source]?.name} for another guest`
+    : 'helps together with later migrations';
+}
+
+function effectOf(before: Assignment, after: Assignment, { source, target }: Migration): string {
+  const { resources, nodes } = before.problem;
+  const shareChange = (node: number, resource: number) =>
+    changeText(utilizationOf(before, node)[resource] ?? 0, utilizationOf(after, node)[resource] ?? 0);
+  return resources
+    .map(({ name }, resource) => {
+      const spread = changeText(spreadOf(before, resource), spreadOf(after, resource));
+      const ofSource = `${nodes[source]?.name} ${shareChange(source, resource)}`;
+      const ofTarget = `${nodes[target]?.name} ${shareChange(target, resource)}`;
+      return `${RESOURCE_NAMES[name]} ${ofSource}, ${ofTarget}, spread ${spread}`;
+    })
+    .join('; ');
+}
+
+/** Formats a change, such as `23.4% to 20.1%`. */
+function changeText(before: number, after: number): string {
+  const [from, to] = [formatPercent(before), formatPercent(after)];
+  return from === to ? from : `${from} to ${to}`;
+}

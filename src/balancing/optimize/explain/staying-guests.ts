@@ -1,0 +1,224 @@
+import { skippedGuest } from '../../constraints/movable-guests.ts';
+import {
+  measureOvercommitment,
+  type Overcommitment,
+  overcommitmentBlock,
+} from '../../constraints/overcommitment.ts';
+import { targetBlock } from '../../constraints/target-block.ts';
+import type { TargetBlock } from '../../model/block.ts';
+import { describeTargetBlock } from '../../model/block.ts';
+import { type Cluster, type ClusterNode, type Guest, withStats } from '../../model/cluster.ts';
+import { compareNames } from '../../model/order.ts';
+import type { BalanceSettings, SkippedGuest } from '../../model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { unitGuests } from '../problem/unit.ts';
+import { type Assignment, brokenSeparation, isMisplaced } from '../state/assignment.ts';
+import { rulesOf } from '../state/counted-rules.ts';
+import { fullNodes } from '../state/full-nodes.ts';
+import { utilizationOf } from '../state/spread.ts';
+
+/** The maximum number of units to explain. Each explanation checks every node. */
+const MAX_EXPLAINED = 1_000;
+
+/**
+ * Explains why movable guests stay on hot nodes, or stay although a rule or `drainNodes` wants them
+ * elsewhere. Each reason is the block on the guest's best target.
+ *
+ * @param reached The assignment after the plan.
+ */
+export function explainStayingGuests(
+  cluster: Cluster,
+  reached: Assignment,
+  settings: BalanceSettings,
+): readonly SkippedGuest[] {
+  const { problem, place } = reached;
+  const hot = hotNodes(reached);
+  const staying = problem.units
+    .map((moved, unit) => ({ moved, unit }))
+    .filter(({ unit }) => at(place, unit) === at(problem.origin, unit))
+    .filter(({ unit }) => hot.has(at(place, unit)) || isUnmet(reached, unit))
+    .slice(0, MAX_EXPLAINED);
+  if (staying.length === 0) return [];
+  const after = clusterAfter(cluster, reached);
+  const guests = new Map(after.guests.map((guest) => [guest.vmid, guest]));
+  const index = indexCluster(after, settings);
+  const situation: Situation = {
+    reached,
+    index,
+    settings,
+    overcommitment: measureOvercommitment(after, index, settings),
+    targets: emptiestFirst(after, reached),
+  };
+  return staying.flatMap(({ moved, unit }) => {
+    const [guest, ...companions] = unitGuests(moved).flatMap(({ vmid }) => guests.get(vmid) ?? []);
+    const reason = guest && whyItStays(guest, companions, unit, situation);
+    return reason ? [guest, ...companions].map((each) => skippedGuest(each, reason.kind, reason.text)) : [];
+  });
+}
+
+/** The cluster after the plan. */
+interface Situation {
+  readonly reached: Assignment;
+  readonly index: ClusterIndex;
+  readonly settings: BalanceSettings;
+  readonly overcommitment: Overcommitment;
+  /** All nodes, least utilised first. */
+  readonly targets: readonly Target[];
+}
+
+interface Target {
+  readonly node: ClusterNode;
+  /** The node's index in the problem, or -1 if it takes no part. */
+  readonly position: number;
+}
+
+interface Reason {
+  readonly kind: TargetBlock['kind'];
+  readonly text: string;
+}
+
+const NO_GAIN: Reason = { kind: 'NoGain', text: describeTargetBlock({ kind: 'NoGain' }, '') };
+
+const NO_PAYOFF: Reason = {
+  kind: 'NoGain',
+  text: 'its migration would not pay off, judging by the CPU load of the last day',
+};
+
+const SLIGHT_RELIEF: Reason = {
+  kind: 'NoGain',
+  text: 'its node would stay too full, and lose less than a point',
+};
+
+const UNDER_PRESSURE: Reason = {
+  kind: 'NoRoom',
+  text: 'every node with capacity for it is under memory or CPU pressure, or was within the last hour',
+};
+
+const NO_CAPACITY_BELOW_THRESHOLD: Reason = {
+  kind: 'NoRoom',
+  text: 'wherever it went, that node would be above relieveAbove',
+};
+
+function whyItStays(
+  guest: Guest,
+  companions: readonly Guest[],
+  unit: number,
+  situation: Situation,
+): Reason | undefined {
+  const { reached, index, settings, overcommitment, targets } = situation;
+  const isFull = () => fullNodes(reached).some(({ name }) => name === guest.node);
+  if (reached.problem.held[unit] === 1 && isFull()) return SLIGHT_RELIEF;
+  const moved = [guest, ...companions];
+  const unmet = isUnmet(reached, unit);
+  const others = targets.filter(({ node }) => node.name !== guest.node);
+  const receiving = others.filter(({ position }) => reached.problem.mayReceive[position] === true);
+  // If no other node accepts guests, check all of them to report why.
+  const blocks = (receiving.length === 0 ? others : receiving).map(({ node, position }) => ({
+    ...{ node, position },
+    block:
+      targetBlock(guest, node, { index, settings }, companions) ??
+      (unmet || node.availability !== 'Online'
+        ? undefined
+        : (overcommitmentBlock(moved, node, overcommitment) ?? returnBlock(moved, node))),
+  }));
+  const isFree = blocks.some(({ block }) => block === undefined);
+  const first = (unmet ? mostWantedFirst(blocks, unit, situation) : blocks).find(
+    ({ block }) => block !== undefined,
+  );
+  const isEmptiest = first === blocks[0] && first?.block?.kind === 'CpuIncompatible';
+  if (first?.block !== undefined && (unmet || !isFree || isEmptiest)) {
+    return { kind: first.block.kind, text: describeTargetBlock(first.block, first.node.name) };
+  }
+  if (!isFree) return undefined;
+  const free = blocks.filter(({ block }) => block === undefined);
+  if (free.every(({ position }) => isUnderPressure(reached.problem, position))) return UNDER_PRESSURE;
+  if (isFull()) return NO_CAPACITY_BELOW_THRESHOLD;
+  return reached.problem.resources.some(({ isIgnored }) => isIgnored) ? NO_PAYOFF : NO_GAIN;
+}
+
+function isUnderPressure({ pressure, resources }: Problem, node: number): boolean {
+  return resources.some((_, resource) => pressure[node * resources.length + resource] !== undefined);
+}
+
+function returnBlock(moved: readonly Guest[], { name }: ClusterNode): TargetBlock | undefined {
+  return moved.some(({ leftNodes = [] }) => leftNodes.includes(name)) ? { kind: 'LeftLately' } : undefined;
+}
+
+interface BlockedTarget extends Target {
+  readonly block: TargetBlock | undefined;
+}
+
+/**
+ * Sorts targets by how many of the unit's Affinity partners they host. Nodes that a Pin or HA forbids come
+ * last.
+ */
+function mostWantedFirst(
+  blocks: readonly BlockedTarget[],
+  unit: number,
+  { reached }: Situation,
+): readonly BlockedTarget[] {
+  const affinities = rulesOf(reached.rules.affinities, unit);
+  const rankOf = ({ position, block }: BlockedTarget) => {
+    if (block?.kind === 'PinnedElsewhere' || block?.kind === 'HaNodeAffinity') return 1;
+    return -affinities.reduce((sum, { counts }) => sum + at(counts, position), 0);
+  };
+  return blocks.toSorted((left, right) => rankOf(left) - rankOf(right));
+}
+
+/** Returns the nodes that are too full, or exceed the least utilised node by more than the tolerance. */
+function hotNodes(reached: Assignment): ReadonlySet<number> {
+  const { resources, nodes, isCounted, tolerance } = reached.problem;
+  const full = new Set(fullNodes(reached).map(({ name }) => name));
+  const fractions = nodes.map((_, node) => utilizationOf(reached, node));
+  const counted = fractions.filter((_, node) => isCounted[node] === true);
+  const limits = resources.map(
+    (_, resource) => Math.min(...counted.map((ofNode) => ofNode[resource] ?? 0)) + tolerance,
+  );
+  const isUneven = (node: number) =>
+    isCounted[node] === true && limits.some((limit, resource) => (fractions[node]?.[resource] ?? 0) > limit);
+  return new Set(nodes.flatMap(({ name }, node) => (full.has(name) || isUneven(node) ? [node] : [])));
+}
+
+/** Whether a required rule or `drainNodes` wants the unit elsewhere. */
+function isUnmet(reached: Assignment, unit: number): boolean {
+  const node = at(reached.place, unit);
+  return (
+    isMisplaced(reached, unit) ||
+    brokenSeparation(reached, unit) !== undefined ||
+    // An Affinity wants the unit elsewhere unless its node has more members than any other node.
+    rulesOf(reached.rules.affinities, unit).some(({ counts }) =>
+      counts.some((count, other) => other !== node && count >= Math.max(1, at(counts, node))),
+    )
+  );
+}
+
+/** Returns the predicted cluster after the plan. */
+function clusterAfter(cluster: Cluster, { problem, place, free }: Assignment): Cluster {
+  const places = new Map(
+    problem.units.flatMap((unit, position) => {
+      const name = problem.nodes[at(place, position)]?.name;
+      return unitGuests(unit).map(({ vmid }) => [vmid, name] as const);
+    }),
+  );
+  const moreBytes = new Map(
+    problem.nodes.map(({ name }, node) => [name, at(problem.memoryBudget.free, node) - at(free, node)]),
+  );
+  const guests = cluster.guests.map((guest) => ({ ...guest, node: places.get(guest.vmid) ?? guest.node }));
+  return withStats({ ...cluster, guests }, ({ name, stats }) => ({
+    memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + (moreBytes.get(name) ?? 0)),
+  }));
+}
+
+/** Sorts the nodes by their most utilised resource, ascending. Nodes with unknown load come last. */
+function emptiestFirst({ nodes }: Cluster, reached: Assignment): readonly Target[] {
+  const positions = new Map(reached.problem.nodes.map(({ name }, position) => [name, position]));
+  return nodes
+    .map((node) => {
+      const position = positions.get(node.name) ?? -1;
+      const fullness = position === -1 ? Number.MAX_VALUE : Math.max(0, ...utilizationOf(reached, position));
+      return { node, position, fullness };
+    })
+    .sort((one, other) => one.fullness - other.fullness || compareNames(one.node.name, other.node.name));
+}

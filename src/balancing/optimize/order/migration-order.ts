@@ -1,0 +1,126 @@
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { type Assignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import type { LoadGoal } from '../state/load-goal.ts';
+import { mayMigrate } from '../state/may-move.ts';
+import type { Search } from '../state/search-context.ts';
+import { createPendingUnits } from './pending-units.ts';
+
+/** A unit's move between two nodes. All three fields are indexes into the problem. */
+export interface Step {
+  readonly unit: number;
+  readonly source: number;
+  readonly target: number;
+}
+
+/** A migration of a plan. */
+export interface Migration extends Step {
+  /** Whether the target is temporary: the move frees capacity, and the unit migrates again later. */
+  readonly detour: boolean;
+  /** What the migration is for, if the average loads do not show that. */
+  readonly purpose?: string;
+}
+
+export interface MigrationOrder {
+  readonly migrations: readonly Migration[];
+  /** The assignment after the migrations. */
+  readonly reached: Assignment;
+  /** Whether every unit has reached its desired node. */
+  readonly complete: boolean;
+  /** Whether the timeout truncated the list of useful migrations. */
+  readonly isPartial?: boolean;
+}
+
+/**
+ * Orders the migrations that lead to `wanted`, so that each target has capacity at each step and no rule
+ * breaks on the way. Relief of full nodes comes first, then rules and drains, then the largest gains in
+ * balance.
+ *
+ * If the remaining units block each other, one makes a detour. Units that cannot reach their node are
+ * omitted. A timeout truncates the list, but only after the first migration, so that a huge cluster still
+ * gets a plan.
+ *
+ * @param wanted The desired node of each unit.
+ */
+export function orderMigrations(
+  problem: Problem,
+  wanted: Int16Array,
+  goal: LoadGoal,
+  search: Search,
+): MigrationOrder {
+  const reached = currentAssignment(problem);
+  const migrations: Migration[] = [];
+  const waiting = createPendingUnits({ assignment: reached, goal }, wanted);
+  let detours = waiting.units.size;
+  // Never stop right after a detour, which is useless without the next migration.
+  while (waiting.units.size > 0 && (migrations.at(-1)?.detour !== false || !search.isOver())) {
+    const next = waiting.next();
+    const migration =
+      next === undefined
+        ? detours > 0 && findDetour(reached, wanted, [...waiting.units.keys()], search)
+        : { unit: next, source: at(reached.place, next), target: at(wanted, next), detour: false };
+    if (!migration) break;
+    if (migration.detour) detours -= 1;
+    migrations.push(migration);
+    moveUnit(reached, migration.unit, migration.target);
+    waiting.migrated(migration.unit, migration.source, migration.target);
+  }
+  return { migrations, reached, complete: waiting.units.size === 0 };
+}
+
+/** Wraps a feasible sequence of steps in a `MigrationOrder`, and marks the detours. */
+export function orderOf(migrations: readonly Step[], reached: Assignment): MigrationOrder {
+  const isDetour = ({ unit }: Step, position: number) =>
+    migrations.slice(position + 1).some((later) => later.unit === unit);
+  return {
+    migrations: migrations.map((step, position) => ({ ...step, detour: isDetour(step, position) })),
+    reached,
+    complete: true,
+  };
+}
+
+/** Returns the assignment after the migrations. */
+export function reachedBy(problem: Problem, migrations: readonly Step[]): Assignment {
+  const reached = currentAssignment(problem);
+  for (const { unit, target } of migrations) moveUnit(reached, unit, target);
+  return reached;
+}
+
+/** Returns the assignment after the migrations, or undefined if one of the steps is not allowed. */
+export function reachedIfPossible(problem: Problem, migrations: readonly Step[]): Assignment | undefined {
+  const reached = currentAssignment(problem);
+  for (const { unit, target } of migrations) {
+    if (!mayMigrate(reached, unit, target)) return undefined;
+    moveUnit(reached, unit, target);
+  }
+  return reached;
+}
+
+/** Returns the cheapest detour that lets another unit reach its desired node. */
+function findDetour(
+  reached: Assignment,
+  wanted: Int16Array,
+  waiting: readonly number[],
+  search: Search,
+): Migration | undefined {
+  const { problem, place } = reached;
+  const byCost = waiting.toSorted(
+    (left, right) => at(problem.migrationCost, left) - at(problem.migrationCost, right) || left - right,
+  );
+  for (const unit of byCost) {
+    if (search.isOver()) return undefined;
+    const source = at(place, unit);
+    for (let target = 0; target < problem.nodes.length; target += 1) {
+      if (target === source || target === at(wanted, unit) || !mayMigrate(reached, unit, target)) continue;
+      if (!problem.allowedTargets.allowsFrom(unit, target, at(wanted, unit))) continue;
+      moveUnit(reached, unit, target);
+      const helps = byCost.some(
+        (other) =>
+          other !== unit && at(wanted, other) === source && mayMigrate(reached, other, at(wanted, other)),
+      );
+      moveUnit(reached, unit, source);
+      if (helps) return { unit, source, target, detour: true };
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,90 @@
+import { at } from '../problem/typed-arrays.ts';
+import { unmetChange } from '../state/assignment.ts';
+import { rulesOf } from '../state/counted-rules.ts';
+import { relievedBy, staysWithinThresholds } from '../state/full-nodes.ts';
+import { type BalancingState, reliefOf } from '../state/load-goal.ts';
+import { mayMigrate } from '../state/may-move.ts';
+
+/** The units that have not reached their desired node yet, with the current effect of migrating each. */
+export interface PendingUnits {
+  readonly units: ReadonlyMap<number, MoveEffect>;
+  /**
+   * Returns the most useful unit that can migrate now: relief comes first, then rules and drains, then
+   * balance. If that unit would push its target above a threshold, a unit that leaves the target goes first.
+   */
+  next(): number | undefined;
+  /** Records that a unit has migrated, to its desired node or on a detour. */
+  migrated(unit: number, source: number, target: number): void;
+}
+
+interface MoveEffect {
+  readonly possible: boolean;
+  /** How much the unit's departure relieves a full node. */
+  readonly relieved: number;
+  /** How much the migration lowers `unmet`. */
+  readonly restored: number;
+  readonly relief: number;
+}
+
+/**
+ * Creates the queue of pending units. After a migration it re-evaluates only the affected units, because a
+ * large plan has thousands.
+ *
+ * @param wanted The desired node of each unit.
+ */
+export function createPendingUnits(balancing: BalancingState, wanted: Int16Array): PendingUnits {
+  const { assignment: reached } = balancing;
+  const { problem, place } = reached;
+  const units = new Map<number, MoveEffect>();
+  wanted.forEach((target, unit) => {
+    if (target !== at(problem.origin, unit)) evaluate(unit);
+  });
+
+  function evaluate(unit: number): void {
+    const target = at(wanted, unit);
+    units.set(unit, {
+      possible: mayMigrate(reached, unit, target),
+      relieved: relievedBy(reached, unit),
+      restored: -unmetChange(reached, unit, target),
+      relief: reliefOf(balancing, unit, target),
+    });
+  }
+
+  function bestOf(isCandidate: (unit: number) => boolean): number | undefined {
+    let best: number | undefined;
+    let most: MoveEffect | undefined;
+    for (const [unit, effect] of units) {
+      if (!effect.possible || (most !== undefined && !isMoreUseful(effect, most)) || !isCandidate(unit))
+        continue;
+      best = unit;
+      most = effect;
+    }
+    return best;
+  }
+
+  function next(): number | undefined {
+    const best = bestOf(() => true);
+    if (best === undefined) return undefined;
+    const target = at(wanted, best);
+    if (staysWithinThresholds(reached, best, target)) return best;
+    return bestOf((unit) => at(place, unit) === target) ?? best;
+  }
+
+  function migrated(unit: number, source: number, target: number): void {
+    if (target === at(wanted, unit)) units.delete(unit);
+    // A move affects every unit that shares a rule with the moved unit, on any node.
+    const rules = [...rulesOf(reached.rules.affinities, unit), ...rulesOf(reached.rules.separations, unit)];
+    const related = new Set(rules.flatMap(({ rule }) => rule.units));
+    const isChanged = (node: number) => node === source || node === target;
+    for (const other of units.keys()) {
+      if (isChanged(at(place, other)) || isChanged(at(wanted, other)) || related.has(other)) evaluate(other);
+    }
+  }
+
+  return { units, next, migrated };
+}
+
+function isMoreUseful(one: MoveEffect, than: MoveEffect): boolean {
+  if (one.relieved !== than.relieved) return one.relieved > than.relieved;
+  return one.restored !== than.restored ? one.restored > than.restored : one.relief > than.relief;
+}

@@ -1,0 +1,115 @@
+import { possibleMemberBlock } from '../../constraints/placement-block.ts';
+import { ownTargetBlock } from '../../constraints/target-block.ts';
+import { targetProfile } from '../../constraints/target-profile.ts';
+import type { Guest, OnlineNode } from '../../model/cluster.ts';
+import type { BoundRule } from '../../model/placement.ts';
+import type { ClusterIndex } from '../../rules/cluster-index.ts';
+import { haGroupBlock, haNodeBlock } from '../../rules/ha-placement.ts';
+import { dependsOnOtherGuests, forbidsNode } from '../../rules/rule-types.ts';
+import { type Unit, unitGuests } from './unit.ts';
+
+/**
+ * The nodes to which each unit may go, regardless of where other units are. This depends on HA node
+ * affinities, required Pins, storages and hardware. A large cluster has a million unit-node pairs, so results
+ * are computed lazily and cached.
+ */
+export interface AllowedTargets {
+  /** Whether the unit may move from its current node to `node`. */
+  allows(unit: number, node: number): boolean;
+  /** Whether the unit may move on to `node` from an intermediate `source`, whose CPU also matters. */
+  allowsFrom(unit: number, source: number, node: number): boolean;
+}
+
+const ALLOWED = 1;
+const FORBIDDEN = 2;
+
+/** Creates the lookup. `mayReceive` specifies for each node whether it accepts guests. */
+export function findAllowedTargets(
+  units: readonly Unit[],
+  nodes: readonly OnlineNode[],
+  mayReceive: readonly boolean[],
+  index: ClusterIndex,
+): AllowedTargets {
+  const cache = rowsOf(units, nodes, index);
+
+  function allows(unit: number, node: number): boolean {
+    const row = cache[unit];
+    if (row === undefined) return false;
+    const cached = row[node];
+    if (cached !== 0) return cached === ALLOWED;
+    const [moved, target] = [units[unit], nodes[node]];
+    const allowed =
+      moved !== undefined &&
+      target !== undefined &&
+      mayReceive[node] === true &&
+      unitGuests(moved).every((guest) => isAllowed(guest, target, index));
+    row[node] = allowed ? ALLOWED : FORBIDDEN;
+    return allowed;
+  }
+
+  function allowsFrom(unit: number, from: number, node: number): boolean {
+    if (!allows(unit, node)) return false;
+    const [moved, source, target] = [units[unit], nodes[from], nodes[node]];
+    if (moved === undefined || source === undefined || target === undefined) return false;
+    if (moved.guest.node === source.name) return true;
+    return unitGuests(moved).every(
+      (guest) => ownTargetBlock({ ...guest, node: source.name }, target, index) === undefined,
+    );
+  }
+
+  return { allows, allowsFrom };
+}
+
+/**
+ * Returns a cache row for each unit, with one entry for each node. Ordinary guests on the same node share a
+ * row if they have the same `targetProfile`.
+ */
+function rowsOf(
+  units: readonly Unit[],
+  nodes: readonly OnlineNode[],
+  index: ClusterIndex,
+): readonly Uint8Array[] {
+  const shared = new Map<string, Uint8Array>();
+  const cpus = Math.min(...nodes.map(({ stats }) => stats.cpuThreads));
+  const memoryBytes = Math.min(...nodes.map(({ stats }) => stats.memoryTotalBytes));
+  return units.map((unit) => {
+    const { cpuCount, memoryMaxBytes } = unit.guest;
+    const fitsEverywhere = cpuCount <= cpus && memoryMaxBytes <= memoryBytes;
+    if (!fitsEverywhere || !isOrdinary(unit, index)) return new Uint8Array(nodes.length);
+    const key = `${unit.guest.node} ${targetProfile(unit.guest)}`;
+    const row = shared.get(key) ?? new Uint8Array(nodes.length);
+    shared.set(key, row);
+    return row;
+  });
+}
+
+/** Whether only the unit's node and its `targetProfile` decide where it may go. */
+function isOrdinary({ guest, companions }: Unit, index: ClusterIndex): boolean {
+  return (
+    companions.length === 0 &&
+    (guest.ha === undefined || index.rulesOf(guest.vmid).length === 0) &&
+    guest.replicationTargets === undefined &&
+    !index.requiredRulesOf(guest.vmid).some(confines)
+  );
+}
+
+/** Whether the rule allows its guests only on some nodes. */
+function confines(rule: BoundRule): boolean {
+  return !dependsOnOtherGuests(rule) || rule.acrossDomains || rule.possibleMembers.length > 0;
+}
+
+function isAllowed(guest: Guest, target: OnlineNode, index: ClusterIndex): boolean {
+  return (
+    index
+      .requiredRulesOf(guest.vmid)
+      .filter(confines)
+      .every((rule) =>
+        dependsOnOtherGuests(rule)
+          ? rule.domainOf.has(target.name) && !possibleMemberBlock(rule, guest.node, target.name)
+          : !forbidsNode(rule, target.name),
+      ) &&
+    haNodeBlock(guest, target.name, index) === undefined &&
+    haGroupBlock(guest, target.name, index) === undefined &&
+    ownTargetBlock(guest, target, index) === undefined
+  );
+}

@@ -1,0 +1,68 @@
+import { ruleForbidding } from '../../constraints/placement-block.ts';
+import type { Cluster, Guest } from '../../model/cluster.ts';
+import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
+import type { BalanceSettings } from '../../model/plan.ts';
+import type { ClusterIndex } from '../../rules/cluster-index.ts';
+import { haNodeBlock } from '../../rules/ha-placement.ts';
+import { type Unit, unitGuests } from './unit.ts';
+
+/** Returns how many guests of the unit must leave their node because of a drain or a rule. */
+export function countMisplaced(unit: Unit, index: ClusterIndex, { placement }: BalanceSettings): number {
+  const guests = unitGuests(unit);
+  if (isDrained(unit.guest.node, placement)) return guests.length;
+  return guests.filter((guest) => ruleAgainstGuest(guest, index) !== undefined).length;
+}
+
+/** Names the rule that forbids the unit's current node, if there is one. */
+export function ruleAgainst(unit: Unit, index: ClusterIndex): string | undefined {
+  return unitGuests(unit)
+    .map((guest) => ruleAgainstGuest(guest, index))
+    .find((rule) => rule !== undefined);
+}
+
+/**
+ * Names the required placement rule or strict HA node affinity that forbids the guest's node. An HA rule
+ * counts only if HA has a better node for the guest.
+ */
+function ruleAgainstGuest(guest: Guest, index: ClusterIndex): string | undefined {
+  const { vmid, node } = guest;
+  const pin = ruleForbidding(vmid, node, index);
+  if (pin) return `rule '${pin.name}'`;
+  if (haNodeBlock(guest, node, index) === undefined) return undefined;
+  const affinity = index.rulesOf(vmid).find((rule) => {
+    if (rule.kind !== 'NodeAffinity' || !rule.strict) return false;
+    return rule.nodes.some(({ name }) => name === node) === (rule.affinity === 'Negative');
+  });
+  return affinity && `HA rule '${affinity.name}'`;
+}
+
+/**
+ * Counts the guests that must leave their node because of a drain or a Pin, but cannot move. They keep the
+ * drain incomplete or the rule broken, whatever the search finds. Templates do not count.
+ *
+ * @param units The movable units.
+ */
+export function countStuckGuests(
+  { guests, unreadable }: Pick<Cluster, 'guests' | 'unreadable'>,
+  units: readonly Unit[],
+  index: ClusterIndex,
+  { exclusions, placement }: BalanceSettings,
+): number {
+  const movable = new Set(units.flatMap(unitGuests).map(({ vmid }) => vmid));
+  return [...guests.filter(({ template }) => !template), ...unreadable].filter(
+    ({ vmid, node }) =>
+      !movable.has(vmid) &&
+      !isExcludedNode(node, exclusions) &&
+      (isDrained(node, placement) || ruleForbidding(vmid, node, index) !== undefined),
+  ).length;
+}
+
+/** Counts the guests that have to leave a drained node, whether or not they can move. */
+export function countUndrainedGuests(
+  { guests, unreadable }: Pick<Cluster, 'guests' | 'unreadable'>,
+  { exclusions, placement }: BalanceSettings,
+): number {
+  return [...guests.filter(({ template }) => !template), ...unreadable].filter(
+    ({ node }) => isDrained(node, placement) && !isExcludedNode(node, exclusions),
+  ).length;
+}

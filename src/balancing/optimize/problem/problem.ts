@@ -1,0 +1,255 @@
+import { measureOvercommitment } from '../../constraints/overcommitment.ts';
+import { availableMemoryBytes, whyNotATarget } from '../../constraints/target-block.ts';
+import { memoryDemandBytes, requiredFreeBytes } from '../../load/load.ts';
+import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';
+import type { Cluster, OnlineNode } from '../../model/cluster.ts';
+import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
+import { compareGuests, compareNames } from '../../model/order.ts';
+import type { BalanceSettings } from '../../model/plan.ts';
+import type { ClusterIndex } from '../../rules/cluster-index.ts';
+import { type AllowedTargets, findAllowedTargets } from './allowed-targets.ts';
+import { type CopiedDisks, findCopiedDisks } from './copied-disks.ts';
+import { countMisplaced, ruleAgainst } from './must-leave.ts';
+import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
+import { findRules, type Rules } from './rules.ts';
+import { smallestSpread } from './smallest-spread.ts';
+import { at, interleaved } from './typed-arrays.ts';
+import { migrationCostBytes, sumsOf, type Unit, unitGuests } from './unit.ts';
+
+/**
+ * The input of the search. Nodes and units are identified by their indexes in `nodes` and `units`, and most
+ * other data is in typed arrays.
+ */
+export interface Problem {
+  /** Whether the overcommit limits are stricter than necessary (see `measureOvercommitment`). */
+  readonly isStrict: boolean;
+  /** The online nodes that are not excluded, sorted by name. */
+  readonly nodes: readonly OnlineNode[];
+  /** Whether each node counts towards the spread. Drained nodes do not. */
+  readonly isCounted: readonly boolean[];
+  readonly units: readonly Unit[];
+  /** The initial node of each unit. */
+  readonly origin: Int16Array;
+  /** How many guests of each unit must leave its origin. */
+  readonly misplaced: Int16Array;
+  /** The display name of the rule that forbids each unit's origin, if there is one. */
+  readonly forbiddenBy: readonly (string | undefined)[];
+  /** The migration cost of each unit, in bytes. */
+  readonly migrationCost: Float64Array;
+  /** 1 for each unit that must stay because its migration would hardly help. */
+  readonly held: Uint8Array;
+  readonly memoryBudget: MemoryBudget;
+  readonly copiedDisks: CopiedDisks;
+  readonly committedMemory: Commitments;
+  readonly committedCpus: Commitments;
+  readonly resources: readonly CountedResource[];
+  /** The capacity by node and resource, interleaved. Every value is positive. */
+  readonly capacity: Float64Array;
+  /** The total usage by node and resource. */
+  readonly used: Float64Array;
+  /** The usage by unit and resource. */
+  readonly demand: Float64Array;
+  /** The usage above which a node is relieved even if balanced, by node and resource. It may be Infinity. */
+  readonly threshold: Float64Array;
+  /**
+   * The excess pressure by node and resource. A node under pressure takes guests only for a rule or a drain.
+   */
+  readonly pressure: readonly (ExcessPressure | undefined)[];
+  /**
+   * The utilisation below which spreads are ignored, if all nodes are below it. This is 0 if a node is
+   * currently above the setting, because pushing that node just below it would not last.
+   */
+  readonly ignoreBelow: number;
+  /**
+   * The upper limit for a spread above its target, so that balancing one resource does not unbalance the
+   * other.
+   */
+  readonly ceiling: number;
+  readonly tolerance: number;
+  /** The value of `BalanceSettings.minimumGain`. */
+  readonly minimumGain: number;
+  /** Whether each node accepts guests. */
+  readonly mayReceive: readonly boolean[];
+  readonly allowedTargets: AllowedTargets;
+  readonly rules: Rules;
+  /** The loads if all stopped guests were running. */
+  readonly withStopped: Pick<Problem, 'used' | 'demand'>;
+  /** The nodes that each unit's guests left recently. */
+  readonly left: readonly (readonly number[])[];
+  /** Whether the target has CPU capacity for the unit's bursts. This is absent if bursts do not matter. */
+  readonly absorbsPeaks?: (unit: number, target: number) => boolean;
+}
+
+/** A resource whose weight is not 0. */
+export interface CountedResource extends Pick<ResourceLoad, 'name' | 'share'> {
+  /** Whether the search only keeps the spread from widening. */
+  readonly isIgnored: boolean;
+  /** The desired spread (see `wantedSpreads`). */
+  readonly wanted: number;
+  /** The target spread: `wanted`, or slightly above the lowest reachable spread if that is higher. */
+  readonly targetSpread: number;
+}
+
+/** The memory that nodes have available and that units need, in bytes. */
+export interface MemoryBudget {
+  /** The available memory of each node. It is negative if the node is using its reserve. */
+  readonly free: Float64Array;
+  /** The memory that must be free on a target before each unit arrives. */
+  readonly demand: Float64Array;
+  /** The memory that each unit uses on its target and frees on its source. It may be less than `demand`. */
+  readonly taken: Float64Array;
+  /** Whether all guests of each unit are stopped. */
+  readonly stopped: readonly boolean[];
+}
+
+/** The memory in bytes, or the CPUs, committed to running guests (see `Overcommitment`). */
+export interface Commitments {
+  /** The amount that each node may still commit, or Infinity without a limit. */
+  readonly left: Float64Array;
+  /** The amount committed to each unit. */
+  readonly demand: Float64Array;
+}
+
+export function buildProblem(
+  cluster: Cluster,
+  movable: readonly Unit[],
+  index: ClusterIndex,
+  settings: BalanceSettings & { readonly ignoresCpuSpread?: boolean },
+  isStrictMode = false,
+): Problem {
+  const nodes = countedNodes(cluster, settings);
+  const names = nodes.map(({ name }) => name);
+  const nodeOf = new Map(names.map((name, position) => [name, position]));
+  const units = movable
+    .filter(({ guest }) => nodeOf.has(guest.node))
+    .sort((left, right) => compareGuests(left.guest, right.guest));
+  const origin = Int16Array.from(units, ({ guest }) => nodeOf.get(guest.node) ?? 0);
+  const isCounted = names.map((name) => !isDrained(name, settings.placement));
+  const mayReceive = nodes.map((node) => whyNotATarget(node, settings) === undefined);
+  const loads = resourceLoads(nodes, units, settings);
+  const fractions = loads.map((load) => countedUtilizations(load, isCounted));
+  const ignored = loads.map(({ name }) => name === 'cpu' && settings.ignoresCpuSpread === true);
+  const wanted = wantedSpreads(fractions, ignored, settings);
+  const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
+  const { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus, isStrict } =
+    measureOvercommitment(cluster, index, settings, isStrictMode);
+  return {
+    isStrict,
+    nodes,
+    isCounted,
+    units,
+    origin,
+    misplaced: Int16Array.from(units, (unit) => countMisplaced(unit, index, settings)),
+    forbiddenBy: units.map((unit) => ruleAgainst(unit, index)),
+    migrationCost: sumsOf(units, (guest) => migrationCostBytes(guest, index)),
+    held: new Uint8Array(units.length),
+    memoryBudget: {
+      free: Float64Array.from(nodes, (node) => availableMemoryBytes(node, index, settings.placement)),
+      demand: sumsOf(units, requiredFreeBytes),
+      taken: sumsOf(units, memoryDemandBytes),
+      stopped: units.map((unit) => unitGuests(unit).every(({ status }) => status === 'stopped')),
+    },
+    copiedDisks: findCopiedDisks(units, nodes, origin, index),
+    committedMemory: {
+      left: Float64Array.from(nodes, (node) => limitBytes(node) - nodeCommittedBytes(node.name)),
+      demand: sumsOf(units, guestCommittedBytes),
+    },
+    committedCpus: {
+      left: Float64Array.from(nodes, remainingCpus),
+      demand: sumsOf(units, guestCommittedCpus),
+    },
+    resources: loads.map(({ name, share, ...load }, resource) => {
+      const spread = wanted[resource] ?? settings.tolerance;
+      return {
+        name,
+        share,
+        isIgnored: ignored[resource] === true,
+        wanted: spread,
+        targetSpread: reachableTarget(smallestSpread(load, isCounted, mayReceive, origin), spread),
+      };
+    }),
+    capacity: interleaved(loads.map(({ capacity }) => capacity)),
+    used: interleaved(loads.map(({ used }) => used)),
+    demand: interleaved(loads.map(({ demand }) => demand)),
+    threshold: interleaved(
+      loads.map((load, resource) => reliefThresholds(load, isCounted, settings, pressures[resource] ?? [])),
+    ),
+    pressure: nodes.flatMap((_, node) => pressures.map((ofNodes) => ofNodes[node])),
+    ignoreBelow: ignoredLoad(cluster, fractions, settings),
+    ceiling: Number.POSITIVE_INFINITY,
+    tolerance: settings.tolerance,
+    minimumGain: settings.minimumGain,
+    mayReceive,
+    allowedTargets: findAllowedTargets(units, nodes, mayReceive, index),
+    rules: findRules(units, names, index),
+    withStopped: loadsWithStopped(cluster, nodes, units, loads),
+    left: units.map((unit) => {
+      const names = unitGuests(unit).flatMap((guest) => guest.leftNodes ?? []);
+      return names.flatMap((name) => nodeOf.get(name) ?? []);
+    }),
+  };
+}
+
+function ignoredLoad(
+  { unsettledLoad }: Cluster,
+  fractions: readonly (readonly number[])[],
+  { ignoreBelow }: BalanceSettings,
+): number {
+  if (unsettledLoad !== undefined) return Number.POSITIVE_INFINITY;
+  return fractions.flat().every((share) => share < ignoreBelow) ? ignoreBelow : 0;
+}
+
+/** Returns the nodes of `Problem.nodes`. */
+export function countedNodes({ nodes }: Cluster, { exclusions }: BalanceSettings): readonly OnlineNode[] {
+  return nodes
+    .filter((node) => node.availability === 'Online')
+    .filter((node) => !isExcludedNode(node.name, exclusions) && hasCapacity(node))
+    .sort((left, right) => compareNames(left.name, right.name));
+}
+
+/** Whether the node reports both memory and CPUs. Otherwise its stats cannot be trusted. */
+export function hasCapacity({ stats }: OnlineNode): boolean {
+  return stats.memoryTotalBytes > 0 && stats.cpuThreads > 0;
+}
+
+/**
+ * The margin above the lowest reachable spread. Perfect balance is expensive, and any load change undoes it.
+ */
+const TARGET_SPREAD_SLACK = 0.005;
+
+/** Returns the target spread, given the `smallest` spread that any plan could reach. */
+export function reachableTarget(smallest: number, tolerance: number): number {
+  return Math.max(tolerance, smallest + TARGET_SPREAD_SLACK);
+}
+
+/** An ignored spread may widen by this much, because holding it constant would need extra migrations. */
+const IGNORED_SPREAD_SLACK = 0.03;
+
+/**
+ * Returns the desired spread of each resource. If any spread exceeds the tolerance, the plan should bring all
+ * of them well within it, and lower the widest by at least `minimumGain`. Otherwise spreads trigger no plan,
+ * and a plan for a rule or a drain only avoids widening them.
+ */
+function wantedSpreads(
+  fractions: readonly (readonly number[])[],
+  ignored: readonly boolean[],
+  { tolerance, targetSpread, continues, minimumGain }: BalanceSettings,
+): readonly number[] {
+  const spreads = fractions.map((ofNodes) => Math.max(...ofNodes) - Math.min(...ofNodes));
+  const widest = Math.max(...spreads.filter((_, resource) => !ignored[resource]));
+  return spreads.map((spread, resource) => {
+    if (ignored[resource]) return Math.max(tolerance, spread + IGNORED_SPREAD_SLACK);
+    if (widest > tolerance) return Math.min(targetSpread, widest - minimumGain);
+    return continues ? targetSpread : Math.max(targetSpread, spread);
+  });
+}
+
+/** Returns the utilisation of each node that counts towards the spread. */
+function countedUtilizations(
+  { used, capacity }: ResourceLoad,
+  counts: readonly boolean[],
+): readonly number[] {
+  return Array.from(used, (amount, node) => amount / at(capacity, node)).filter(
+    (_, node) => counts[node] === true,
+  );
+}

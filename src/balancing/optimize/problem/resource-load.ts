@@ -1,0 +1,109 @@
+import { matchesAnyGlob } from '../../../lib/text/glob.ts';
+import { comparedLoad, comparedNodeLoad } from '../../load/load.ts';
+import type { ExcessPressure } from '../../load/pressure.ts';
+import type { Cluster, Guest, OnlineNode } from '../../model/cluster.ts';
+import type { BalanceSettings, Resource } from '../../model/plan.ts';
+import { at, interleaved } from './typed-arrays.ts';
+import { sumsOf, type Unit } from './unit.ts';
+
+/** The capacity and usage of one resource. Memory is in bytes, and CPU in logical CPUs of speed 1. */
+export interface ResourceLoad {
+  readonly name: Resource;
+  /** The resource's weight as a fraction of the total weight. */
+  readonly share: number;
+  /** The capacity of each node. Every value is positive. */
+  readonly capacity: Float64Array;
+  /** The total usage of each node. */
+  readonly used: Float64Array;
+  /** The usage of each unit. */
+  readonly demand: Float64Array;
+}
+
+export function cpuSpeedOf(node: string, { cpuSpeeds = [] }: Pick<BalanceSettings, 'cpuSpeeds'>): number {
+  return cpuSpeeds.find(({ nodes }) => matchesAnyGlob(nodes, node))?.speed ?? 1;
+}
+
+/** Returns the loads of the resources whose weight is not 0. */
+export function resourceLoads(
+  nodes: readonly OnlineNode[],
+  units: readonly Unit[],
+  settings: Pick<BalanceSettings, 'weights' | 'cpuSpeeds'>,
+): readonly ResourceLoad[] {
+  const { weights } = settings;
+  const total = weights.cpu + weights.memory;
+  const speedOf = (node: string) => cpuSpeedOf(node, settings);
+  const cpu: ResourceLoad = {
+    name: 'cpu',
+    share: weights.cpu / total,
+    capacity: Float64Array.from(nodes, ({ name, stats }) => stats.cpuThreads * speedOf(name)),
+    used: Float64Array.from(nodes, (node) => comparedNodeLoad(node).busyCpus * speedOf(node.name)),
+    demand: sumsOf(units, (guest) => comparedLoad(guest).busyCpus * speedOf(guest.node)),
+  };
+  const memory: ResourceLoad = {
+    name: 'memory',
+    share: weights.memory / total,
+    capacity: Float64Array.from(nodes, ({ stats }) => stats.memoryTotalBytes),
+    used: Float64Array.from(nodes, (node) => comparedNodeLoad(node).memoryBytes),
+    demand: sumsOf(units, (guest) => comparedLoad(guest).memoryBytes),
+  };
+  return [cpu, memory].filter(({ share }) => share > 0);
+}
+
+/**
+ * The fraction of its capacity that a node under pressure should shed. The right amount is not known in
+ * advance, so a later plan moves more guests if the pressure persists.
+ */
+const PRESSURE_RELIEF = 0.05;
+
+/**
+ * Returns each node's threshold: the usage above which guests should leave, or Infinity without a limit.
+ *
+ * @param pressures The excess pressure of each node.
+ */
+export function reliefThresholds(
+  { name, capacity, used }: ResourceLoad,
+  counts: readonly boolean[],
+  { relieveAbove, relievesNone }: BalanceSettings,
+  pressures: readonly (ExcessPressure | undefined)[],
+): Float64Array {
+  const threshold = relieveAbove[name];
+  // A threshold of 100 % becomes Infinity, because predicted loads can exceed 100 %.
+  return capacity.map((amount, node) => {
+    if (counts[node] !== true) return Number.POSITIVE_INFINITY;
+    const now = at(used, node);
+    const full =
+      threshold >= 1
+        ? Number.POSITIVE_INFINITY
+        : Math.max(threshold * amount, relievesNone?.includes(name) ? now : 0);
+    const pressure = pressures[node];
+    if (pressure === undefined) return full;
+    return Math.min(full, pressure.needsRelief ? Math.max(0, now - PRESSURE_RELIEF * amount) : now);
+  });
+}
+
+/** Returns the loads if all stopped guests were running and using their configured resources. */
+export function loadsWithStopped(
+  { guests }: Cluster,
+  nodes: readonly OnlineNode[],
+  units: readonly Unit[],
+  loads: readonly ResourceLoad[],
+): { readonly used: Float64Array; readonly demand: Float64Array } {
+  const stopped = guests.filter(({ status, template }) => status === 'stopped' && !template);
+  const byNode = Map.groupBy(stopped, ({ node }) => node);
+  const later = loads.map(({ name, used, demand }) => {
+    const sizeOf = ({ status, cpuCount, memoryMaxBytes }: Guest) =>
+      status !== 'stopped' ? 0 : name === 'cpu' ? cpuCount : memoryMaxBytes;
+    const ofUnits = sumsOf(units, sizeOf);
+    const ofNodes = nodes.map((node) =>
+      (byNode.get(node.name) ?? []).reduce((sum, guest) => sum + sizeOf(guest), 0),
+    );
+    return {
+      used: used.map((amount, node) => amount + (ofNodes[node] ?? 0)),
+      demand: demand.map((amount, unit) => amount + at(ofUnits, unit)),
+    };
+  });
+  return {
+    used: interleaved(later.map(({ used }) => used)),
+    demand: interleaved(later.map(({ demand }) => demand)),
+  };
+}

@@ -1,0 +1,155 @@
+import type { BoundRule, DomainOfNode } from '../../model/placement.ts';
+import type { ClusterIndex } from '../../rules/cluster-index.ts';
+import type { RuleBehavior } from '../../rules/rule-behavior.ts';
+import { comparesDomains, dependsOnOtherGuests, isExclusive, RULE_TYPES } from '../../rules/rule-types.ts';
+import { at } from './typed-arrays.ts';
+import { type Unit, unitGuests } from './unit.ts';
+
+/**
+ * The rules that the search respects, grouped by how it handles them. `AllowedTargets` handles required Pins.
+ */
+export interface Rules {
+  /** Required AntiAffinities and Spreads of the policy, and negative resource affinities of HA. */
+  readonly separations: RuleGroup;
+  /**
+   * The required Affinities with movable guests. These are all broken, because the guests of a satisfied
+   * Affinity cannot move.
+   */
+  readonly affinities: RuleGroup;
+  readonly preferred: RuleGroup;
+}
+
+export interface RuleGroup {
+  readonly rules: readonly Rule[];
+  /** The indexes of the rules that apply to each unit. */
+  readonly ofUnit: readonly (readonly number[])[];
+}
+
+/**
+ * A rule that counts its guests by domain. A domain is a single node or one of the policy's failure domains.
+ */
+export interface Rule {
+  readonly behavior: RuleBehavior;
+  /** The display name, such as `rule 'db'` or `HA rule 'db'`. */
+  readonly title: string;
+  /** Whether the search should repair the rule. An HA rule is repaired only if all its guests are movable. */
+  readonly restore: boolean;
+  /** The maximum difference between the guest counts of two domains of a Spread. */
+  readonly maxSkew: number;
+  /** A phrase for each domain, such as `on pve1` or `in room-a`. */
+  readonly domains: readonly string[];
+  /** The domain index of each node, or -1 if the node's guests are not counted. */
+  readonly domainOf: Int16Array;
+  /** The units that contain at least one of the rule's guests. */
+  readonly units: readonly number[];
+  /** The number of the rule's guests in each unit that contains more than one. */
+  readonly memberCounts: ReadonlyMap<number, number>;
+  /** The number of immovable guests that are in each domain or migrating into it. */
+  readonly fixed: Int16Array;
+}
+
+export function findRules(units: readonly Unit[], nodeNames: readonly string[], index: ClusterIndex): Rules {
+  const ruleOf = ruleFinder(units, nodeNames, index);
+  const byNode = new Map(nodeNames.map((name) => [name, name]));
+  const ofPolicy = index.placementRules
+    .filter((rule) => dependsOnOtherGuests(rule) || rule.enforcement === 'Preferred')
+    .map((rule) => ({
+      enforcement: rule.enforcement,
+      ...ruleOf(
+        { ...rule, domainOf: RULE_TYPES[rule.type].searchDomains(rule, byNode) },
+        `rule '${rule.name}'`,
+      ),
+    }));
+  const ofHa = index.ha.rules
+    .filter((rule) => rule.kind === 'ResourceAffinity' && rule.affinity === 'Negative')
+    .map(({ name, vmids }) => {
+      const rule = ruleOf({ type: 'AntiAffinity', vmids, domainOf: byNode, maxSkew: 0 }, `HA rule '${name}'`);
+      const allMayMove = rule.fixed.every((count) => count === 0);
+      return { ...rule, restore: allMayMove && vmids.every((vmid) => mayBeManaged(vmid, index)) };
+    });
+  const required = ofPolicy.filter(({ enforcement }) => enforcement === 'Required');
+  const separations = [...required.filter(({ behavior }) => behavior.relation === 'Apart'), ...ofHa];
+  const affinities = required.filter(
+    (rule) => rule.behavior.relation === 'Together' && rule.units.length > 0,
+  );
+  const preferred = ofPolicy.filter(({ enforcement }) => enforcement === 'Preferred');
+  return {
+    separations: byUnit(separations, units.length),
+    affinities: byUnit(affinities, units.length),
+    preferred: byUnit(preferred, units.length),
+  };
+}
+
+/** Whether HA may be managing the guest, so that HA rules apply. This is assumed for an unreadable guest. */
+function mayBeManaged(vmid: number, index: ClusterIndex): boolean {
+  const guest = index.guest(vmid);
+  return guest === undefined || guest.ha !== undefined;
+}
+
+type StatedRule = Pick<BoundRule, 'type' | 'vmids' | 'domainOf' | 'maxSkew'>;
+
+function ruleFinder(
+  units: readonly Unit[],
+  nodeNames: readonly string[],
+  index: ClusterIndex,
+): (rule: StatedRule, title: string) => Rule {
+  const unitOf = new Map(
+    units.flatMap((unit, position) => unitGuests(unit).map(({ vmid }) => [vmid, position] as const)),
+  );
+  // Rules with the same domain map share its numbering, because there may be hundreds of rules and nodes.
+  const known = new Map<DomainOfNode, ReturnType<typeof numberDomains>>();
+  return ({ type, vmids, domainOf, maxSkew }, title) => {
+    // Nodes that take no part in the plan matter only to a rule that compares domains.
+    const counted = comparesDomains({ type }) ? [...domainOf.keys()] : nodeNames;
+    const numbered = known.get(domainOf) ?? numberDomains(domainOf, nodeNames, counted);
+    known.set(domainOf, numbered);
+    const { positions, ...domains } = numbered;
+    const fixed = new Int16Array(domains.domains.length);
+    const members = new Map<number, number>();
+    for (const vmid of new Set(vmids)) {
+      const unit = unitOf.get(vmid);
+      if (unit !== undefined) {
+        members.set(unit, (members.get(unit) ?? 0) + 1);
+        continue;
+      }
+      for (const domain of new Set([...index.placesOf(vmid)].map((node) => positions.get(node)))) {
+        if (domain !== undefined) fixed[domain] = at(fixed, domain) + 1;
+      }
+    }
+    // An exclusive rule cannot separate guests that HA keeps together, so they count as one.
+    const memberCounts = isExclusive({ type }) ? [] : [...members].filter(([, count]) => count > 1);
+    const found = { units: [...members.keys()], memberCounts: new Map(memberCounts), fixed };
+    return { behavior: RULE_TYPES[type], title, restore: true, maxSkew, ...domains, ...found };
+  };
+}
+
+/** Assigns an index to each domain that contains one of the `counted` nodes. */
+function numberDomains(domainOf: DomainOfNode, nodeNames: readonly string[], counted: readonly string[]) {
+  const names = [...new Set(counted.flatMap((node) => domainOf.get(node) ?? []))];
+  const numbers = new Map(names.map((name, number) => [name, number]));
+  const positions = new Map(
+    [...domainOf].flatMap(([node, domain]) => {
+      const number = numbers.get(domain);
+      return number === undefined ? [] : [[node, number] as const];
+    }),
+  );
+  return {
+    positions,
+    domains: names.map((name) => (domainOf.get(name) === name ? `on ${name}` : `in ${name}`)),
+    domainOf: Int16Array.from(nodeNames, (name) => positions.get(name) ?? -1),
+  };
+}
+
+const NO_RULES: readonly number[] = [];
+
+function byUnit(rules: readonly Rule[], unitCount: number): RuleGroup {
+  const found = new Map<number, number[]>();
+  rules.forEach(({ units }, rule) => {
+    for (const unit of units) {
+      const others = found.get(unit);
+      if (others) others.push(rule);
+      else found.set(unit, [rule]);
+    }
+  });
+  return { rules, ofUnit: Array.from({ length: unitCount }, (_, unit) => found.get(unit) ?? NO_RULES) };
+}

@@ -1,0 +1,83 @@
+import type { ResourceLoad } from './resource-load.ts';
+import { at } from './typed-arrays.ts';
+
+/** The lowest and the highest usage of one resource that any plan could give a node. */
+interface Bounds {
+  readonly capacity: number;
+  /** The usage after all movable guests have left. */
+  readonly lowest: number;
+  /** The current usage if the node accepts no guests, and otherwise Infinity. */
+  readonly highest: number;
+}
+
+/** How many of the largest units are treated as indivisible. A single large unit can keep the spread wide. */
+const INDIVISIBLE_UNITS = 3;
+const BISECTIONS = 30;
+
+/**
+ * Returns a lower bound for the spread of any plan, by treating movable load as freely divisible. The bound
+ * accounts for immovable guests, nodes that accept no guests, and the largest units.
+ *
+ * @param counts Whether each node counts towards the spread.
+ * @param mayReceive Whether each node accepts guests.
+ * @param origin The node of each unit.
+ */
+export function smallestSpread(
+  { capacity, used, demand }: Pick<ResourceLoad, 'capacity' | 'used' | 'demand'>,
+  counts: readonly boolean[],
+  mayReceive: readonly boolean[],
+  origin: Int16Array,
+): number {
+  const movable = new Float64Array(capacity.length);
+  demand.forEach((amount, unit) => {
+    const node = at(origin, unit);
+    movable[node] = at(movable, node) + amount;
+  });
+  const bounds: Bounds[] = [];
+  let total = 0;
+  counts.forEach((counted, node) => {
+    const [here, leaving] = [at(used, node), at(movable, node)];
+    total += counted ? here : leaving;
+    if (!counted) return;
+    const highest = mayReceive[node] === true ? Number.POSITIVE_INFINITY : here;
+    bounds.push({ capacity: capacity[node] ?? 1, lowest: Math.max(0, here - leaving), highest });
+  });
+  const largest = [...demand].sort((left, right) => right - left).slice(0, INDIVISIBLE_UNITS);
+  return largest.reduce(
+    (spread, amount) => Math.max(spread, spreadWith(bounds, total, amount)),
+    spreadAt(bounds, total),
+  );
+}
+
+/** Returns the lowest spread if one indivisible unit of the given size is placed on the best node. */
+function spreadWith(bounds: readonly Bounds[], total: number, amount: number): number {
+  const spreads = bounds
+    .map(({ capacity, lowest, highest }) => ({ capacity, lowest: lowest + amount, highest }))
+    .flatMap((lifted, node) =>
+      lifted.lowest > lifted.highest ? [] : [spreadAt(bounds.with(node, lifted), total)],
+    );
+  return spreads.length === 0 ? 0 : Math.min(...spreads);
+}
+
+/**
+ * Returns a node's usage at a level. This is the innermost loop, and comparisons are faster than `Math.min`.
+ */
+function amountAt({ capacity, lowest, highest }: Bounds, level: number): number {
+  const amount = level * capacity < lowest ? lowest : level * capacity;
+  return amount > highest ? highest : amount;
+}
+
+/** Returns the spread after distributing `total` as evenly as the nodes' bounds allow. */
+function spreadAt(bounds: readonly Bounds[], total: number): number {
+  if (bounds.length < 2) return 0;
+  let [low, high] = [0, Math.max(1, ...bounds.map(({ capacity, lowest }) => lowest / capacity)) + 1];
+  for (let step = 0; step < BISECTIONS; step += 1) {
+    const level = (low + high) / 2;
+    let placed = 0;
+    for (const each of bounds) placed += amountAt(each, level);
+    if (placed < total) low = level;
+    else high = level;
+  }
+  const fractions = bounds.map((each) => amountAt(each, high) / each.capacity);
+  return Math.max(...fractions) - Math.min(...fractions);
+}

@@ -1,0 +1,58 @@
+import { copiedBytes } from '../../constraints/volumes.ts';
+import { MAX_BYTES, memoryDemandBytes } from '../../load/load.ts';
+import type { Guest } from '../../model/cluster.ts';
+import { compareGuests } from '../../model/order.ts';
+import type { ClusterIndex } from '../../rules/cluster-index.ts';
+
+/** The guests that one migration moves: a guest and the companions that Proxmox HA moves along. */
+export interface Unit {
+  /** The guest for which the migration is requested. */
+  readonly guest: Guest;
+  readonly companions: readonly Guest[];
+}
+
+/**
+ * Groups the guests that Proxmox HA moves together. If one of them is movable, all are (see `guestBlock`).
+ */
+export function formUnits(movable: readonly Guest[], index: ClusterIndex): readonly Unit[] {
+  const byVmid = new Map(movable.map((guest) => [guest.vmid, guest]));
+  const units: Unit[] = [];
+  const joined = new Set<number>();
+  // Sorting ensures that the input order does not decide which guest represents a unit.
+  for (const guest of [...movable].sort(compareGuests)) {
+    if (joined.has(guest.vmid)) continue;
+    const others = guest.ha === undefined ? [] : index.movesWith(guest.vmid);
+    for (const vmid of others) joined.add(vmid);
+    units.push({ guest, companions: others.flatMap((vmid) => byVmid.get(vmid) ?? []) });
+  }
+  return units;
+}
+
+export function unitGuests({ guest, companions }: Unit): readonly Guest[] {
+  return companions.length === 0 ? [guest] : [guest, ...companions];
+}
+
+/** The cost of a migration in addition to the bytes that it copies (docs/guides/policy.md, Optimize). */
+export const MIGRATION_COST_BYTES = 4 * 2 ** 30;
+
+/** The cost of a container's downtime. The search prefers to move a VM that is up to this much larger. */
+const RESTART_COST_BYTES = 4 * 2 ** 30;
+
+/** Whether the guest is down while it migrates. */
+export function mustRestart({ type, status }: Guest): boolean {
+  return type === 'lxc' && status !== 'stopped';
+}
+
+/** Returns the cost of the guest's migration: the bytes to copy, its downtime, and a fixed amount. */
+export function migrationCostBytes(guest: Guest, index: ClusterIndex): number {
+  const diskBytes = [...copiedBytes([guest], index).values()].reduce((sum, bytes) => sum + bytes, 0);
+  const downtime = mustRestart(guest) ? RESTART_COST_BYTES : 0;
+  return memoryDemandBytes(guest) + Math.min(MAX_BYTES, diskBytes) + downtime + MIGRATION_COST_BYTES;
+}
+
+/** Sums a value over the guests of each unit. */
+export function sumsOf(units: readonly Unit[], amountOf: (guest: Guest) => number): Float64Array {
+  return Float64Array.from(units, (unit) =>
+    unitGuests(unit).reduce((sum, guest) => sum + amountOf(guest), 0),
+  );
+}

@@ -1,0 +1,81 @@
+import { type MigrationOrder, orderOf, type Step } from '../order/migration-order.ts';
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import { mayMigrate } from '../state/may-move.ts';
+import type { Search } from '../state/search-context.ts';
+
+/** The maximum number of unit-node pairs. Above it, the beam search takes too long. */
+const MAX_PAIRS = 1_000;
+const MAX_STEPS = 10;
+/** The beam width: how many paths are kept at each step. */
+const BEAM_WIDTH = 40;
+
+/** A feasible sequence of migrations and the resulting assignment. */
+interface Path {
+  readonly migrations: readonly Step[];
+  readonly reached: Assignment;
+}
+
+interface Continuation {
+  readonly path: Path;
+  readonly step: Step;
+  readonly unmet: number;
+  readonly concentration: number;
+}
+
+/**
+ * Runs a beam search for migrations that repair rules and drain nodes. It helps on nearly full clusters, in
+ * which guests block each other's moves. It prefers paths that concentrate free memory on one node. Returns
+ * undefined for a large cluster.
+ */
+export function beamSearch(problem: Problem, search: Search): MigrationOrder | undefined {
+  if (problem.units.length * problem.nodes.length > MAX_PAIRS) return undefined;
+  let paths: readonly Path[] = [{ migrations: [], reached: currentAssignment(problem) }];
+  let best = paths[0];
+  const seen = new Set<string>();
+  for (let length = 0; length < MAX_STEPS && best?.reached.unmet !== 0 && !search.isStopped(); length += 1) {
+    const steps = paths.flatMap((path) => stepsFrom(path));
+    steps.sort((one, other) => one.unmet - other.unmet || other.concentration - one.concentration);
+    const next: Path[] = [];
+    for (const { path, step } of steps) {
+      if (next.length === BEAM_WIDTH) break;
+      const reached = cloneAssignment(path.reached);
+      moveUnit(reached, step.unit, step.target);
+      const key = reached.place.join();
+      if (seen.has(key)) continue;
+      seen.add(key);
+      next.push({ migrations: [...path.migrations, step], reached });
+    }
+    paths = next;
+    const [first] = paths;
+    if (first !== undefined && first.reached.unmet < (best?.reached.unmet ?? 0)) best = first;
+  }
+  return best && orderOf(best.migrations, best.reached);
+}
+
+function stepsFrom(path: Path): readonly Continuation[] {
+  const { reached } = path;
+  const { problem, place } = reached;
+  const steps: Continuation[] = [];
+  for (const unit of problem.units.keys()) {
+    const source = at(place, unit);
+    if (problem.held[unit] === 1) continue;
+    for (const target of problem.nodes.keys()) {
+      if (target === source || !mayMigrate(reached, unit, target)) continue;
+      moveUnit(reached, unit, target);
+      const step = { unit, source, target };
+      steps.push({ path, step, unmet: reached.unmet, concentration: memoryConcentration(reached) });
+      moveUnit(reached, unit, source);
+    }
+  }
+  return steps;
+}
+
+/** Returns a score that is higher if the free memory is concentrated on fewer nodes. */
+function memoryConcentration({ problem, free }: Assignment): number {
+  return problem.mayReceive.reduce(
+    (sum, receives, node) => (receives ? sum + Math.max(0, at(free, node)) ** 2 : sum),
+    0,
+  );
+}

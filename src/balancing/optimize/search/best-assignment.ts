@@ -1,0 +1,188 @@
+import { type Migration, type MigrationOrder, orderMigrations, reachedBy } from '../order/migration-order.ts';
+import { type Problem, reachableTarget } from '../problem/problem.ts';
+import { smallestSpread } from '../problem/smallest-spread.ts';
+import { at, columnOf } from '../problem/typed-arrays.ts';
+import { type Assignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import { findLoadGoal, totalPenalty } from '../state/load-goal.ts';
+import { isBetter, isSatisfied, isWorthwhile, scoreOf } from '../state/objective.ts';
+import { createSearch, type Search, type TimeCheck } from '../state/search-context.ts';
+import { holdContainers, withoutNeedlessRestarts } from './needless-restarts.ts';
+import { searchRound } from './search-round.ts';
+import { redistributeStoppedGuests } from './stopped-guests.ts';
+
+/** The maximum number of search rounds. Each round starts from the result of the previous one. */
+const MAX_ROUNDS = 8;
+
+export interface FoundAssignment {
+  /** The migrations that lead to the best assignment, truncated to `maxMigrations`. */
+  readonly migrations: readonly Migration[];
+  /** The assignment after `migrations`. */
+  readonly reached: Assignment;
+  /** Whether `migrations` is the complete list. */
+  readonly isWhole: boolean;
+  /** Whether the timeout ended the search before it had found all migrations that obviously help. */
+  readonly isPartial: boolean;
+  /** The assignment after the complete list of migrations. */
+  readonly whole: Assignment;
+}
+
+/**
+ * Searches for the best assignment and the migrations that lead to it. Returns undefined if it finds none
+ * better than the current one. After the migrations, the next plan should be empty.
+ */
+export function findBestAssignment(
+  problem: Problem,
+  isTimeUp: TimeCheck,
+  maxMigrations: number,
+): FoundAssignment | undefined {
+  const search = createSearch(isTimeUp);
+  const first = searchInRounds(problem, isTimeUp);
+  if (first === undefined) return undefined;
+  const { migrations: needed, reached, isPartial } = withLiveMigrations(problem, first, isTimeUp);
+  const found = redistributeStoppedGuests(problem, needed);
+  const isWhole = found.length <= maxMigrations && !isPartial && !search.isOver();
+  const migrations = isWhole
+    ? found
+    : truncateMigrations(problem, found, Math.min(found.length, maxMigrations));
+  return { migrations, reached: reachedBy(problem, migrations), isWhole, isPartial, whole: reached };
+}
+
+type SearchResult = Pick<FoundAssignment, 'migrations' | 'reached' | 'isPartial'>;
+
+/**
+ * Makes up for dropped container restarts with live migrations. Restarts for marginal gains are removed after
+ * the search, so the result may miss its target spread. This searches again, first with only the remaining
+ * restarts, then with only the unavoidable ones.
+ */
+function withLiveMigrations(problem: Problem, first: SearchResult, isTimeUp: TimeCheck): SearchResult {
+  let best = first;
+  let { held } = problem;
+  for (const allowed of [first.migrations, []]) {
+    if (scoreOf(best.reached).excess === 0 || createSearch(isTimeUp).isStopped()) break;
+    const stricter = holdContainers(problem, allowed);
+    if (stricter.every((value, unit) => value === held[unit])) continue;
+    held = stricter;
+    const other = searchInRounds({ ...problem, held }, isTimeUp);
+    if (other === undefined) continue;
+    const reached = reachedBy(best.reached.problem, other.migrations);
+    if (isBetter(scoreOf(reached), scoreOf(best.reached))) best = { ...other, reached };
+  }
+  return best;
+}
+
+function searchInRounds(problem: Problem, isTimeUp: TimeCheck): SearchResult | undefined {
+  const search = createSearch(isTimeUp);
+  let isPartial = false;
+  let found: readonly Migration[] = [];
+  let reached: Assignment | undefined;
+  let from = problem;
+  for (let round = 0; round < MAX_ROUNDS && !(round > 0 && search.isStopped()); round += 1) {
+    const next = searchRound(from, createSearch(isTimeUp));
+    if (next !== undefined) {
+      isPartial = next.isPartial === true;
+      found = joinRounds(problem, found, next, search);
+      reached = reachedBy({ ...problem, resources: from.resources }, found);
+      const before = scoreOf(currentAssignment(from));
+      if (isSatisfied(scoreOf(reached)) || !isWorthwhile(scoreOf(next.reached), before, problem)) break;
+      from = startingFrom(problem, reached);
+    }
+    const stricter = withoutUndrained(from);
+    if (next === undefined && stricter === from) break;
+    from = stricter;
+  }
+  if (reached === undefined) return undefined;
+  const migrations = withoutNeedlessRestarts(problem, found);
+  return { migrations, reached: reachedBy(reached.problem, migrations), isPartial };
+}
+
+/**
+ * Combines the migrations of two rounds. Returns a direct route to the second round's result if there is one,
+ * and otherwise both lists in sequence.
+ */
+function joinRounds(
+  problem: Problem,
+  first: readonly Migration[],
+  second: MigrationOrder,
+  search: Search,
+): readonly Migration[] {
+  if (first.length === 0) return second.migrations;
+  const straight = orderMigrations(problem, second.reached.place, findLoadGoal(problem), search);
+  return straight.complete ? straight.migrations : [...first, ...second.migrations];
+}
+
+/** Returns the problem with the given assignment as its starting point. */
+function startingFrom(
+  problem: Problem,
+  { place, used, free, uncommittedBytes, uncommittedCpus }: Assignment,
+): Problem {
+  return {
+    ...problem,
+    origin: Int16Array.from(place),
+    misplaced: problem.misplaced.map((count, unit) => (place[unit] === problem.origin[unit] ? count : 0)),
+    memoryBudget: { ...problem.memoryBudget, free: Float64Array.from(free) },
+    committedMemory: { ...problem.committedMemory, left: Float64Array.from(uncommittedBytes) },
+    committedCpus: { ...problem.committedCpus, left: Float64Array.from(uncommittedCpus) },
+    used: Float64Array.from(used),
+  };
+}
+
+/**
+ * Recomputes the target spreads without the load of units that are still on drained nodes, since those units
+ * may be unable to leave. Returns the same object if nothing changes.
+ */
+function withoutUndrained(problem: Problem): Problem {
+  const { capacity, used, demand, resources, isCounted, mayReceive, origin } = problem;
+  const isUndrained = (unit: number) =>
+    at(problem.misplaced, unit) > 0 && isCounted[at(origin, unit)] !== true;
+  if (!problem.units.some((_, unit) => isUndrained(unit))) return problem;
+  const stricter = resources.map((resource, position) => {
+    const load = {
+      capacity: columnOf(capacity, position, resources.length),
+      used: columnOf(used, position, resources.length),
+      demand: columnOf(demand, position, resources.length).map((amount, unit) =>
+        isUndrained(unit) ? 0 : amount,
+      ),
+    };
+    return {
+      ...resource,
+      targetSpread: reachableTarget(smallestSpread(load, isCounted, mayReceive, origin), resource.wanted),
+    };
+  });
+  return stricter.every(({ targetSpread }, position) => targetSpread === resources[position]?.targetSpread)
+    ? problem
+    : { ...problem, resources: stricter };
+}
+
+/**
+ * Truncates the migrations to the policy's limit, and drops trailing ones that only prepare for later
+ * migrations. If all of them are preparatory, they are kept, because otherwise no plan would ever make
+ * progress.
+ */
+function truncateMigrations(
+  problem: Problem,
+  migrations: readonly Migration[],
+  limit: number,
+): readonly Migration[] {
+  const goal = findLoadGoal(problem);
+  const assignment = currentAssignment(problem);
+  // The units that are in the middle of a detour.
+  const halfway = new Set<number>();
+  const measure = () => [
+    assignment.unmet,
+    halfway.size,
+    Math.round(totalPenalty({ assignment, goal }) * 1e9),
+  ];
+  let length = 0;
+  let least = measure();
+  for (const [position, { unit, target, detour }] of migrations.slice(0, limit).entries()) {
+    moveUnit(assignment, unit, target);
+    if (detour) halfway.add(unit);
+    else halfway.delete(unit);
+    const left = measure();
+    const differing = left.findIndex((amount, index) => amount !== least[index]);
+    if (differing === -1 || (left[differing] ?? 0) > (least[differing] ?? 0)) continue;
+    length = position + 1;
+    least = left;
+  }
+  return migrations.slice(0, length || limit);
+}

@@ -1,0 +1,113 @@
+import {
+  type MigrationOrder,
+  orderMigrations,
+  orderOf,
+  reachedBy,
+  type Step,
+} from '../order/migration-order.ts';
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { type Assignment, copyAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import { countBroken, guestsOf, rulesOf } from '../state/counted-rules.ts';
+import type { LoadGoal } from '../state/load-goal.ts';
+import { mayMigrate } from '../state/may-move.ts';
+import { isBetter, isSatisfied, scoreOf } from '../state/objective.ts';
+import type { Search } from '../state/search-context.ts';
+
+/** The maximum number of assignments for an exhaustive search. */
+const MAX_ASSIGNMENTS = 20_000;
+
+/** A sequence of migrations from the current assignment to another one. */
+interface Path {
+  /** The key of the resulting assignment (see `choicesOf`). */
+  readonly key: number;
+  readonly migrations: readonly Step[];
+  /** The cost of all migrations. Unlike `Assignment.cost`, it includes detours. */
+  readonly cost: number;
+}
+
+/**
+ * Searches exhaustively for the cheapest migrations to the best reachable assignment. Returns undefined if
+ * the cluster is too large. It tries every migration from every assignment, because a greedy choice may use
+ * capacity that other guests need.
+ */
+export function searchExhaustively(
+  problem: Problem,
+  goal: LoadGoal,
+  search: Search,
+): MigrationOrder | undefined {
+  const start = currentAssignment(problem);
+  const choices = choicesOf(start);
+  if (choices === undefined) return undefined;
+  const reached = currentAssignment(problem);
+  let best: Path = { key: 0, migrations: [], cost: 0 };
+  let score = scoreOf(start);
+  const costs = new Float64Array(MAX_ASSIGNMENTS).fill(Number.POSITIVE_INFINITY);
+  costs[best.key] = best.cost;
+  const paths = [best];
+  // The array is a queue: the loop appends to it while iterating.
+  for (const path of paths) {
+    if (search.isStopped()) {
+      // Fall back to the greedy search, which finds one migration even after the timeout.
+      if (best.migrations.length === 0) return undefined;
+      break;
+    }
+    const { key, migrations, cost } = path;
+    if (cost > at(costs, key) || (isSatisfied(score) && cost >= score.cost)) continue;
+    copyAssignment(start, reached);
+    for (const { unit, target } of migrations) moveUnit(reached, unit, target);
+    const found = { ...scoreOf(reached), cost };
+    if (isBetter(found, score)) [best, score] = [path, found];
+    for (const { unit, keys } of choices) {
+      const source = at(reached.place, unit);
+      const others = key - (keys.get(source) ?? 0);
+      const costThen = cost + at(problem.migrationCost, unit);
+      for (const [target, own] of keys) {
+        const next = others + own;
+        if (costThen >= at(costs, next)) continue;
+        if (!mayMigrate(reached, unit, target)) continue;
+        costs[next] = costThen;
+        paths.push({ key: next, migrations: [...migrations, { unit, source, target }], cost: costThen });
+      }
+    }
+  }
+  const end = reachedBy(problem, best.migrations);
+  // The same migrations may be possible in an order that helps sooner.
+  const order = orderMigrations(problem, end.place, goal, search);
+  const itsCost = order.migrations.reduce((sum, { unit }) => sum + at(problem.migrationCost, unit), 0);
+  return order.complete && itsCost <= best.cost + 1 ? order : orderOf(best.migrations, end);
+}
+
+/** A unit with several possible nodes. `keys` maps each node to its term in the assignment's key. */
+interface Choice {
+  readonly unit: number;
+  readonly keys: ReadonlyMap<number, number>;
+}
+
+/**
+ * Numbers the possible nodes of each unit, so that their sum is a unique key for each assignment. The current
+ * assignment has the key 0. Returns undefined if there are too many assignments.
+ */
+function choicesOf(start: Assignment): readonly Choice[] | undefined {
+  const { units, nodes, origin, allowedTargets, held } = start.problem;
+  const choices: Choice[] = [];
+  let assignments = 1;
+  for (const unit of units.keys()) {
+    if (held[unit] === 1 || isInKeptAffinity(start, unit)) continue;
+    const keys = new Map([[at(origin, unit), 0]]);
+    for (const node of nodes.keys()) {
+      if (!keys.has(node) && allowedTargets.allows(unit, node)) keys.set(node, keys.size * assignments);
+    }
+    assignments *= keys.size;
+    if (assignments > MAX_ASSIGNMENTS) return undefined;
+    if (keys.size > 1) choices.push({ unit, keys });
+  }
+  return choices;
+}
+
+/** Whether moving the unit would break a satisfied Affinity. */
+function isInKeptAffinity(start: Assignment, unit: number): boolean {
+  return rulesOf(start.rules.affinities, unit).some(
+    (counted) => countBroken(counted) === 0 && Math.max(...counted.counts) > guestsOf(counted.rule, unit),
+  );
+}

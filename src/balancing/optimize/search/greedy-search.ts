@@ -1,0 +1,129 @@
+import { at } from '../problem/typed-arrays.ts';
+import {
+  brokenSeparation,
+  isMisplaced,
+  moveUnit,
+  unmetChange,
+  unpreferredChange,
+} from '../state/assignment.ts';
+import { countBroken } from '../state/counted-rules.ts';
+import { reliefOf } from '../state/load-goal.ts';
+import { mayMoveUnit } from '../state/may-move.ts';
+import { isTolerable, isWithinTargets } from '../state/objective.ts';
+import { placeByFreeingCapacity } from './free-capacity.ts';
+import { type GreedyState, makeBestMove, type ScoredMove } from './greedy-move.ts';
+
+/**
+ * Improves an assignment with greedy moves. It moves guests off forbidden nodes, separates guests that must
+ * be apart, follows preferred rules and then balances the load. It breaks a preferred rule only to get within
+ * the tolerance.
+ */
+export function searchGreedily(state: GreedyState): void {
+  moveMisplaced(state);
+  restoreSeparations(state);
+  followPreferences(state);
+  const { assignment } = state;
+  while (!isWithinTargets(assignment) && !isInterrupted(state)) {
+    if (makeBestMove(state)) continue;
+    if (isTolerable(assignment) || !makeBestMove({ ...state, mayBreakPreferred: true })) break;
+  }
+}
+
+/** The timeout takes effect only after the first move, so that a slow machine still makes progress. */
+function isInterrupted({ assignment, search }: GreedyState): boolean {
+  return search.isStopped() && assignment.cost > 0;
+}
+
+/** Moves guests that break preferred rules, one by one. */
+function followPreferences(state: GreedyState): void {
+  const { assignment, held, search } = state;
+  for (const counted of assignment.rules.preferred.rules) {
+    for (const unit of counted.rule.units) {
+      if (search.isStopped() || countBroken(counted) === 0) break;
+      if (held[unit] === 1) continue;
+      const target = bestTarget(
+        state,
+        unit,
+        (node) => unpreferredChange(assignment, unit, node) < 0 && unmetChange(assignment, unit, node) <= 0,
+      );
+      if (target !== undefined) moveUnit(assignment, unit, target);
+    }
+  }
+}
+
+/**
+ * Moves the units that must leave their nodes, largest first, because those fit on the fewest nodes. If
+ * freeing capacity fails for a unit, it is tried again only for units of at most half that size.
+ */
+function moveMisplaced(state: GreedyState): void {
+  const { assignment, held } = state;
+  const { demand } = assignment.problem.memoryBudget;
+  const misplaced = [...held.keys()]
+    .filter((unit) => held[unit] !== 1 && isMisplaced(assignment, unit))
+    .sort((left, right) => at(demand, right) - at(demand, left) || left - right);
+  let hopeless = Number.POSITIVE_INFINITY;
+  for (const unit of misplaced) {
+    const target = bestTarget(state, unit);
+    if (target !== undefined) moveUnit(assignment, unit, target);
+    else if (at(demand, unit) <= hopeless / 2 && !placeByFreeingCapacity(state, unit)) {
+      hopeless = at(demand, unit);
+    }
+    if (state.search.isStopped()) return;
+  }
+}
+
+/** Moves the guests of each separating rule until the rule holds, or no move helps. */
+function restoreSeparations(state: GreedyState): void {
+  const { assignment, held } = state;
+  assignment.problem.rules.separations.rules.forEach(({ restore, units }) => {
+    while (restore && !isInterrupted(state)) {
+      const crowded = units.filter((unit) => brokenSeparation(assignment, unit) !== undefined);
+      const move = bestMoveOf(state, crowded);
+      if (move !== undefined) moveUnit(assignment, move.unit, move.target);
+      else if (!crowded.some((unit) => held[unit] !== 1 && placeByFreeingCapacity(state, unit))) return;
+    }
+  });
+}
+
+function bestMoveOf(state: GreedyState, units: readonly number[]): ScoredMove | undefined {
+  const { assignment, held } = state;
+  let best: ScoredMove | undefined;
+  for (const unit of units) {
+    if (held[unit] === 1) continue;
+    const target = bestTarget(state, unit, (node) => unmetChange(assignment, unit, node) < 0);
+    if (target === undefined) continue;
+    const cost = costAsRelief(state, at(assignment.problem.migrationCost, unit));
+    const score = reliefOf(state, unit, target) - cost;
+    if (best === undefined || score > best.score) best = { unit, target, score };
+  }
+  return best;
+}
+
+/** Returns the node on which the unit improves the balance most, or harms it least. */
+function bestTarget(
+  state: GreedyState,
+  unit: number,
+  isWanted: (target: number) => boolean = () => true,
+): number | undefined {
+  const { assignment } = state;
+  const { problem, place } = assignment;
+  let best: number | undefined;
+  let most = Number.NEGATIVE_INFINITY;
+  for (let target = 0; target < problem.nodes.length; target += 1) {
+    if (target === at(place, unit) || target === at(problem.origin, unit)) continue;
+    const relief = reliefOf(state, unit, target);
+    if (relief <= most || !isWanted(target) || !mayMoveUnit(assignment, unit, target)) continue;
+    most = relief;
+    best = target;
+  }
+  return best;
+}
+
+/**
+ * Converts a cost in bytes to relief: the gain of moving that much memory from a node above its goal to a
+ * node below its goal.
+ */
+function costAsRelief({ assignment, goal }: GreedyState, cost: number): number {
+  const memory = assignment.problem.resources.findIndex(({ name }) => name === 'memory');
+  return memory === -1 ? 0 : 2 * cost * at(goal.weight, memory);
+}

@@ -1,0 +1,46 @@
+import { isBelowMinimumGain } from '../../load/minimum-gain.ts';
+import { type Migration, reachedBy, reachedIfPossible } from '../order/migration-order.ts';
+import type { Problem } from '../problem/problem.ts';
+import { mustRestart, unitGuests } from '../problem/unit.ts';
+import { type Assignment, currentAssignment, mustLeave } from '../state/assignment.ts';
+import { isBetterIgnoringCost, scoreOf } from '../state/objective.ts';
+import { isWithinTolerance, searchedImbalance } from '../state/spread.ts';
+
+/**
+ * Removes migrations of running containers that only improve spreads within the tolerance, which is not worth
+ * the downtime. A restart is kept if the plan would fall below `minimumGain` without it.
+ */
+export function withoutNeedlessRestarts(
+  problem: Problem,
+  migrations: readonly Migration[],
+): readonly Migration[] {
+  const restarts = migrations.filter(({ unit }) => isRestarted(problem, unit));
+  if (restarts.length === 0) return migrations;
+  const score = (reached: Assignment) => ({ ...scoreOf(reached), excess: 0 });
+  const now = searchedImbalance(currentAssignment(problem));
+  const isSlight = (reached: Assignment) =>
+    isBelowMinimumGain(now, searchedImbalance(reached), problem.minimumGain);
+  let kept = migrations;
+  const whole = reachedBy(problem, migrations);
+  const needed = score(whole);
+  for (const { unit } of restarts.reverse()) {
+    const others = kept.filter((each) => each.unit !== unit);
+    const reached = reachedIfPossible(problem, others);
+    if (reached === undefined || isBetterIgnoringCost(needed, score(reached))) continue;
+    if (isWithinTolerance(now) || isSlight(whole) || !isSlight(reached)) kept = others;
+  }
+  return kept;
+}
+
+/** Adds all running containers to `Problem.held`, except those in `allowed` and those that must leave. */
+export function holdContainers(problem: Problem, allowed: readonly Migration[]): Uint8Array {
+  const free = new Set(allowed.map(({ unit }) => unit));
+  return problem.held.map((value, unit) =>
+    isRestarted(problem, unit) && !free.has(unit) && !mustLeave(problem, unit) ? 1 : value,
+  );
+}
+
+export function isRestarted({ units }: Problem, unit: number): boolean {
+  const moved = units[unit];
+  return moved !== undefined && unitGuests(moved).some(mustRestart);
+}

@@ -1,0 +1,194 @@
+import type { Step } from '../order/migration-order.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { type Assignment, moveUnit, unmetChange, unpreferredChange } from '../state/assignment.ts';
+import { type LoadGoal, reliefOf, setLevel, totalPenalty } from '../state/load-goal.ts';
+import { mayMoveUnit } from '../state/may-move.ts';
+import { type Random, randomBelow } from '../state/search-context.ts';
+
+/** The probabilities of a level change and of an exchange. All other changes move a single unit. */
+const LEVEL_CHANGE_PROBABILITY = 0.02;
+const EXCHANGE_PROBABILITY = 0.3;
+/** The probability of gathering the guests of an Affinity, if any Affinity is broken. */
+const GATHER_PROBABILITY = 0.1;
+
+/** The state of a random walk over assignments. Prices are in bytes, like migration costs. */
+export interface Walk {
+  readonly assignment: Assignment;
+  /** The load goal. The walk also varies its levels, because the best level is not known in advance. */
+  readonly goal: LoadGoal;
+  /** 1 for each unit that must keep its assigned node. */
+  readonly held: Uint8Array;
+  /** The units that are not held. `moved` is the subset that has left its origin. */
+  readonly units: readonly number[];
+  readonly moved: UnitList;
+  readonly random: Random;
+  /** The price of a guest that breaks a rule or must leave its node. */
+  readonly unmetPrice: number;
+  /** The price of loads outside of the goal. */
+  penaltyPrice: number;
+  /** How much worse an accepted change typically is. */
+  temperature: number;
+}
+
+/** Tries one random change. Returns whether any unit has moved. */
+export function changeAtRandom(walk: Walk): boolean {
+  const { random, units, moved, assignment } = walk;
+  const kind = random();
+  if (kind < LEVEL_CHANGE_PROBABILITY) {
+    changeLevel(walk);
+    return false;
+  }
+  const { rules } = assignment.problem.rules.affinities;
+  if (rules.length > 0 && random() < GATHER_PROBABILITY) {
+    return gather(walk, rules[randomBelow(rules.length, random)]?.units ?? []);
+  }
+  const unit =
+    moved.units.length > 0 && random() < 0.5 ? drawFrom(moved.units, random) : drawFrom(units, random);
+  return kind < LEVEL_CHANGE_PROBABILITY + EXCHANGE_PROBABILITY ? exchange(walk, unit) : migrate(walk, unit);
+}
+
+function drawFrom(units: readonly number[], random: Random): number {
+  return units[randomBelow(units.length, random)] ?? 0;
+}
+
+/** Whether to accept a change with this additional cost. Always accepts one that costs less. */
+function accepts({ random, temperature }: Walk, cost: number): boolean {
+  return cost <= 0 || random() < Math.exp(-cost / temperature);
+}
+
+function changeLevel(walk: Walk): void {
+  const { assignment, goal, random } = walk;
+  const { problem } = assignment;
+  const resource = randomBelow(problem.resources.length, random);
+  const level = at(goal.level, resource);
+  const before = totalPenalty(walk);
+  setLevel(
+    problem,
+    goal,
+    resource,
+    level + (random() - 0.5) * 0.5 * (problem.resources[resource]?.targetSpread ?? 0),
+  );
+  if (!accepts(walk, (totalPenalty(walk) - before) * walk.penaltyPrice))
+    setLevel(problem, goal, resource, level);
+}
+
+/** Tries to move the unit to a random node, with a bias towards its origin. */
+function migrate(walk: Walk, unit: number): boolean {
+  const { assignment, random } = walk;
+  const { problem, place } = assignment;
+  const [source, home] = [at(place, unit), at(problem.origin, unit)];
+  const target = source !== home && random() < 0.4 ? home : randomBelow(problem.nodes.length, random);
+  if (target === source || !accepts(walk, priceOf(walk, unit, target))) return false;
+  if (!mayMoveUnit(assignment, unit, target)) return false;
+  moveUnit(assignment, unit, target);
+  walk.moved.update(unit);
+  return true;
+}
+
+/** Returns the net price of a move: its effect on migration cost, rules and loads. */
+function priceOf(walk: Walk, unit: number, target: number): number {
+  const { assignment, unmetPrice, penaltyPrice } = walk;
+  const { problem, place } = assignment;
+  const home = at(problem.origin, unit);
+  const migrations = Number(at(place, unit) === home) - Number(target === home);
+  return (
+    migrations * at(problem.migrationCost, unit) +
+    unmetChange(assignment, unit, target) * unmetPrice +
+    unpreferredChange(assignment, unit, target) * (unmetPrice / 2) -
+    reliefOf(walk, unit, target) * penaltyPrice
+  );
+}
+
+/** Tries to move all units of an Affinity to one node, since single moves could make the rule worse. */
+function gather(walk: Walk, units: readonly number[]): boolean {
+  const { problem, place } = walk.assignment;
+  const target = randomBelow(problem.nodes.length, walk.random);
+  return moveTogether(
+    walk,
+    units.map((unit) => ({ unit, source: at(place, unit), target })),
+  );
+}
+
+/** The maximum number of random draws to find enough units to swap with a large unit. */
+const MAX_DRAWS = 30;
+
+/** Tries to swap a unit with another unit, or with several units of a similar total size. */
+function exchange(walk: Walk, unit: number): boolean {
+  const { assignment, units, random } = walk;
+  const { place, problem } = assignment;
+  const other = drawFrom(units, random);
+  const [source, target] = [at(place, unit), at(place, other)];
+  if (source === target) return false;
+  const sizes = problem.committedMemory.demand;
+  const moves = [
+    { unit, source, target },
+    { unit: other, source: target, target: source },
+  ];
+  let missing = random() < 0.5 ? at(sizes, unit) / 2 - at(sizes, other) : 0;
+  for (let draw = 0; draw < MAX_DRAWS && missing > 0; draw += 1) {
+    const next = drawFrom(units, random);
+    if (at(place, next) !== target || moves.some((move) => move.unit === next)) continue;
+    moves.push({ unit: next, source: target, target: source });
+    missing -= at(sizes, next);
+  }
+  return moveTogether(walk, moves);
+}
+
+/** Applies all of the moves, or none if one is forbidden or their total price is rejected. */
+function moveTogether(walk: Walk, moves: readonly Step[]): boolean {
+  const { assignment, held, moved } = walk;
+  let price = 0;
+  for (const { unit, source, target } of moves) {
+    if (source === target) continue;
+    price += priceOf(walk, unit, target);
+    moveUnit(assignment, unit, target);
+  }
+  if (
+    accepts(walk, price) &&
+    moves.every(({ unit, source }) => held[unit] !== 1 && isAllowed(assignment, unit, source))
+  ) {
+    for (const { unit } of moves) moved.update(unit);
+    return true;
+  }
+  for (const { unit, source } of moves) moveUnit(assignment, unit, source);
+  return false;
+}
+
+/** Whether the unit's move from `source` to its assigned node is allowed, with all other units in place. */
+function isAllowed(assignment: Assignment, unit: number, source: number): boolean {
+  const target = at(assignment.place, unit);
+  if (target === source) return true;
+  moveUnit(assignment, unit, source);
+  const may = mayMoveUnit(assignment, unit, target);
+  moveUnit(assignment, unit, target);
+  return may;
+}
+
+/** A set of units that supports random draws. */
+export interface UnitList {
+  readonly units: readonly number[];
+  /** Adds or removes the unit, after it has moved. */
+  update(unit: number): void;
+}
+
+/** Tracks the units that are not at their origin. */
+export function movedUnits({ problem, place }: Assignment, among: readonly number[]): UnitList {
+  const units: number[] = [];
+  const positions = new Int32Array(problem.units.length).fill(-1);
+  function update(unit: number): void {
+    const position = positions[unit] ?? -1;
+    const isMoved = at(place, unit) !== at(problem.origin, unit);
+    if (isMoved === position >= 0) return;
+    if (isMoved) {
+      positions[unit] = units.push(unit) - 1;
+      return;
+    }
+    // Remove the unit by moving the last element into its slot.
+    const last = units.pop() ?? unit;
+    positions[last] = position;
+    if (last !== unit) units[position] = last;
+    positions[unit] = -1;
+  }
+  for (const unit of among) update(unit);
+  return { units, update };
+}

@@ -1,0 +1,167 @@
+import { type MigrationOrder, orderMigrations, reachedIfPossible } from '../order/migration-order.ts';
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import { relievedBy } from '../state/full-nodes.ts';
+import { findLoadGoal, type LoadGoal, totalPenalty } from '../state/load-goal.ts';
+import { mayMoveUnit } from '../state/may-move.ts';
+import { isBetter, isBetterIgnoringCost, isSatisfied, type Score, scoreOf } from '../state/objective.ts';
+import type { Search } from '../state/search-context.ts';
+import { spreadOf } from '../state/spread.ts';
+import { anneal } from './annealing.ts';
+import { beamSearch } from './beam-search.ts';
+import { searchExhaustively } from './exhaustive-search.ts';
+import { searchGreedily } from './greedy-search.ts';
+import { restoreAffinities } from './restore-affinities.ts';
+
+/** The maximum number of attempts in a round. Each retry holds the units that could not reach their node. */
+const MAX_ATTEMPTS = 4;
+
+/**
+ * Runs one search round and returns its migrations, or undefined if the result is no better than the start.
+ */
+export function searchRound(original: Problem, search: Search): MigrationOrder | undefined {
+  const before = scoreOf(currentAssignment(original));
+  if (isSatisfied(before)) return undefined;
+  const problem = withCeiling(original);
+  const goal = findLoadGoal(problem);
+  const order =
+    searchExhaustively(problem, goal, search) ??
+    orBeamSearch(problem, searchWithinReach(problem, goal, search), search);
+  const helps = isBetterIgnoringCost(scoreOf(order.reached), before);
+  return helps || (order.isPartial && isCloser(order.reached, goal)) ? order : undefined;
+}
+
+/**
+ * Whether an assignment is closer to the goal than the start. If several nodes are equally busy, the first
+ * migrations make progress without lowering the spread.
+ */
+function isCloser(reached: Assignment, goal: LoadGoal): boolean {
+  const start = currentAssignment(reached.problem);
+  return (
+    !isBetterIgnoringCost(scoreOf(start), scoreOf(reached)) &&
+    totalPenalty({ assignment: reached, goal }) < totalPenalty({ assignment: start, goal })
+  );
+}
+
+/** Falls back to a beam search if some guests must leave their node and `order` leaves requirements unmet. */
+function orBeamSearch(problem: Problem, order: MigrationOrder, search: Search): MigrationOrder {
+  if (!problem.misplaced.some((count) => count > 0) || order.reached.unmet === 0) return order;
+  const other = beamSearch(problem, search);
+  return other !== undefined && other.reached.unmet < order.reached.unmet ? other : order;
+}
+
+/** Caps all spreads at the currently largest one, unless rules or drains require migrations. */
+function withCeiling(problem: Problem): Problem {
+  const start = currentAssignment(problem);
+  if (start.unmet > 0) return problem;
+  const spreads = problem.resources.map((_, resource) => spreadOf(start, resource));
+  return { ...problem, ceiling: Math.max(0, ...spreads) };
+}
+
+/**
+ * Searches for an assignment that migrations can reach. If units cannot reach their node or need a detour, it
+ * holds them and retries. If a rule or a drain is affected, it first retries without the `relieveAbove`
+ * thresholds.
+ */
+function searchWithinReach(original: Problem, goal: LoadGoal, search: Search): MigrationOrder {
+  const held = Uint8Array.from(original.held);
+  let problem = original;
+  let best: MigrationOrder | undefined;
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
+    const { order: found, wanted } = searchOnce(held, problem, goal, search);
+    const order = withoutNeedlessReturns(problem, found);
+    if (best === undefined || isBetter(scoreOfOrder(order), scoreOfOrder(best))) best = order;
+    if (wanted.unmet < order.reached.unmet && problem === original && !search.isStopped()) {
+      problem = {
+        ...original,
+        threshold: original.threshold.map(() => Number.POSITIVE_INFINITY),
+        pressure: [],
+      };
+      continue;
+    }
+    const outOfReach = problem.units.flatMap((_, unit) =>
+      at(found.reached.place, unit) === at(wanted.place, unit) ? [] : [unit],
+    );
+    const detours = order.migrations.flatMap(({ unit, detour }) => (detour ? [unit] : []));
+    if (outOfReach.length + detours.length === 0 || search.isStopped()) break;
+    for (const unit of [...outOfReach, ...detours]) held[unit] = 1;
+  }
+  return best ?? { migrations: [], reached: currentAssignment(original), complete: true };
+}
+
+/** Drops the second leg of a detour if the temporary node is as good as the desired one. */
+function withoutNeedlessReturns(problem: Problem, order: MigrationOrder): MigrationOrder {
+  let best = order;
+  for (const { unit } of order.migrations.filter(({ detour }) => detour)) {
+    const last = best.migrations.findLastIndex((each) => each.unit === unit);
+    const migrations = best.migrations
+      .toSpliced(last, 1)
+      .map((each) => (each.unit === unit ? { ...each, detour: false } : each));
+    const reached = reachedIfPossible(problem, migrations);
+    if (reached === undefined) continue;
+    const shorter = { ...best, migrations, reached };
+    if (isBetter(scoreOfOrder(shorter), scoreOfOrder(best))) best = shorter;
+  }
+  return best;
+}
+
+/** Scores a migration order. Unlike `Assignment.cost`, the cost includes detours. */
+function scoreOfOrder({ migrations, reached }: MigrationOrder): Score {
+  const { migrationCost } = reached.problem;
+  return {
+    ...scoreOf(reached),
+    cost: migrations.reduce((sum, { unit }) => sum + at(migrationCost, unit), 0),
+  };
+}
+
+interface Found {
+  readonly order: MigrationOrder;
+  /** The desired assignment, which the migrations may not fully reach. */
+  readonly wanted: Assignment;
+}
+
+/** Makes the one migration that relieves full nodes best, if there is any. */
+function relieveOne(assignment: Assignment, held: Uint8Array): void {
+  const { problem, place } = assignment;
+  let most = scoreOf(assignment);
+  let best: { readonly unit: number; readonly target: number } | undefined;
+  if (most.overfull === 0) return;
+  for (const unit of problem.units.keys()) {
+    if (held[unit] === 1 || relievedBy(assignment, unit) === 0) continue;
+    const source = at(place, unit);
+    for (const target of problem.nodes.keys()) {
+      if (target === source || !mayMoveUnit(assignment, unit, target)) continue;
+      moveUnit(assignment, unit, target);
+      const score = scoreOf(assignment);
+      moveUnit(assignment, unit, source);
+      if (!isBetter(score, most)) continue;
+      most = score;
+      best = { unit, target };
+    }
+  }
+  if (best) moveUnit(assignment, best.unit, best.target);
+}
+
+/** Runs the greedy search and annealing, then orders the migrations. `held` is 1 for units that must stay. */
+function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: Search): Found {
+  const greedy = currentAssignment(problem);
+  const together = Uint8Array.from(held);
+  const state = { assignment: greedy, goal, held: together, search };
+  restoreAffinities(state);
+  searchGreedily(state);
+  const wasInterrupted = search.isStopped() && !isSatisfied(scoreOf(greedy));
+  const best = cloneAssignment(greedy);
+  anneal(best, held, goal, search);
+  // Annealing is guided by the load goal, so it can miss a relief that makes the loads less even.
+  if (best.cost === 0) relieveOne(best, held);
+  const orderTo = (wanted: Assignment): Found => {
+    const order = orderMigrations(problem, wanted.place, goal, search);
+    return { order: { ...order, isPartial: wasInterrupted || (!order.complete && search.isOver()) }, wanted };
+  };
+  const found = orderTo(best);
+  if (found.order.complete || search.isOver()) return found;
+  // The greedy assignment was built move by move, so it may be reachable even if the cheaper one is not.
+  const other = orderTo(greedy);
+  return isBetter(scoreOf(other.order.reached), scoreOf(found.order.reached)) ? other : found;
+}

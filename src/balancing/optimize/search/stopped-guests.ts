@@ -1,0 +1,49 @@
+import { type Migration, reachedBy, reachedIfPossible } from '../order/migration-order.ts';
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { moveUnit, unmetChange, unpreferredChange } from '../state/assignment.ts';
+import { mayMoveUnit } from '../state/may-move.ts';
+import { utilizationOf } from '../state/spread.ts';
+
+/**
+ * Redirects stopped guests to the nodes that would have the most headroom if all stopped guests were running.
+ * The search itself has no preference, because stopped guests use no resources.
+ */
+export function redistributeStoppedGuests(
+  problem: Problem,
+  migrations: readonly Migration[],
+): readonly Migration[] {
+  const isFree = ({ unit, detour }: Migration) => problem.memoryBudget.stopped[unit] === true && !detour;
+  if (!migrations.some(isFree)) return migrations;
+  const reached = reachedBy(problem, migrations);
+  const later = reachedBy({ ...problem, ...problem.withStopped }, migrations);
+  const fullnessOn = (node: number, unit: number) => {
+    moveUnit(later, unit, node);
+    return Math.max(...utilizationOf(later, node));
+  };
+  const count = problem.resources.length;
+  const sizeOf = (unit: number) =>
+    problem.resources.reduce((sum, _, resource) => {
+      const slot = unit * count + resource;
+      return sum + at(problem.withStopped.demand, slot) / at(problem.capacity, resource);
+    }, 0);
+  const targets = new Map<number, number>();
+  const largestFirst = migrations.filter(isFree).sort((one, other) => sizeOf(other.unit) - sizeOf(one.unit));
+  for (const { unit } of largestFirst) {
+    const here = at(reached.place, unit);
+    let [best, least] = [here, fullnessOn(here, unit)];
+    for (const node of problem.nodes.keys()) {
+      const fullness = node === here ? least : fullnessOn(node, unit);
+      if (fullness >= least || !mayMoveUnit(reached, unit, node)) continue;
+      if (unmetChange(reached, unit, node) > 0 || unpreferredChange(reached, unit, node) > 0) continue;
+      [best, least] = [node, fullness];
+    }
+    moveUnit(later, unit, best);
+    moveUnit(reached, unit, best);
+    targets.set(unit, best);
+  }
+  const changed = migrations.map((each) =>
+    isFree(each) ? { ...each, target: targets.get(each.unit) ?? each.target } : each,
+  );
+  return reachedIfPossible(problem, changed) === undefined ? migrations : changed;
+}

@@ -1,0 +1,146 @@
+import type { Problem } from '../problem/problem.ts';
+import type { Rule, Rules } from '../problem/rules.ts';
+import { at } from '../problem/typed-arrays.ts';
+import {
+  allBrokenChange,
+  type CountedRules,
+  countBroken,
+  countRules,
+  hasTooMany,
+  moveGuests,
+  rulesOf,
+} from './counted-rules.ts';
+
+/** The node of every unit, and the resulting loads and rule counts. `moveUnit` updates it in place. */
+export interface Assignment {
+  readonly problem: Problem;
+  /** The node of each unit. */
+  readonly place: Int16Array;
+  /** The usage by node and resource, laid out like `Problem.used`. */
+  readonly used: Float64Array;
+  /** The memory available to guests on each node. It is negative if the node is using its reserve. */
+  readonly free: Float64Array;
+  /** The memory that each node may still commit to guests. */
+  readonly uncommittedBytes: Float64Array;
+  /** The CPUs that each node may still commit to guests. */
+  readonly uncommittedCpus: Float64Array;
+  /** The guest counts for `Problem.rules`. */
+  readonly rules: Readonly<Record<keyof Rules, CountedRules>>;
+  /** The total migration cost of all units that are not at their origin, in bytes. */
+  cost: number;
+  /** The number of guests that still must leave their node or that break required rules. */
+  unmet: number;
+}
+
+/** Returns the assignment before any move. */
+export function currentAssignment(problem: Problem): Assignment {
+  const { origin, memoryBudget, committedMemory, committedCpus, misplaced } = problem;
+  const rules = {
+    separations: countRules(problem.rules.separations, origin),
+    affinities: countRules(problem.rules.affinities, origin),
+    preferred: countRules(problem.rules.preferred, origin),
+  };
+  const required = [...rules.separations.rules, ...rules.affinities.rules];
+  return {
+    problem,
+    place: Int16Array.from(origin),
+    used: Float64Array.from(problem.used),
+    free: Float64Array.from(memoryBudget.free),
+    uncommittedBytes: Float64Array.from(committedMemory.left),
+    uncommittedCpus: Float64Array.from(committedCpus.left),
+    rules,
+    cost: 0,
+    unmet: required.reduce(
+      (sum, counted) => sum + (counted.rule.restore ? countBroken(counted) : 0),
+      misplaced.reduce((sum, count) => sum + count, 0),
+    ),
+  };
+}
+
+/** Makes `target` equal to `source`. */
+export function copyAssignment(source: Assignment, target: Assignment): void {
+  target.place.set(source.place);
+  target.used.set(source.used);
+  target.free.set(source.free);
+  target.uncommittedBytes.set(source.uncommittedBytes);
+  target.uncommittedCpus.set(source.uncommittedCpus);
+  copyCounts(source.rules.separations, target.rules.separations);
+  copyCounts(source.rules.affinities, target.rules.affinities);
+  copyCounts(source.rules.preferred, target.rules.preferred);
+  target.cost = source.cost;
+  target.unmet = source.unmet;
+}
+
+function copyCounts(source: CountedRules, target: CountedRules): void {
+  source.rules.forEach(({ counts }, rule) => {
+    target.rules[rule]?.counts.set(counts);
+  });
+}
+
+export function cloneAssignment(source: Assignment): Assignment {
+  const target = currentAssignment(source.problem);
+  copyAssignment(source, target);
+  return target;
+}
+
+export function moveUnit(assignment: Assignment, unit: number, target: number): void {
+  const { problem, place, used, free, uncommittedBytes, uncommittedCpus, rules } = assignment;
+  const source = at(place, unit);
+  if (source === target) return;
+  assignment.unmet += unmetChange(assignment, unit, target);
+  place[unit] = target;
+  const count = problem.resources.length;
+  for (let resource = 0; resource < count; resource += 1) {
+    const amount = at(problem.demand, unit * count + resource);
+    shift(used, amount, target * count + resource, source * count + resource);
+  }
+  shift(free, at(problem.memoryBudget.taken, unit), source, target);
+  shift(uncommittedBytes, at(problem.committedMemory.demand, unit), source, target);
+  shift(uncommittedCpus, at(problem.committedCpus.demand, unit), source, target);
+  moveGuests(rules.separations, unit, source, target);
+  moveGuests(rules.affinities, unit, source, target);
+  moveGuests(rules.preferred, unit, source, target);
+  const home = at(problem.origin, unit);
+  if (source === home) assignment.cost += at(problem.migrationCost, unit);
+  if (target === home) assignment.cost -= at(problem.migrationCost, unit);
+}
+
+function shift(values: Float64Array, amount: number, to: number, from: number): void {
+  values[to] = at(values, to) + amount;
+  values[from] = at(values, from) - amount;
+}
+
+/** Returns the change in `unmet` if the unit moves to the target. */
+export function unmetChange({ problem, place, rules }: Assignment, unit: number, target: number): number {
+  const source = at(place, unit);
+  if (source === target) return 0;
+  const home = at(problem.origin, unit);
+  return (
+    (Number(target === home) - Number(source === home)) * at(problem.misplaced, unit) +
+    allBrokenChange(rules.separations, unit, source, target) +
+    allBrokenChange(rules.affinities, unit, source, target)
+  );
+}
+
+/** Returns the change in the number of guests that break preferred rules if the unit moves to the target. */
+export function unpreferredChange({ place, rules }: Assignment, unit: number, target: number): number {
+  return allBrokenChange(rules.preferred, unit, at(place, unit), target);
+}
+
+/** Whether the unit is still on the node that it must leave. */
+export function isMisplaced({ problem, place }: Assignment, unit: number): boolean {
+  return mustLeave(problem, unit) && at(place, unit) === at(problem.origin, unit);
+}
+
+/** Whether the unit must leave its origin. */
+export function mustLeave({ misplaced }: Problem, unit: number): boolean {
+  return at(misplaced, unit) > 0;
+}
+
+/** Returns a repairable separation rule that has too many guests in the unit's domain, if there is one. */
+export function brokenSeparation(assignment: Assignment, unit: number): Rule | undefined {
+  const node = at(assignment.place, unit);
+  return rulesOf(assignment.rules.separations, unit).find(
+    (counted) => counted.rule.restore && hasTooMany(counted, node),
+  )?.rule;
+}

@@ -1,0 +1,77 @@
+import type { FullNode } from '../../model/plan.ts';
+import { at } from '../problem/typed-arrays.ts';
+import type { Assignment } from './assignment.ts';
+import { EPSILON } from './spread.ts';
+
+/** The number of half percentage points in 100 %. */
+export const HALF_POINTS = 200;
+
+/** Returns the total excess of all nodes over their thresholds, in half percentage points, rounded up. */
+export function overfullOf(assignment: Assignment): number {
+  let sum = 0;
+  for (let slot = 0; slot < assignment.used.length; slot += 1) {
+    sum += overfullWith(assignment, slot, 0);
+  }
+  return sum;
+}
+
+/** Returns the excess for one resource of one node, after subtracting `less` from its usage. */
+function overfullWith(
+  { problem: { threshold, capacity }, used }: Assignment,
+  slot: number,
+  less: number,
+): number {
+  const beyond = (at(used, slot) - less - at(threshold, slot)) / at(capacity, slot);
+  return beyond > EPSILON ? Math.ceil(beyond * HALF_POINTS - EPSILON) : 0;
+}
+
+/** Returns how much the unit's departure lowers its node's excess, in half percentage points. */
+export function relievedBy(assignment: Assignment, unit: number): number {
+  const { problem, place } = assignment;
+  const count = problem.resources.length;
+  let sum = 0;
+  for (let resource = 0; resource < count; resource += 1) {
+    const slot = at(place, unit) * count + resource;
+    const amount = at(problem.demand, unit * count + resource);
+    sum += overfullWith(assignment, slot, 0) - overfullWith(assignment, slot, amount);
+  }
+  return sum;
+}
+
+/** Returns the nodes above their thresholds, as a plan reports them. */
+export function fullNodes({ problem, used }: Assignment): readonly FullNode[] {
+  const { nodes, resources, threshold, capacity, pressure } = problem;
+  return nodes.flatMap(({ name }, node) =>
+    resources.flatMap((resource, position) => {
+      const slot = node * resources.length + position;
+      const usedShare = at(used, slot) / at(capacity, slot);
+      const relieveAbove = at(threshold, slot) / at(capacity, slot);
+      if (usedShare <= relieveAbove + EPSILON) return [];
+      const excess = pressure[slot];
+      const why = excess?.needsRelief && { pressure: { share: excess.share, limit: excess.limit } };
+      return [{ name, resource: resource.name, usedShare, relieveAbove, ...why }];
+    }),
+  );
+}
+
+/** Whether the target stays within its thresholds after the unit arrives, and is not under pressure. */
+export function staysWithinThresholds({ problem, used }: Assignment, unit: number, target: number): boolean {
+  const { threshold, demand, resources, pressure } = problem;
+  const count = resources.length;
+  for (let resource = 0; resource < count; resource += 1) {
+    const amount = at(demand, unit * count + resource);
+    const slot = target * count + resource;
+    if (pressure[slot] !== undefined) return false;
+    if (amount > 0 && at(used, slot) + amount > at(threshold, slot)) return false;
+  }
+  return true;
+}
+
+/** Whether the unit's origin was above its thresholds before any move. */
+export function isFromFullNode(
+  { problem: { threshold, used, origin, resources } }: Assignment,
+  unit: number,
+): boolean {
+  const first = at(origin, unit) * resources.length;
+  return resources.some((_, resource) => at(used, first + resource) > at(threshold, first + resource));
+}

@@ -1,0 +1,178 @@
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import type { Assignment } from './assignment.ts';
+
+/**
+ * The desired load range of each node. For each resource, utilisation should be between a common level and
+ * that level plus the target spread. If every node is in range, the target is met, so the search can evaluate
+ * each node separately.
+ */
+export interface LoadGoal {
+  /** The lowest desired utilisation of each resource. */
+  readonly level: Float64Array;
+  /** The bounds by node and resource. They are infinite for drained nodes. */
+  readonly low: Float64Array;
+  readonly high: Float64Array;
+  /** The penalty for each byte or CPU outside the range, by resource. */
+  readonly weight: Float64Array;
+}
+
+/** Returns the goal that requires moving the least load. */
+export function findLoadGoal(problem: Problem): LoadGoal {
+  const { resources, capacity } = problem;
+  const goal: LoadGoal = {
+    level: new Float64Array(resources.length),
+    low: new Float64Array(capacity.length).fill(Number.NEGATIVE_INFINITY),
+    high: new Float64Array(capacity.length).fill(Number.POSITIVE_INFINITY),
+    weight: Float64Array.from(
+      resources,
+      ({ share }, resource) => (0.5 + share) / countedSum(problem, capacity, resource),
+    ),
+  };
+  for (const resource of resources.keys()) findLevel(problem, goal, resource);
+  return goal;
+}
+
+/** Changes the level of one resource in place. */
+export function setLevel(problem: Problem, goal: LoadGoal, resource: number, level: number): void {
+  const { resources, capacity, isCounted } = problem;
+  const targetSpread = targetSpreadOf(problem, resource);
+  goal.level[resource] = level;
+  for (let node = 0; node < isCounted.length; node += 1) {
+    if (isCounted[node] !== true) continue;
+    const slot = node * resources.length + resource;
+    const high = highest(problem, slot, level, targetSpread);
+    goal.low[slot] = Math.min(high, level * at(capacity, slot));
+    goal.high[slot] = high;
+  }
+}
+
+/**
+ * Returns the upper bound of a node's range. It is capped at the node's threshold, but falls below the common
+ * level only if the node is under pressure.
+ */
+function highest(
+  { capacity, threshold, pressure }: Problem,
+  slot: number,
+  level: number,
+  targetSpread: number,
+): number {
+  const full = at(capacity, slot);
+  if (pressure[slot] !== undefined) return Math.min((level + targetSpread) * full, at(threshold, slot));
+  return Math.max(level * full, Math.min((level + targetSpread) * full, at(threshold, slot)));
+}
+
+const BISECTIONS = 40;
+
+/** Sets the level at which the total load above the range equals the total shortfall below it. */
+function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
+  const { used, capacity } = problem;
+  const leaving = leavingDemand(problem, resource);
+  const average = (countedSum(problem, used, resource) + leaving) / countedSum(problem, capacity, resource);
+  // Every reachable range contains the average load.
+  let [lower, upper] = [average - targetSpreadOf(problem, resource), average];
+  for (let step = 0; step < BISECTIONS; step += 1) {
+    const level = (lower + upper) / 2;
+    setLevel(problem, goal, resource, level);
+    if (surplus(problem, goal, resource) + leaving > 0) lower = level;
+    else upper = level;
+  }
+  setLevel(problem, goal, resource, (lower + upper) / 2);
+}
+
+/** Returns the total load above the goal minus the total shortfall below it. */
+function surplus({ isCounted, resources, used }: Problem, { low, high }: LoadGoal, resource: number): number {
+  let sum = 0;
+  for (let slot = resource; slot < isCounted.length * resources.length; slot += resources.length) {
+    const amount = at(used, slot);
+    sum += Math.max(0, amount - at(high, slot)) - Math.max(0, at(low, slot) - amount);
+  }
+  return sum;
+}
+
+/** Returns the load that must move from drained nodes to the others. */
+function leavingDemand(
+  { isCounted, misplaced, origin, demand, resources }: Problem,
+  resource: number,
+): number {
+  let sum = 0;
+  for (let unit = 0; unit < origin.length; unit += 1) {
+    if (at(misplaced, unit) === 0 || isCounted[at(origin, unit)] === true) continue;
+    sum += at(demand, unit * resources.length + resource);
+  }
+  return sum;
+}
+
+function countedSum({ isCounted, resources }: Problem, values: Float64Array, resource: number): number {
+  return isCounted.reduce(
+    (sum, counted, node) => (counted ? sum + at(values, node * resources.length + resource) : sum),
+    0,
+  );
+}
+
+function targetSpreadOf({ resources }: Problem, resource: number): number {
+  return resources[resource]?.targetSpread ?? 0;
+}
+
+/** An assignment and its load goal. */
+export interface BalancingState {
+  readonly assignment: Assignment;
+  readonly goal: LoadGoal;
+}
+
+/** Returns how far the node is outside its goal, summed over all resources. */
+export function penaltyOf(balancing: BalancingState, node: number): number {
+  return penaltyWith(balancing, node, 0, 0);
+}
+
+/** Returns the sum of the penalties of all nodes. */
+export function totalPenalty(balancing: BalancingState): number {
+  const { nodes } = balancing.assignment.problem;
+  let sum = 0;
+  for (let node = 0; node < nodes.length; node += 1) sum += penaltyOf(balancing, node);
+  return sum;
+}
+
+/** Returns a node's penalty after the unit arrives (`times` is 1) or leaves (`times` is -1). */
+export function penaltyWith(
+  { assignment: { problem, used }, goal: { low, high, weight } }: BalancingState,
+  node: number,
+  unit: number,
+  times: number,
+): number {
+  const { demand } = problem;
+  const count = weight.length;
+  let sum = 0;
+  for (let resource = 0; resource < count; resource += 1) {
+    const here = node * count + resource;
+    const amount = at(used, here) + times * at(demand, unit * count + resource);
+    sum += outside(amount, at(low, here), at(high, here)) * at(weight, resource);
+  }
+  return sum;
+}
+
+/** Returns the relief of a move: how much it lowers the penalties of source and target together. */
+export function reliefOf(balancing: BalancingState, unit: number, target: number): number {
+  const source = at(balancing.assignment.place, unit);
+  return (
+    penaltyOf(balancing, source) -
+    penaltyWith(balancing, source, unit, -1) +
+    penaltyOf(balancing, target) -
+    penaltyWith(balancing, target, unit, 1)
+  );
+}
+
+/** Returns an upper bound for one node's relief from the unit's arrival or departure. */
+export function maxReliefOf({ assignment, goal: { weight } }: BalancingState, unit: number): number {
+  const { demand } = assignment.problem;
+  let sum = 0;
+  for (let resource = 0; resource < weight.length; resource += 1) {
+    sum += at(demand, unit * weight.length + resource) * at(weight, resource);
+  }
+  return sum;
+}
+
+function outside(amount: number, low: number, high: number): number {
+  if (amount > high) return amount - high;
+  return amount < low ? low - amount : 0;
+}

@@ -1,0 +1,130 @@
+import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
+import { hasDiskSpace } from '../problem/copied-disks.ts';
+import { at } from '../problem/typed-arrays.ts';
+import { type Assignment, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
+import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
+import { isFromFullNode, staysWithinThresholds } from './full-nodes.ts';
+
+/** Adding and subtracting the same doubles may leave a remainder smaller than this. */
+const SLACK_BYTES = 1;
+
+/**
+ * Whether the search may assign the unit to the target. `mayMigrate` later decides whether the unit can get
+ * there without breaking an Affinity on the way.
+ */
+export function mayMoveUnit(assignment: Assignment, unit: number, target: number): boolean {
+  const { problem, free, place } = assignment;
+  if (target === at(problem.origin, unit)) {
+    if (at(place, unit) === target) return true;
+    // If a unit returns to its origin, that node may become as full as it was, but no fuller.
+    const before = Math.min(0, at(problem.memoryBudget.free, target));
+    return (
+      !mustLeave(problem, unit) &&
+      at(free, target) - at(problem.memoryBudget.taken, unit) >= before - SLACK_BYTES &&
+      isWithinOvercommit(assignment, unit, target) &&
+      keepsSeparations(assignment, unit, target)
+    );
+  }
+  if (!fits(assignment, unit, target)) return false;
+  if (isSuitable(assignment, unit, target)) return true;
+  // An urgent move may go to an unsuitable node, but only if there is no suitable one.
+  return isUrgent(assignment, unit, target) && !hasSuitableTarget(assignment, unit);
+}
+
+/** Whether the unit may be on the target, ignoring free memory. */
+export function isAllowedIgnoringMemory(assignment: Assignment, unit: number, target: number): boolean {
+  const { problem, place } = assignment;
+  if (!keepsSeparations(assignment, unit, target)) return false;
+  if (target === at(problem.origin, unit)) return !mustLeave(problem, unit);
+  return (
+    problem.allowedTargets.allows(unit, target) && hasDiskSpace(problem.copiedDisks, place, unit, target)
+  );
+}
+
+/** Whether the unit meets the hard constraints on a node other than its origin. */
+function fits(assignment: Assignment, unit: number, target: number): boolean {
+  const { problem, place } = assignment;
+  return (
+    hasFreeMemory(assignment, unit, target) &&
+    (staysWithinThresholds(assignment, unit, target) || isNecessary(assignment, unit, target)) &&
+    problem.allowedTargets.allows(unit, target) &&
+    keepsSeparations(assignment, unit, target) &&
+    hasDiskSpace(problem.copiedDisks, place, unit, target)
+  );
+}
+
+/** Whether the unit meets the soft constraints on the target. Only urgent migrations may ignore them. */
+function isSuitable(assignment: Assignment, unit: number, target: number): boolean {
+  const { left, absorbsPeaks } = assignment.problem;
+  const isAvoided = left[unit]?.includes(target) === true || absorbsPeaks?.(unit, target) === false;
+  return (
+    (!isAvoided || unpreferredChange(assignment, unit, target) < 0) &&
+    isWithinOvercommit(assignment, unit, target)
+  );
+}
+
+/** Whether the target stays within the policy's overcommit limits with the unit on it. */
+function isWithinOvercommit(
+  { problem, uncommittedBytes, uncommittedCpus, place }: Assignment,
+  unit: number,
+  target: number,
+): boolean {
+  const [bytes, cpus] = [at(problem.committedMemory.demand, unit), at(problem.committedCpus.demand, unit)];
+  const isThere = at(place, unit) === target;
+  return (
+    (bytes === 0 || at(uncommittedBytes, target) >= (isThere ? 0 : bytes) - SLACK_BYTES) &&
+    (cpus === 0 || at(uncommittedCpus, target) >= (isThere ? 0 : cpus) - CPU_EPSILON)
+  );
+}
+
+/** Whether the unit moves for a rule or a drained node, and not only for balance. */
+function isNecessary(assignment: Assignment, unit: number, target: number): boolean {
+  return mustLeave(assignment.problem, unit) || unmetChange(assignment, unit, target) < 0;
+}
+
+/** Whether the unit moves for a rule or a drain, or to relieve a full node. */
+function isUrgent(assignment: Assignment, unit: number, target: number): boolean {
+  return isFromFullNode(assignment, unit) || isNecessary(assignment, unit, target);
+}
+
+function hasSuitableTarget(assignment: Assignment, unit: number): boolean {
+  const { problem, place } = assignment;
+  const [home, here] = [at(problem.origin, unit), at(place, unit)];
+  return problem.mayReceive.some(
+    (_, node) =>
+      node !== home && isSuitable(assignment, unit, node) && (node === here || fits(assignment, unit, node)),
+  );
+}
+
+/** Whether the unit can migrate to the target as the next step after `reached`, without breaking a rule. */
+export function mayMigrate(reached: Assignment, unit: number, target: number): boolean {
+  return (
+    fits(reached, unit, target) &&
+    (isSuitable(reached, unit, target) || isUrgent(reached, unit, target)) &&
+    reached.problem.allowedTargets.allowsFrom(unit, at(reached.place, unit), target) &&
+    keepsAffinities(reached, unit, target)
+  );
+}
+
+/** Whether the node has memory for the unit. Stopped guests need none, so they may go even where nothing is free. */
+function hasFreeMemory(
+  { problem: { memoryBudget }, free }: Assignment,
+  unit: number,
+  target: number,
+): boolean {
+  const demand = at(memoryBudget.demand, unit);
+  return at(free, target) >= demand || (demand === 0 && memoryBudget.stopped[unit] === true);
+}
+
+/** Whether all separation rules allow the unit on the target. */
+function keepsSeparations({ rules, place }: Assignment, unit: number, target: number): boolean {
+  return keepsApart(rules.separations, unit, at(place, unit), target);
+}
+
+/** Whether the unit's move makes no Affinity worse. */
+function keepsAffinities(assignment: Assignment, unit: number, target: number): boolean {
+  const source = at(assignment.place, unit);
+  return rulesOf(assignment.rules.affinities, unit).every(
+    (rule) => brokenChange(rule, unit, source, target) <= 0,
+  );
+}

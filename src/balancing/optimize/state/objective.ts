@@ -1,0 +1,117 @@
+import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
+import type { CountedResource, Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import type { Assignment } from './assignment.ts';
+import { countBroken } from './counted-rules.ts';
+import { HALF_POINTS, overfullOf } from './full-nodes.ts';
+import { EPSILON, isIdle, spreadOf } from './spread.ts';
+
+/** The score of an assignment. Scores are compared field by field in this order, and lower is better. */
+export interface Score {
+  /** The number of guests that must leave their node or that break required rules. */
+  readonly unmet: number;
+  /** How far nodes exceed `relieveAbove`, in half percentage points, rounded up. */
+  readonly overfull: number;
+  /** The committed GiB and CPUs above the overcommit limits. Only urgent migrations can raise this value. */
+  readonly overcommitted: number;
+  /**
+   * How far spreads exceed the tolerance, in half percentage points, rounded up. A smaller difference is not
+   * worth a migration.
+   */
+  readonly intolerable: number;
+  /** The number of guests that break preferred rules. */
+  readonly unpreferred: number;
+  /** How far spreads exceed their targets, in half percentage points, rounded up. */
+  readonly excess: number;
+  /** The cost of the migrations, in bytes. */
+  readonly cost: number;
+}
+
+/** The penalty for a spread above `Problem.ceiling`. It outweighs the sum of all spreads. */
+const TOO_WIDE = 1_000_000;
+
+export function scoreOf(assignment: Assignment): Score {
+  const excess = excessOf(assignment, ({ targetSpread }) => targetSpread);
+  return {
+    unmet: assignment.unmet,
+    overfull: overfullOf(assignment),
+    overcommitted: overcommittedOf(assignment),
+    intolerable: excess === 0 ? 0 : intolerableOf(assignment),
+    unpreferred: assignment.rules.preferred.rules.reduce((sum, counted) => sum + countBroken(counted), 0),
+    excess,
+    cost: assignment.cost,
+  };
+}
+
+export function isBetter(score: Score, than: Score): boolean {
+  if (score.unmet !== than.unmet) return score.unmet < than.unmet;
+  if (score.overfull !== than.overfull) return score.overfull < than.overfull;
+  if (score.overcommitted !== than.overcommitted) return score.overcommitted < than.overcommitted;
+  if (score.intolerable !== than.intolerable) return score.intolerable < than.intolerable;
+  if (score.unpreferred !== than.unpreferred) return score.unpreferred < than.unpreferred;
+  if (score.excess !== than.excess) return score.excess < than.excess;
+  return score.cost < than.cost - 1;
+}
+
+/** Returns the score without its balance components. */
+export function withoutBalance(score: Score): Score {
+  return { ...score, intolerable: 0, excess: 0 };
+}
+
+export function isBetterIgnoringCost(score: Score, than: Score): boolean {
+  return isBetter({ ...score, cost: 0 }, { ...than, cost: 0 });
+}
+
+/** Whether an improvement may justify a plan. A plan that only balances must gain at least `minimumGain`. */
+export function isWorthwhile(score: Score, than: Score, { minimumGain }: Problem): boolean {
+  if (!isBetterIgnoringCost(score, than)) return false;
+  const isMore = isBetterIgnoringCost(withoutBalance(score), withoutBalance(than));
+  // Rounding can hide up to one half point of gain for each of the two resources.
+  return isMore || than.excess - score.excess + 2 >= minimumGain * HALF_POINTS;
+}
+
+/** Whether only the cost could still be lower. */
+export function isSatisfied({ unmet, overfull, overcommitted, unpreferred, excess }: Score): boolean {
+  return unmet + overfull + overcommitted + unpreferred + excess === 0;
+}
+
+const GIB = 2 ** 30;
+
+function overcommittedOf({ problem: { isCounted }, uncommittedBytes, uncommittedCpus }: Assignment): number {
+  const beyond = (left: number) => Math.max(0, Math.ceil(-left - EPSILON));
+  return isCounted.reduce(
+    (sum, counted, node) =>
+      counted
+        ? sum + beyond(at(uncommittedBytes, node) / GIB) + beyond(at(uncommittedCpus, node) + CPU_EPSILON)
+        : sum,
+    0,
+  );
+}
+
+/** Whether no node is too full and no spread exceeds its target. */
+export function isWithinTargets(assignment: Assignment): boolean {
+  return overfullOf(assignment) === 0 && excessOf(assignment, ({ targetSpread }) => targetSpread) === 0;
+}
+
+/**
+ * Whether no node is too full, and every spread is within the tolerance or as low as any plan could get it.
+ */
+export function isTolerable(assignment: Assignment): boolean {
+  return overfullOf(assignment) === 0 && intolerableOf(assignment) === 0;
+}
+
+function intolerableOf(assignment: Assignment): number {
+  return excessOf(assignment, ({ targetSpread }) => Math.max(targetSpread, assignment.problem.tolerance));
+}
+
+function excessOf(assignment: Assignment, limitOf: (resource: CountedResource) => number): number {
+  const { resources, ceiling } = assignment.problem;
+  if (isIdle(assignment)) return 0;
+  return resources.reduce((sum, counted, resource) => {
+    const spread = spreadOf(assignment, resource);
+    const beyond = spread - limitOf(counted);
+    if (beyond <= EPSILON) return sum;
+    const wider = spread > ceiling + EPSILON ? TOO_WIDE : 0;
+    return sum + wider + Math.ceil(beyond * HALF_POINTS - EPSILON);
+  }, 0);
+}

@@ -1,0 +1,86 @@
+import { comparedNodeLoad } from '../../load/load.ts';
+import type { Imbalance, ResourceSpread } from '../../model/plan.ts';
+import { at } from '../problem/typed-arrays.ts';
+import type { Assignment } from './assignment.ts';
+
+/** The rounding tolerance for comparing spreads. */
+export const EPSILON = 1e-9;
+
+/** Returns the difference between the highest and the lowest node utilisation, ignoring drained nodes. */
+export function spreadOf({ problem, used }: Assignment, resource: number): number {
+  const { capacity, isCounted, resources } = problem;
+  let highest = Number.NEGATIVE_INFINITY;
+  let lowest = Number.POSITIVE_INFINITY;
+  for (let node = 0; node < isCounted.length; node += 1) {
+    if (isCounted[node] !== true) continue;
+    const slot = node * resources.length + resource;
+    const fraction = at(used, slot) / at(capacity, slot);
+    if (fraction > highest) highest = fraction;
+    if (fraction < lowest) lowest = fraction;
+  }
+  return highest > lowest ? highest - lowest : 0;
+}
+
+/** Whether all nodes except drained ones are below `ignoreBelow` for every resource. */
+export function isIdle({ problem, used }: Assignment): boolean {
+  const { capacity, isCounted, resources, ignoreBelow } = problem;
+  if (ignoreBelow === 0) return false;
+  const isBelow = (slot: number) => at(used, slot) < ignoreBelow * at(capacity, slot);
+  return isCounted.every(
+    (counted, node) =>
+      !counted || resources.every((_, resource) => isBelow(node * resources.length + resource)),
+  );
+}
+
+/** Returns the node's utilisation of each resource. */
+export function utilizationOf({ problem, used }: Assignment, node: number): readonly number[] {
+  return problem.resources.map((_, resource) => {
+    const slot = node * problem.resources.length + resource;
+    return Math.max(0, at(used, slot)) / at(problem.capacity, slot);
+  });
+}
+
+/** Returns the imbalance as Optimize measures it: the largest spread of any weighted resource. */
+export function spreadImbalance(assignment: Assignment): Imbalance {
+  const { problem } = assignment;
+  const resources: ResourceSpread[] = problem.resources.map(({ name }, resource) => ({
+    name,
+    spread: spreadOf(assignment, resource),
+  }));
+  const counted = problem.isCounted.filter((counts) => counts).length;
+  return {
+    value: counted < 2 ? undefined : resources.reduce((most, { spread }) => Math.max(most, spread), 0),
+    tolerance: problem.tolerance,
+    mean: undefined,
+    deviation: undefined,
+    resources,
+  };
+}
+
+/** Returns the imbalance of the resources that the search evens out. */
+export function searchedImbalance(assignment: Assignment): Imbalance {
+  const all = spreadImbalance(assignment);
+  const resources = all.resources.filter((_, position) => !assignment.problem.resources[position]?.isIgnored);
+  return { ...all, resources, value: all.value && Math.max(0, ...resources.map(({ spread }) => spread)) };
+}
+
+export function isWithinTolerance({ value, tolerance }: Imbalance): boolean {
+  return value === undefined || value <= tolerance + EPSILON;
+}
+
+/**
+ * The fraction of the tolerance that separates bursts from slow growth. A slowly growing spread was already
+ * close to the tolerance a few minutes ago.
+ */
+const WELL_WITHIN = 0.9;
+
+/** Whether the cluster was well within the tolerance some minutes ago, with its guests where they are now. */
+export function wasWellWithinTolerance(present: Assignment): boolean {
+  const { nodes, resources, tolerance } = present.problem;
+  const used = nodes.flatMap((node) => {
+    const { busyCpus, memoryBytes } = node.earlier ?? comparedNodeLoad(node);
+    return resources.map(({ name }) => (name === 'cpu' ? busyCpus : memoryBytes));
+  });
+  const earlier = searchedImbalance({ ...present, used: Float64Array.from(used) });
+  return isWithinTolerance({ ...earlier, tolerance: WELL_WITHIN * tolerance });
+}

@@ -1,0 +1,139 @@
+import type { Cluster, Guest } from '../model/cluster.ts';
+import type { NodeAffinity } from '../model/high-availability.ts';
+import { compareNames, groupPairs } from '../model/order.ts';
+import type { BoundRule } from '../model/placement.ts';
+import type { PlacementSettings } from '../model/plan.ts';
+import { bindRules } from './bind-rules.ts';
+import { partnersByRules, withImpliedRules } from './ha-implied-rules.ts';
+
+/** Lookup tables for the nodes, guests, storages and rules of a cluster. */
+export type ClusterIndex = ReturnType<typeof indexCluster>;
+
+/** An HA rule or a placement rule. */
+interface GuestRule {
+  readonly vmids: readonly number[];
+}
+
+export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
+  const nodes = new Map(cluster.nodes.map((node) => [node.name, node]));
+  const storages = new Map(cluster.storages.map((storage) => [storage.name, storage]));
+  const incoming = new Map<string, number>();
+  for (const { node, bytes } of cluster.incoming) incoming.set(node, (incoming.get(node) ?? 0) + bytes);
+  // This map is built lazily: there may be thousands of guests, and most callers never look one up.
+  let byVmid: ReadonlyMap<number, Guest> | undefined;
+  const guestOf = (vmid: number) => {
+    byVmid ??= new Map(cluster.guests.map((guest) => [guest.vmid, guest]));
+    return byVmid.get(vmid);
+  };
+  // PVE lists the rules in no particular order.
+  const statedRules = [...cluster.ha.rules].sort((left, right) => compareNames(left.name, right.name));
+  const partners = partnersByRules(statedRules);
+  const haRules = withImpliedRules(statedRules, partners);
+  const rules = byGuest(haRules);
+  const placementRules = bindRules(cluster, settings);
+  const required = byGuest(placementRules.filter(({ enforcement }) => enforcement === 'Required'));
+  const named = placementRules.flatMap(({ vmids }) => vmids);
+  const places = placesOf(cluster, new Set([...rules.keys(), ...named]));
+  const byNode = memoize((rule: GuestRule) => byPlace(rule, places, (node) => node));
+  const byDomain = memoize((rule: BoundRule) => byPlace(rule, places, (node) => rule.domainOf.get(node)));
+  /** Returns the guests that HA keeps together with this guest, directly or transitively, sorted by VMID. */
+  const partnersOf = (vmid: number): readonly number[] =>
+    partners(vmid)
+      // A guest that cannot be read may still be an HA resource.
+      .filter((partner) => places.has(partner) && (guestOf(partner) === undefined || guestOf(partner)?.ha))
+      .sort((left, right) => left - right);
+  return {
+    /** The HA state. Its rules are sorted by name and include the implied ones (`withImpliedRules`). */
+    ha: { ...cluster.ha, rules: haRules },
+    caseSensitiveTags: cluster.caseSensitiveTags,
+    /** The settings that the index was made for. */
+    settings,
+    /** All nodes, in no particular order. */
+    nodes: cluster.nodes,
+    node: (name: string) => nodes.get(name),
+    /** Returns the storage, or undefined if no node has it or the Proxmox user may not see it. */
+    storage: (name: string) => storages.get(name),
+    /** Returns the memory of the guests that are migrating to the node. */
+    incomingBytes: (node: string) => incoming.get(node) ?? 0,
+    /** Returns the active HA rules that include the guest. */
+    rulesOf: (vmid: number) => rules.get(vmid) ?? [],
+    /** Returns the guests that HA keeps apart from this guest. */
+    apartFrom: (vmid: number) =>
+      (rules.get(vmid) ?? []).flatMap((rule) =>
+        rule.kind === 'ResourceAffinity' && rule.affinity === 'Negative'
+          ? rule.vmids.filter((other) => other !== vmid)
+          : [],
+      ),
+    /** Returns the rule's online nodes with the highest priority. A node without stats counts as online. */
+    preferredNodesOf: memoize((rule: NodeAffinity) => {
+      const online = rule.nodes.filter(({ name }) => {
+        const availability = nodes.get(name)?.availability;
+        return availability === 'Online' || availability === 'Unknown';
+      });
+      const highest = Math.max(...online.map(({ priority }) => priority));
+      return online.filter(({ priority }) => priority === highest).map(({ name }) => name);
+    }),
+    partnersOf,
+    /** Returns the partners that move along with the guest: all that are not known to be on another node. */
+    movesWith: (vmid: number) => {
+      const node = guestOf(vmid)?.node;
+      return partnersOf(vmid).filter((partner) => (guestOf(partner)?.node ?? node) === node);
+    },
+    guest: guestOf,
+    /**
+     * Returns every node on which the guest is reported, plus its migration target, possibly with duplicates.
+     * Only guests that belong to a rule are indexed.
+     */
+    placesOf: (vmid: number) => places.get(vmid) ?? [],
+    /** Whether the guest is on the node or is migrating to it. */
+    isOnOrMigratingTo: (vmid: number, node: string) => places.get(vmid)?.includes(node) === true,
+    /** Returns the rule's guests that are on the node or are migrating to it. The result is memoised. */
+    membersOn: (rule: GuestRule, node: string) => byNode(rule).get(node) ?? [],
+    /** Returns the rule's guests that are in the domain or are migrating into it. */
+    membersIn: (rule: BoundRule, domain: string) => byDomain(rule).get(domain) ?? [],
+    /** The rules of the policy, sorted by name. */
+    placementRules,
+    /** Returns the required placement rules that apply to the guest. */
+    requiredRulesOf: (vmid: number) => required.get(vmid) ?? [],
+  };
+}
+
+function memoize<Rule extends GuestRule, Result>(find: (rule: Rule) => Result): (rule: Rule) => Result {
+  const known = new WeakMap<Rule, Result>();
+  return (rule) => {
+    const found = known.get(rule) ?? find(rule);
+    known.set(rule, found);
+    return found;
+  };
+}
+
+/** Groups a rule's guests by the node or domain that `placeOf` returns. */
+function byPlace(
+  { vmids }: GuestRule,
+  places: ReadonlyMap<number, readonly string[]>,
+  placeOf: (node: string) => string | undefined,
+): ReadonlyMap<string | undefined, readonly number[]> {
+  return groupPairs(
+    vmids.flatMap((vmid) =>
+      [...new Set(places.get(vmid)?.map(placeOf))].map((place) => [place, vmid] as const),
+    ),
+  );
+}
+
+function byGuest<Rule extends GuestRule>(rules: readonly Rule[]): ReadonlyMap<number, readonly Rule[]> {
+  return groupPairs(rules.flatMap((rule) => [...new Set(rule.vmids)].map((vmid) => [vmid, rule] as const)));
+}
+
+/**
+ * Returns the nodes of each wanted guest. A migrating guest has two: its source and its target. HA may report
+ * a guest's new node before the statistics do.
+ */
+function placesOf(
+  { guests, unreadable, incoming, ha }: Cluster,
+  wanted: ReadonlySet<number>,
+): ReadonlyMap<number, readonly string[]> {
+  if (wanted.size === 0) return new Map();
+  const sources: readonly (typeof ha.services)[] = [guests, unreadable, incoming, ha.services];
+  const found = sources.flatMap((source) => source.filter(({ vmid }) => wanted.has(vmid)));
+  return groupPairs(found.map(({ vmid, node }) => [vmid, node] as const));
+}

@@ -1,0 +1,132 @@
+import {
+  describeLoss,
+  describeMigration,
+  describeProblem,
+} from '../../balancing/capacity/failover-summary.ts';
+import type { LossVerdict, Restart, WaitingGuest } from '../../balancing/capacity/model/verdict.ts';
+import { BOUND_REASONS } from '../../balancing/capacity/recovery/start-obstacle.ts';
+import { requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { failoverHeadline } from '../../presentation/view-failover.ts';
+import { FAILOVER_RESULTS } from '../terminal/failover-result.ts';
+import type { Style } from '../terminal/style.ts';
+import {
+  type ItemColumn,
+  noteLines,
+  paragraphs,
+  printable,
+  tableOf,
+  wrapWithPrefix,
+} from '../terminal/table.ts';
+import type { ExplainedCheck } from './explained-check.ts';
+
+/** The clauses that explain why a guest stays down until its node is back. */
+const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
+  ...BOUND_REASONS,
+  KeptApart: 'a rule keeps it apart from guests on all other nodes',
+};
+
+/** The maximum number of table rows. A large cluster has thousands of node pairs. */
+const MAX_ROWS = 250;
+const MAX_DETAILS = 10;
+
+/** Formats a verdict for people. The first line is the whole answer, and the only one that is not wrapped. */
+export function formatCheck(check: ExplainedCheck, style: Style): string {
+  const { answer, verdicts, worst, notes } = check;
+  const details = verdicts.flatMap((verdict) => detailsOf(verdict).slice(verdict === worst ? 1 : 0));
+  return paragraphs([
+    [style(FAILOVER_RESULTS[answer].colour, printable(failoverHeadline(check)))],
+    [...tableOf(verdicts.slice(0, MAX_ROWS), COLUMNS, style), ...more(verdicts.length - MAX_ROWS)],
+    [
+      ...details.slice(0, MAX_DETAILS).flatMap((text) => wrapWithPrefix('- ', printable(text))),
+      ...more(details.length - MAX_DETAILS),
+    ],
+    waitingLines(verdicts.flatMap(({ waiting }) => waiting)),
+    noteLines(notes),
+  ]);
+}
+
+function more(count: number): readonly string[] {
+  return count > 0 ? [`and ${count} more, which --output json lists`] : [];
+}
+
+function restartedBy({ restarts }: LossVerdict, starter: Restart['by']): readonly Restart[] {
+  return restarts.filter(({ by }) => by === starter);
+}
+
+const COLUMNS: readonly ItemColumn<LossVerdict>[] = [
+  { title: 'LOST', cell: ({ loss }) => printable(loss.name, 63) },
+  { title: 'GUESTS', align: 'right', cell: ({ guests }) => String(guests) },
+  { title: 'ANSWER', cell: ({ answer }) => answer.toLowerCase() },
+  { title: 'BY HA', align: 'right', cell: (verdict) => String(restartedBy(verdict, 'HA').length) },
+  { title: 'BY HAND', align: 'right', cell: (verdict) => String(restartedBy(verdict, 'Admin').length) },
+  {
+    title: 'DOWN',
+    align: 'right',
+    cell: ({ answer, guests, restarts, problems }) =>
+      answer === 'Unknown' || problems.some(({ affectedPart }) => affectedPart)
+        ? '?'
+        : String(guests - restarts.length),
+  },
+];
+
+function detailsOf(verdict: LossVerdict): readonly string[] {
+  const { loss, problems, migrations } = verdict;
+  if (problems.length > 0 || migrations.length === 0)
+    return problems.map((problem) => describeProblem(loss, problem));
+  const starts = restartedBy(verdict, 'Admin').map(({ guest, node }) => `${guest.vmid} on ${node}`);
+  const then = starts.length === 0 ? '' : `, then start ${abbreviateList(starts, MAX_DETAILS)}`;
+  return [
+    `If ${describeLoss(loss)}, migrate ${abbreviateList(migrations.map(describeMigration), MAX_DETAILS)}${then}.`,
+  ];
+}
+
+function waitingLines(waiting: readonly WaitingGuest[]): readonly string[] {
+  if (waiting.length === 0) return [];
+  const byReason = Map.groupBy(waiting, ({ why }) => DOWN_REASONS[why]);
+  return [
+    'These stay down until their own node is back:',
+    ...[...byReason].flatMap(([reason, guests]) => {
+      const names = abbreviateList([...new Set(guests.map(({ guest }) => String(guest.vmid)))]);
+      return wrapWithPrefix('  ', printable(`${names}: ${reason}`));
+    }),
+  ];
+}
+
+/** The output of `cslb check --output json|yaml`. */
+export function checkReport(check: ExplainedCheck): object {
+  return {
+    answer: check.answer.toLowerCase(),
+    message: check.message,
+    assumption: check.assumption ?? null,
+    worst: check.worst?.loss.name ?? null,
+    losses: check.verdicts.map(
+      ({ loss, answer, guests, unplaced, waiting, problems, restarts, migrations }) => ({
+        name: loss.name,
+        nodes: loss.nodes,
+        answer: answer.toLowerCase(),
+        guests,
+        withoutPlace: unplaced.map(({ guest, haNode, obstacle }) => ({
+          vmid: guest.vmid,
+          name: guest.name,
+          memoryBytes: Math.round(requiredMemoryBytes(guest)),
+          haNode: haNode ?? null,
+          reason: obstacle?.why ?? 'there is too little free memory where it may start',
+        })),
+        waiting: waiting.map((each) => ({
+          vmid: each.guest.vmid,
+          name: each.guest.name,
+          reason: DOWN_REASONS[each.why],
+        })),
+        problems: problems.map((each) => ({
+          answer: each.answer.toLowerCase(),
+          cause: each.cause,
+          message: each.message,
+          remedy: each.remedy ?? null,
+        })),
+        migrations: migrations.map(({ guest, source, target }) => ({ vmid: guest.vmid, source, target })),
+        restarts: restarts.map(({ guest, node, by }) => ({ vmid: guest.vmid, node, by })),
+      }),
+    ),
+  };
+}

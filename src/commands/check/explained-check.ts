@@ -1,0 +1,134 @@
+import { assessFailover, type FailoverLimits } from '../../balancing/capacity/failover.ts';
+import {
+  describeBooting,
+  describeCpuShortage,
+  describeOvercommitment,
+  summarizeFailover,
+} from '../../balancing/capacity/failover-summary.ts';
+import { buildFailoverModel } from '../../balancing/capacity/model/failover-model.ts';
+import { type Loss, policyLosses, wholeDomains } from '../../balancing/capacity/model/loss.ts';
+import { type NewNode, withNode } from '../../balancing/capacity/model/what-if.ts';
+import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
+import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { invalidInput } from '../../lib/errors.ts';
+import { present } from '../../lib/text/listing.ts';
+import { cpuTimeLimit } from '../../plan-worker/planning-time.ts';
+import type { LoadedCluster } from '../plan/cluster-source.ts';
+
+/** The scenario to check. The default is the same as for the condition `SurvivesNodeLoss`. */
+export interface CheckScenario {
+  /** Nodes that are lost together. */
+  readonly without?: readonly string[] | undefined;
+  /** Whether to check only the loss of the policy's domains. */
+  readonly domains?: boolean | undefined;
+  readonly newNodes?: readonly NewNode[] | undefined;
+  /** The memory growth of every guest, as a fraction: 0.2 for 20 %. */
+  readonly growth?: number | undefined;
+  /** Whether all guests are counted at their configured memory. */
+  readonly isConfigured?: boolean | undefined;
+}
+
+export type ExplainedCheck = Awaited<ReturnType<typeof explainCheck>>;
+
+/** The CPU time limits for one loss and for the whole check. Most losses take a few milliseconds. */
+const LOSS_CPU_MS = 2_000;
+const TOTAL_CPU_MS = 120_000;
+
+/** Returns the failover verdict, with notes about its assumptions and limits. */
+export async function explainCheck(
+  loaded: LoadedCluster,
+  settings: BalanceSettings,
+  scenario: CheckScenario,
+  cpuMs = TOTAL_CPU_MS,
+  onProgress?: FailoverLimits['onProgress'],
+) {
+  const { newNodes = [], growth = 0, isConfigured } = scenario;
+  const [examined, { facts, assumption }] = await Promise.all([
+    examineRunning(loaded),
+    loaded.failoverFacts(),
+  ]);
+  const cluster = newNodes.reduce(addNode, { ...examined, failoverFacts: facts });
+  const losses = lossesOf(cluster, settings, scenario);
+  const known = buildFailoverModel(cluster, settings, {
+    growth,
+    configured: isConfigured ? 'All' : 'Booting',
+  });
+  const failover = assessFailover(known, losses, {
+    shouldStop: cpuTimeLimit(cpuMs),
+    startSearch: () => cpuTimeLimit(LOSS_CPU_MS),
+    onProgress,
+  });
+  const overcommitment =
+    failover.answer === 'Yes' && !isConfigured && describeOvercommitment(known, failover);
+  const absent = cluster.nodes.flatMap((node) =>
+    node.availability === 'Online'
+      ? []
+      : [`${node.name} takes no guests: ${node.detail.replace(/\.$/, '')}.`],
+  );
+  const notes = present([
+    ...loaded.unseen(),
+    loaded.assumed(),
+    ...describeUnmatchedExclusions(cluster, settings),
+    ...absent.slice(0, 5),
+    describeCpuShortage(known, failover),
+    !isConfigured && growth === 0 && describeBooting(known.resized),
+    overcommitment && `${overcommitment} --configured-memory counts all of it.`,
+  ]);
+  return {
+    ...failover,
+    message: present([summarizeFailover(failover), assumption]).join(' '),
+    assumption,
+    notes,
+  };
+}
+
+function addNode(cluster: Cluster, node: NewNode): Cluster {
+  const larger = withNode(cluster, node);
+  if (larger === undefined)
+    throw invalidInput('--with-node: no node is online that the new one could be like.');
+  return larger;
+}
+
+function lossesOf(
+  cluster: Cluster,
+  { placement }: BalanceSettings,
+  { without, domains }: CheckScenario,
+): readonly Loss[] {
+  if (without !== undefined) {
+    const unknown = without.find((name) => cluster.nodes.every((node) => node.name !== name));
+    if (unknown !== undefined) throw invalidInput(`--without ${unknown}: the cluster has no such node.`);
+    if (without.length === 0) throw invalidInput('--without: name at least one node.');
+    const nodes = [...new Set(without)];
+    return [{ name: nodes.join(' and '), nodes }];
+  }
+  if (!domains) return policyLosses(cluster, placement);
+  const losses = wholeDomains(cluster, placement);
+  if (losses.length === 0) throw invalidInput('--domains: the policy has no placement.domains with nodes.');
+  return losses;
+}
+
+/** Returns the cluster with an examination of every running guest. */
+export async function examineRunning(loaded: LoadedCluster): Promise<Cluster> {
+  const { cluster } = loaded.inventory;
+  const running = cluster.guests.filter(
+    (guest) => !['stopped', 'unknown'].includes(guest.status) && loaded.hasExamination(guest),
+  );
+  const examined = await Promise.all(
+    running.map(async (guest) => {
+      const examination = await loaded.examine(guest);
+      const isLocked = examination.kind === 'Refused' && guest.lock !== undefined;
+      return [guest.vmid, isLocked ? await loaded.examineLocked(guest) : examination] as const;
+    }),
+  );
+  return withExaminations(cluster, new Map(examined));
+}
+
+export function describeUnmatchedExclusions(
+  cluster: Cluster,
+  { exclusions }: BalanceSettings,
+): readonly string[] {
+  return findUnmatchedExclusions(cluster, exclusions).map(
+    ({ subject, reason }) => `spec.exclusions.${subject} ${reason}.`,
+  );
+}

@@ -1,0 +1,48 @@
+import { stringify } from 'yaml';
+import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
+import type { CommandIo } from '../../command.ts';
+import type { ClusterName, Destination } from '../destination.ts';
+import { defaultFile, fileHeader, readOwnFile, writePrivateFile } from '../private-file.ts';
+import { printSection } from '../progress.ts';
+import { accessInSecret, manifestsFor, type ObjectNames, requireValid } from './manifests.ts';
+
+interface ExportOptions extends ObjectNames {
+  readonly secretFile: string | undefined;
+}
+
+/** Kubernetes parses YAML 1.1, in which a name such as `on` must be quoted. */
+const YAML_OPTIONS = { version: '1.1', lineWidth: 0 } as const;
+
+/** Opens the destination of `--export`: a private file for the Secret, and stdout for the other objects. */
+export async function openExport(
+  cluster: ClusterName,
+  options: ExportOptions,
+  io: CommandIo,
+): Promise<Destination> {
+  const manifests = manifestsFor(cluster, options);
+  const { namespace } = options;
+  const file =
+    options.secretFile ??
+    defaultFile(io.env, `${namespace}.${encodeURIComponent(manifests.secretName)}.yaml`, '--secret-file');
+  const owner = `${cluster.identity} as ${namespace}/${manifests.secretName}`;
+  const existing = await readOwnFile(file, owner, '--secret-file');
+  return {
+    name: file,
+    stored: existing && accessInSecret(existing.toJS()),
+    otherChanges(access) {
+      requireValid(manifests.pveCluster(access));
+      return [];
+    },
+    save: (access) =>
+      writePrivateFile(file, fileHeader(owner) + stringify(manifests.secret(access), YAML_OPTIONS)),
+    async finish(access) {
+      for (const object of [manifests.pveCluster(access), manifests.policy]) {
+        io.stdout.write(`---\n${stringify(object, YAML_OPTIONS)}`);
+      }
+      printSection(io, 'Next, commit the manifests. Encrypt the Secret for Git, or apply it directly:', [
+        commandLine('kubectl', 'apply', '--server-side', '--filename', file),
+      ]);
+    },
+    undo: commandLine('rm', file),
+  };
+}

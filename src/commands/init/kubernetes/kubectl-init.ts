@@ -1,0 +1,104 @@
+import { parseDuration } from '../../../lib/duration.ts';
+import { usageError } from '../../../lib/errors.ts';
+import type { Command } from '../../command.ts';
+import { explainAuthError } from '../../kubectl/shared/auth-errors.ts';
+import { KUBERNETES_OPTIONS, withKubernetes } from '../../kubectl/shared/kubernetes-options.ts';
+import { describeOptions, parseOptions } from '../../option-table.ts';
+import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from '../init-options.ts';
+import { printDryRun, runInit } from '../run-init.ts';
+import { openExport } from './export-destination.ts';
+import { openKubernetes } from './kubernetes-destination.ts';
+import { checkKubernetes, OPERATOR_NAMESPACE } from './preflight.ts';
+
+const DEFAULT_TIMEOUT_MS = 300_000;
+
+const DNS_LABEL = {
+  name: 'a name of lower-case letters, digits and dashes',
+  matches: (text: string) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/.test(text),
+};
+
+const OPTIONS = {
+  ...INIT_OPTIONS,
+  name: {
+    value: 'NAME',
+    form: DNS_LABEL,
+    help: "the name of the PveCluster and the policy; default: the cluster's name",
+  },
+  export: {
+    help: `print the manifests instead of applying them; the namespace defaults to ${OPERATOR_NAMESPACE}`,
+  },
+  'secret-file': { value: 'FILE', help: 'where --export writes the Secret; default: in ~/.config/cslb' },
+  timeout: {
+    value: 'DURATION',
+    form: { name: 'a duration such as 90s or 5m', matches: (text: string) => (parseDuration(text) ?? 0) > 0 },
+    help: 'how long to wait for each object to be Ready; default 5m',
+  },
+  'skip-operator-check': { help: "do not look for the Deployment of the operator's chart" },
+  namespace: { ...KUBERNETES_OPTIONS.namespace, form: DNS_LABEL },
+  context: KUBERNETES_OPTIONS.context,
+  kubeconfig: KUBERNETES_OPTIONS.kubeconfig,
+} as const;
+
+export const kubectlInit: Command = {
+  help: `Usage: kubectl cslb init HOST [OPTIONS]
+
+Connects a Proxmox VE cluster to the operator, and prints the first plan. It creates a least-privilege role, user and
+token, a Secret, a PveCluster and a DryRun policy. It asks before it changes anything, and is safe to run again.
+
+Options:
+${describeOptions(OPTIONS)}
+
+${LOGIN_HELP}
+${describeOptions(LOGIN_OPTIONS)}
+
+Examples:
+  kubectl cslb init pve1.example --namespace pve-cslb-system
+  kubectl cslb init pve1.example --proxmox-backend ssh --maintenance --yes
+  kubectl cslb init pve1.example --export > lab.yaml
+`,
+  options: { ...OPTIONS, ...LOGIN_OPTIONS },
+  async run(args, io) {
+    const { values, positionals } = parseOptions(
+      args,
+      { ...OPTIONS, ...LOGIN_OPTIONS },
+      { allowPositionals: true },
+    );
+    const options = readInitOptions(values, positionals, io);
+    const { name, 'secret-file': secretFile } = values;
+    if (secretFile !== undefined && !values.export) throw usageError('--secret-file needs --export.');
+    const flagsOf = (...names: readonly (keyof typeof OPTIONS)[]) =>
+      names.flatMap((flag) => {
+        const value = values[flag];
+        if (value === undefined) return [];
+        return value === true ? [`--${flag}`] : [`--${flag}`, String(value)];
+      });
+    const contextFlags = flagsOf('context', 'kubeconfig');
+
+    if (values['dry-run']) {
+      printDryRun(options, io, 'kubectl cslb', [
+        ...flagsOf('name', 'namespace', 'export', 'secret-file'),
+        ...contextFlags,
+      ]);
+      return 0;
+    }
+    if (values.export) {
+      const { namespace = OPERATOR_NAMESPACE } = values;
+      await runInit(options, io, (cluster) => openExport(cluster, { name, namespace, secretFile }, io));
+      return 0;
+    }
+    const timeoutMs = parseDuration(values.timeout ?? '') ?? DEFAULT_TIMEOUT_MS;
+    const replacesEndpoints = options.endpoints !== undefined;
+    try {
+      await withKubernetes(values, io, async (client, namespace) => {
+        const target = { client, namespace, contextFlags, io, signal: new AbortController().signal };
+        await checkKubernetes(target, values['skip-operator-check'] === true);
+        await runInit(options, io, (cluster) =>
+          openKubernetes(cluster, { ...target, name, timeoutMs, replacesEndpoints }),
+        );
+      });
+      return 0;
+    } catch (error) {
+      throw explainAuthError(error);
+    }
+  },
+};

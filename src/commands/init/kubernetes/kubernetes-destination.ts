@@ -1,0 +1,144 @@
+import { isDeepStrictEqual } from 'node:util';
+import { isInUse } from '../../../controllers/pve-cluster/duplicates.ts';
+import { type KubernetesObject, objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
+import { invalidInput } from '../../../lib/errors.ts';
+import { present } from '../../../lib/text/listing.ts';
+import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
+import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS, type StoredCluster } from '../../../resources/kinds.ts';
+import { currentPlan } from '../../kubectl/plan.ts';
+import type { ClusterAccess, ClusterName, Destination } from '../destination.ts';
+import { printSection, report } from '../progress.ts';
+import { accessInSecret, CREATED_FOR, manifestsFor, requireValid } from './manifests.ts';
+import { type KubernetesTarget, orForbidden } from './preflight.ts';
+import { waitForCluster, waitForPlan } from './readiness.ts';
+
+interface KubernetesOptions extends KubernetesTarget {
+  readonly name: string | undefined;
+  readonly timeoutMs: number;
+  /** Whether `--endpoint` was given. Otherwise an existing PveCluster keeps its endpoints. */
+  readonly replacesEndpoints: boolean;
+}
+
+/** Opens the Secret, PveCluster and BalancePolicy for a cluster. An existing policy is never changed. */
+export async function openKubernetes(cluster: ClusterName, options: KubernetesOptions): Promise<Destination> {
+  const { client, namespace, io, signal } = options;
+  const manifests = manifestsFor(cluster, options);
+  const { name, secretName } = manifests;
+  const flags = ['--namespace', namespace, ...options.contextFlags];
+
+  async function readOwn<T extends KubernetesObject>(kind: ResourceKind, objectName: string) {
+    const object = await client.get<T>(kind, namespace, objectName, signal);
+    if (object?.metadata.deletionTimestamp !== undefined) {
+      throw invalidInput(
+        `${kind.kind} ${namespace}/${objectName} is being deleted: run the command again once it is gone.`,
+      );
+    }
+    if (!object || object.metadata.annotations?.[CREATED_FOR] === cluster.identity) return object;
+    throw invalidInput(
+      `${kind.kind} ${namespace}/${objectName} was not created by init for this cluster: choose another --name or --namespace.`,
+    );
+  }
+
+  await rejectDuplicate(cluster, name, options);
+  let secret = await readOwn(SECRETS, secretName);
+  const pveCluster = await readOwn<StoredCluster>(PVE_CLUSTERS, name);
+  const policy = await readOwn(BALANCE_POLICIES, name);
+  const hasOtherEndpoints = ({ endpoints }: ClusterAccess) =>
+    pveCluster !== undefined &&
+    options.replacesEndpoints &&
+    !isDeepStrictEqual(pveCluster.spec.endpoints, endpoints);
+
+  return {
+    name: `Secret ${namespace}/${secretName}`,
+    stored: secret && accessInSecret(secret),
+    endpointsInUse: pveCluster?.spec.endpoints,
+    otherChanges(access) {
+      requireValid(manifests.pveCluster(access));
+      return present([
+        !pveCluster && `create PveCluster ${namespace}/${name}`,
+        hasOtherEndpoints(access) && `update the endpoints of PveCluster ${namespace}/${name}`,
+        !policy && `create BalancePolicy ${namespace}/${name} in mode DryRun, which migrates nothing`,
+      ]);
+    },
+    async save(access) {
+      const manifest = manifests.secret(access);
+      if (!secret) {
+        secret = await client.create(SECRETS, manifest, signal);
+        return;
+      }
+      // In a merge patch, null removes a key. The resource version makes a concurrent run fail.
+      const data = Object.fromEntries(
+        Object.entries(manifest.data).map(([key, value]) => [key, value ?? null]),
+      );
+      const { resourceVersion } = secret.metadata;
+      secret = await client.patch(SECRETS, secret.metadata, { metadata: { resourceVersion }, data }, signal);
+    },
+    async finish(access) {
+      if (!pveCluster) await client.create(PVE_CLUSTERS, manifests.pveCluster(access), signal);
+      if (hasOtherEndpoints(access)) {
+        await client.patch(
+          PVE_CLUSTERS,
+          { namespace, name },
+          { spec: { endpoints: access.endpoints } },
+          signal,
+        );
+      }
+      report(io, 'waiting', `waiting for PveCluster ${namespace}/${name}`);
+      report(io, 'done', `Ready: ${await waitForCluster({ ...options, name })}`);
+      if (!policy) await client.create(BALANCE_POLICIES, manifests.policy, signal);
+      report(io, 'waiting', `waiting for BalancePolicy ${namespace}/${name}`);
+      const { spec } = await waitForPlan({ ...options, name });
+      io.stderr.write('\n');
+      await currentPlan.run([name, ...flags], io);
+      if (spec.mode !== 'DryRun') return;
+      printSection(io, 'Nothing migrates in mode DryRun. Next, let plans run once you approve them:', [
+        commandLine(
+          'kubectl',
+          'patch',
+          'balancepolicy',
+          name,
+          ...flags,
+          '--type',
+          'merge',
+          '--patch',
+          '{"spec":{"mode":"Approve"}}',
+        ),
+        commandLine('kubectl', 'cslb', 'status', name, ...flags),
+      ]);
+    },
+    undo: commandLine(
+      'kubectl',
+      'delete',
+      `balancepolicy/${name}`,
+      `pvecluster/${name}`,
+      `secret/${secretName}`,
+      ...flags,
+    ),
+  };
+}
+
+/** Rejects a second PveCluster for the same cluster, which would never become Ready. */
+async function rejectDuplicate(
+  { identity }: ClusterName,
+  name: string,
+  { client, namespace, signal }: KubernetesTarget,
+): Promise<void> {
+  const all = await orForbidden(client.list<StoredCluster>(PVE_CLUSTERS, {}, signal));
+  const { items } =
+    all === 'Forbidden' ? await client.list<StoredCluster>(PVE_CLUSTERS, { namespace }, signal) : all;
+  const isOwn = ({ metadata }: StoredCluster) => metadata.annotations?.[CREATED_FOR] === identity;
+  if (items.some((item) => isOwn(item) && objectKey(item) === `${namespace}/${name}`)) return;
+  const existing = items.find((item) =>
+    item.metadata.namespace === namespace
+      ? item.status?.identity === identity || isOwn(item)
+      : item.status?.identity === identity && isInUse(item),
+  );
+  if (!existing) return;
+  const { metadata } = existing;
+  const flags = `--name ${metadata.name}${metadata.namespace === namespace ? '' : ` --namespace ${metadata.namespace}`}`;
+  const advice = isOwn(existing) ? `add ${flags}` : 'use it, or delete it first';
+  throw invalidInput(
+    `PveCluster ${metadata.namespace}/${metadata.name} already connects this cluster: ${advice}.`,
+  );
+}

@@ -1,0 +1,77 @@
+import { API_VERSION, GROUP } from '../../../api/resource.ts';
+import { validateManifest } from '../../../api/validation/validate-manifest.ts';
+import { SECRET_TYPE } from '../../../controllers/pve-cluster/credentials.ts';
+import { invalidInput } from '../../../lib/errors.ts';
+import { fieldsOf, textOf } from '../../../lib/fields.ts';
+import { decode } from '../../../resources/secret-data.ts';
+import type { ClusterAccess, ClusterName } from '../destination.ts';
+
+/** The annotation that identifies an object as created by init. Its value is the cluster's identity. */
+export const CREATED_FOR = `${GROUP}/init-cluster`;
+
+/** The values of `--namespace` and `--name`. */
+export interface ObjectNames {
+  readonly namespace: string;
+  readonly name: string | undefined;
+}
+
+/** Returns builders for the three objects that connect a cluster. */
+export function manifestsFor(
+  cluster: ClusterName,
+  { namespace, name = cluster.name.toLowerCase() }: ObjectNames,
+) {
+  const secretName = `${name}-pve`;
+  const metadata = { name, namespace, annotations: { [CREATED_FOR]: cluster.identity } };
+  return {
+    name,
+    secretName,
+    secret: (access: ClusterAccess) => ({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { ...metadata, name: secretName },
+      type: SECRET_TYPE,
+      data: {
+        tokenId: encode(access.tokenId),
+        tokenSecret: encode(access.tokenSecret),
+        endpoints: encode(access.endpoints.join('\n')),
+        'ca.crt': encode(access.ca),
+      },
+    }),
+    pveCluster: ({ endpoints }: ClusterAccess) => ({
+      apiVersion: API_VERSION,
+      kind: 'PveCluster',
+      metadata,
+      spec: { endpoints, credentialsSecretRef: { name: secretName } },
+    }),
+    policy: {
+      apiVersion: API_VERSION,
+      kind: 'BalancePolicy',
+      metadata,
+      spec: { clusterRef: { name }, strategy: 'Optimize', mode: 'DryRun' },
+    },
+  };
+}
+
+/** Rejects a PveCluster that the API server would reject, before a token is created for it. */
+export function requireValid(pveCluster: object): void {
+  const validation = validateManifest(pveCluster);
+  if (validation.kind === 'Valid') return;
+  const problems = validation.problems.map(({ path, message }) => `${path} ${message}`).join('; ');
+  throw invalidInput(`The PveCluster would be invalid (${problems}): set --name or --endpoint.`);
+}
+
+/** Reads the settings from a Secret that an earlier run created. */
+export function accessInSecret(secret: unknown): ClusterAccess {
+  const read = (key: string) => decode(textOf(fieldsOf(fieldsOf(secret).data)[key]));
+  const tokenId = read('tokenId');
+  const tokenSecret = read('tokenSecret');
+  if (!tokenId || !tokenSecret)
+    throw invalidInput(
+      'The Secret that init created no longer holds a token: delete the Secret to get a new one.',
+    );
+  return { tokenId, tokenSecret, endpoints: read('endpoints')?.match(/[^\s,]+/g) ?? [], ca: read('ca.crt') };
+}
+
+function encode(text: string | undefined): string | undefined {
+  return text === undefined ? undefined : Buffer.from(text).toString('base64');
+}

@@ -1,0 +1,131 @@
+import type { V1Deployment } from '@kubernetes/client-node';
+import { API_VERSION } from '../../../api/resource.ts';
+import { ApiError } from '../../../kubernetes/client/api-error.ts';
+import type { Json, KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
+import { invalidInput, OperatorError } from '../../../lib/errors.ts';
+import { present } from '../../../lib/text/listing.ts';
+import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
+import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS } from '../../../resources/kinds.ts';
+import type { CommandIo } from '../../command.ts';
+import type { CommandClient } from '../../kubectl/shared/kubernetes-options.ts';
+import { printSection, report } from '../progress.ts';
+
+export const OPERATOR_NAMESPACE = 'pve-cslb-system';
+export const OPERATOR_SELECTOR =
+  'app.kubernetes.io/part-of=pve-cslb-operator,app.kubernetes.io/component=operator';
+const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', kind: 'Deployment' };
+const WATCH_FLAG = '--watch-namespaces=';
+
+type Deployment = KubernetesObject & Json<Pick<V1Deployment, 'spec'>>;
+
+export interface KubernetesTarget {
+  readonly client: CommandClient;
+  readonly namespace: string;
+  /** The `--context` and `--kubeconfig` arguments to repeat in printed commands. */
+  readonly contextFlags: readonly string[];
+  readonly io: CommandIo;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Checks the operator, the namespace and the user's permissions before the Proxmox login.
+ * @param skipsOperator Whether the CRDs are enough, because the operator was not installed by its chart.
+ */
+export async function checkKubernetes(target: KubernetesTarget, skipsOperator: boolean): Promise<void> {
+  const { client, namespace, contextFlags, io, signal } = target;
+  report(
+    io,
+    'waiting',
+    `checking namespace ${namespace} in Kubernetes context ${client.context ?? client.server}`,
+  );
+  if ((await client.getDocument(`/apis/${API_VERSION}`, signal)) === undefined) {
+    printInstallCommands(target);
+    throw invalidInput('The operator is not installed: install it as shown, and run the command again.');
+  }
+  if (!skipsOperator) await checkOperator(target);
+  if (
+    (await orForbidden(client.getDocument(`/api/v1/namespaces/${encodeURIComponent(namespace)}`, signal))) ===
+    undefined
+  ) {
+    const command = commandLine('kubectl', 'create', 'namespace', namespace, ...contextFlags);
+    throw invalidInput(`The namespace '${namespace}' does not exist: create it with \`${command}\`.`);
+  }
+  const required = [
+    [SECRETS, ['get', 'create', 'patch']],
+    [PVE_CLUSTERS, ['get', 'list', 'create', 'patch']],
+    [BALANCE_POLICIES, ['get', 'list', 'create']],
+  ] as const;
+  const missing = await Promise.all(
+    required.flatMap(([kind, verbs]) =>
+      verbs.map(
+        async (verb) => !(await client.may({ verb, kind, namespace }, signal)) && `${verb} ${kind.plural}`,
+      ),
+    ),
+  ).then(present);
+  if (missing.length === 0) return;
+  throw new OperatorError(
+    'Forbidden',
+    `You may not ${missing.join(', ')} in namespace '${namespace}': ask for these RBAC permissions, or use --export.`,
+  );
+}
+
+async function checkOperator(target: KubernetesTarget): Promise<void> {
+  const { client, namespace, io, signal } = target;
+  const deployments = await orForbidden(
+    client.list<Deployment>(DEPLOYMENTS, { labelSelector: OPERATOR_SELECTOR }, signal),
+  );
+  if (deployments === 'Forbidden') {
+    report(io, 'warning', 'cannot check that the operator runs, because you may not list Deployments');
+    return;
+  }
+  // Uninstalling the chart leaves the CRDs behind.
+  if (deployments.items.length === 0) {
+    printInstallCommands(target);
+    throw invalidInput(
+      'The operator is not installed: install it as shown, or add --skip-operator-check if it runs without its chart.',
+    );
+  }
+  const watched = deployments.items.flatMap(({ spec }) => {
+    const args = spec?.template.spec?.containers.flatMap((container) => container.args ?? []);
+    return (
+      args
+        ?.find((arg) => arg.startsWith(WATCH_FLAG))
+        ?.slice(WATCH_FLAG.length)
+        .split(',') ?? [namespace]
+    );
+  });
+  if (!watched.includes(namespace)) {
+    throw invalidInput(
+      `The operator does not watch namespace '${namespace}': set --namespace to ${watched.join(' or ')}.`,
+    );
+  }
+  report(io, 'done', `the operator is installed and watches namespace ${namespace}`);
+}
+
+function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
+  const helm = commandLine(
+    ...['helm', 'upgrade', '--install', 'pve-cslb-operator', './helm/pve-cslb-operator'],
+    ...['--namespace', OPERATOR_NAMESPACE, '--create-namespace', '--reset-then-reuse-values'],
+    ...contextFlags.map((word) => (word === '--context' ? '--kube-context' : word)),
+  );
+  printSection(
+    io,
+    'In a checkout of pve-cslb-operator, with REGISTRY set to a registry that Kubernetes can pull from:',
+    [
+      'TAG=$(git rev-parse --short HEAD)',
+      'docker build --tag "$REGISTRY/pve-cslb-operator:$TAG" .',
+      'docker push "$REGISTRY/pve-cslb-operator:$TAG"',
+      `${helm} --set-string "image.registry=$REGISTRY,image.repository=pve-cslb-operator,image.tag=$TAG"`,
+    ],
+  );
+}
+
+/** Returns `Forbidden` for a 403, because a tenant may be unable to read cluster-wide objects. */
+export async function orForbidden<T>(request: Promise<T>): Promise<T | 'Forbidden'> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 403) return 'Forbidden';
+    throw error;
+  }
+}

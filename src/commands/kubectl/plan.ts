@@ -1,0 +1,112 @@
+import { meaningOf } from '../../api/block-reasons.ts';
+import { findCondition } from '../../api/condition-updates.ts';
+import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { present } from '../../lib/text/listing.ts';
+import type { ClusterFacts } from '../../presentation/cluster-facts.ts';
+import type { PlanView, StepView } from '../../presentation/cluster-view.ts';
+import { relativeTime } from '../../presentation/relative-time.ts';
+import { viewPlan } from '../../presentation/view-migrations.ts';
+import type { StoredPolicy } from '../../resources/kinds.ts';
+import type { OptionTable } from '../option-table.ts';
+import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
+import type { Style } from '../terminal/style.ts';
+import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table.ts';
+import { outputPerPolicy, type PolicyRequest, policyCommand } from './shared/policy-command.ts';
+
+const MAX_MIGRATIONS = 12;
+
+export const currentPlan = policyCommand({
+  name: 'plan',
+  about: `Shows the plan that the operator made at its last evaluation, and why other guests may not migrate.`,
+  examples: ['plan', 'plan lab --output json'],
+  async execute(request) {
+    const [policies, clusters] = await Promise.all([
+      request.policies.all(),
+      request.clusters.withMaintenances(),
+    ]);
+    return outputPerPolicy(policies, request.style, (policy) => ({
+      lines: [
+        ...clusters
+          .filter((facts) => facts.policy && objectKey(facts.policy) === objectKey(policy))
+          .flatMap((facts) => maintenanceLines(facts, request.style)),
+        ...planLines(policy, request),
+      ],
+      report: { plan: policy.status?.plan ?? null },
+    }));
+  },
+});
+
+function maintenanceLines(facts: ClusterFacts, style: Style): readonly string[] {
+  const view = viewPlan(facts);
+  if (view?.maintenance === undefined) return [];
+  return [
+    `Maintenance ${view.maintenance}: ${view.summary}. The policy waits until it is done.`,
+    ...migrationLines(view, style),
+    '',
+  ];
+}
+
+function planLines(
+  policy: StoredPolicy,
+  { io, style, wrap, commandFor }: PolicyRequest<OptionTable>,
+): readonly string[] {
+  const { plan, activity, conditions } = policy.status ?? {};
+  if (!plan) {
+    const found = findCondition(conditions, 'Balanced')?.message ?? 'The cluster was not evaluated yet.';
+    return wrap(`There is nothing to migrate. ${found}`);
+  }
+  const view = viewPlan({ policy, maintenances: [] });
+  return [
+    ...wrap(headline(policy, plan, view, io.clock.now())),
+    ...(view ? migrationLines(view, style) : []),
+    ...(activity === 'AwaitingApproval'
+      ? ['', `Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
+      : []),
+    ...(plan.blocked ?? []).flatMap((entry, index) => [
+      ...(index === 0 ? ['', style('bold', 'Guests that may not migrate at present')] : []),
+      ...blockedLines(entry, io.screenSize().columns),
+    ]),
+  ];
+}
+
+function headline(
+  { status }: StoredPolicy,
+  plan: PlanStatus,
+  view: PlanView | undefined,
+  now: number,
+): string {
+  const made = `Plan ${plan.id} ${relativeTime(plan.time, now, 'is made', 'was made')}`;
+  if (plan.migrationCount === 0) return `${made} and migrates nothing.`;
+  if (view?.steps.some(({ state }) => state === 'Failed')) return `${made}. Migrations: ${view.summary}.`;
+  const after = plan.predictedImbalance;
+  const course = present([status?.imbalance?.value, after]).join(' → ');
+  const effect = after === undefined ? '' : ` Imbalance: ${course} afterwards.`;
+  return `${made}. Migrations: ${plan.migrationCount}.${effect}`;
+}
+
+function migrationLines({ steps, count }: PlanView, style: Style): readonly string[] {
+  const shown = steps.slice(0, MAX_MIGRATIONS);
+  const hidden = count - shown.length;
+  const columns: readonly (ItemColumn<StepView> | false)[] = [
+    GUEST,
+    NAME,
+    MIGRATION,
+    { title: 'MEMORY', align: 'right', cell: ({ memory = '' }) => memory },
+    steps.some(({ state }) => state !== 'Waiting') && { title: 'STATE', cell: ({ state }) => state },
+  ];
+  return [
+    ...tableOf(shown, columns, style, ({ error }) =>
+      error ? [style('dim', `    ${printable(error)}`)] : [],
+    ),
+    ...(hidden > 0 ? [`and ${hidden} more`] : []),
+  ];
+}
+
+function blockedLines({ reason, count, examples = [] }: BlockedEntry, columns: number): readonly string[] {
+  const named = examples.length > 0 && examples.map(({ vmid }) => vmid).join(', ');
+  const more = count > examples.length && `${count - examples.length} more`;
+  const guests = present([named, more]).join(' and ');
+  const [first = '', ...rest] = wrapText(`${reason} (${guests}): ${meaningOf(reason)}`, columns - 1, '    ');
+  return [first.slice(2), ...rest];
+}

@@ -1,0 +1,94 @@
+import { ApiError } from '../../../kubernetes/client/api-error.ts';
+import type { KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
+import { isOperatorError } from '../../../lib/errors.ts';
+import {
+  groupByCluster,
+  type StoredClusterFacts,
+  type VisibleObjects,
+} from '../../../presentation/cluster-facts.ts';
+import {
+  NODE_MAINTENANCES,
+  PVE_CLUSTERS,
+  type StoredCluster,
+  type StoredMaintenance,
+  type StoredPolicy,
+} from '../../../resources/kinds.ts';
+import type { CommandClient } from './kubernetes-options.ts';
+import { createObjects, createPolicies, listGuestReports } from './objects.ts';
+import { readOperatorLease } from './operator-lease.ts';
+
+/** Reads the selected policies together with related objects, which the user may not be allowed to list. */
+export interface ClusterReader {
+  /**
+   * Returns each policy with the maintenances of its cluster. Unless a policy was named, clusters that have
+   * only maintenances follow.
+   * @throws OperatorError `InvalidInput` if there is neither a policy nor a maintenance
+   */
+  withMaintenances(): Promise<readonly StoredClusterFacts[]>;
+  /** Returns everything that the problem list is derived from. */
+  forStatus(now: number): Promise<VisibleObjects>;
+}
+
+/** @param namespace Undefined for all namespaces. */
+export function createClusterReader(
+  client: CommandClient,
+  namespace: string | undefined,
+  policyName: string | undefined,
+): ClusterReader {
+  const { signal } = new AbortController();
+  const selected = createPolicies(client, namespace, policyName);
+
+  async function listOptional<T extends KubernetesObject>(kind: ResourceKind) {
+    try {
+      return { items: await createObjects<T>(client, kind, namespace).list(), unreadableKinds: [] };
+    } catch (error) {
+      if (isOperatorError(error, 'Forbidden')) return { items: [], unreadableKinds: [kind.kind] };
+      // An older installation lacks the CRD.
+      if (error instanceof ApiError && error.status === 404) return { items: [], unreadableKinds: [] };
+      throw error;
+    }
+  }
+
+  /** GuestReports are large, and the status needs them only to name the guests of an offline node. */
+  async function neededReports({ metadata, status }: StoredPolicy) {
+    return status?.nodes?.some(({ role }) => role === 'Offline')
+      ? listGuestReports(client, metadata, signal)
+      : [];
+  }
+
+  return {
+    async withMaintenances() {
+      const { items: maintenances, unreadableKinds } =
+        await listOptional<StoredMaintenance>(NODE_MAINTENANCES);
+      const needsPolicy = policyName !== undefined || maintenances.length === 0;
+      const policies = await (needsPolicy ? selected.all() : selected.list());
+      return groupByCluster({ policies, clusters: [], maintenances, unreadableKinds }).filter(
+        ({ policy }) => policy || !needsPolicy,
+      );
+    },
+    async forStatus(now) {
+      const policies = await selected.all();
+      const [clusters, maintenances, lease, reports] = await Promise.all([
+        listOptional<StoredCluster>(PVE_CLUSTERS),
+        listOptional<StoredMaintenance>(NODE_MAINTENANCES),
+        readOperatorLease(client, now, signal),
+        Promise.all(policies.map(neededReports)),
+      ]);
+      return {
+        policies,
+        clusters: clusters.items,
+        maintenances: maintenances.items,
+        reports: reports.flat(),
+        unreadableKinds: [...clusters.unreadableKinds, ...maintenances.unreadableKinds],
+        lease,
+      };
+    },
+  };
+}
+
+/** Returns a note for each kind that is missing from a command's output because it is unreadable. */
+export function unreadableNotes(clusters: readonly StoredClusterFacts[]): readonly string[] {
+  const kinds = new Set(clusters.flatMap(({ unreadableKinds = [] }) => unreadableKinds));
+  return [...kinds].map((kind) => `You may not list ${kind}s, so their migrations are left out.`);
+}

@@ -1,0 +1,41 @@
+import { usageError } from '../../../lib/errors.ts';
+import { abbreviateList, present } from '../../../lib/text/listing.ts';
+import { similarName } from '../../../lib/text/similar-name.ts';
+import type { ExplainedGuest, ExplainedGuests } from '../../../presentation/guest-reasons.ts';
+
+type NamedGuest = Pick<ExplainedGuest, 'vmid' | 'name'>;
+
+/** Whether there are GuestReports, which name every guest. */
+export function isReported({ nodes }: ExplainedGuests): boolean {
+  return nodes.length > 0;
+}
+
+/**
+ * Resolves a GUEST argument, which is a VMID or a name.
+ * @param isComplete Whether `guests` lists every guest.
+ * @throws OperatorError `Usage`
+ */
+export function findVmid(text: string, guests: readonly NamedGuest[], isComplete: boolean): number {
+  const isVmid = /^[1-9]\d{2,8}$/.test(text);
+  // A guest may be named like another guest's VMID.
+  if (isVmid && guests.some(({ vmid }) => vmid === Number(text))) return Number(text);
+  const vmids = [...new Set(guests.filter(({ name }) => name === text).map(({ vmid }) => vmid))];
+  if (vmids.length > 1) {
+    throw usageError(`several guests are called '${text}': name one by its VMID, ${vmids.join(', ')}.`);
+  }
+  if (vmids[0] !== undefined) return vmids[0];
+  if (isVmid) return Number(text);
+  if (!isComplete || /^\d+$/.test(text)) {
+    throw usageError(`'${text}' is not a VMID: name the guest by its number, such as 104.`);
+  }
+  const similar = similarNames(text, guests);
+  const advice = similar.length === 0 ? '' : ` Did you mean ${abbreviateList(similar)}?`;
+  throw usageError(`no guest is called '${text}'.${advice}`);
+}
+
+/** Returns the names that contain the text, or else the closest spelling. */
+function similarNames(text: string, guests: readonly NamedGuest[]): readonly string[] {
+  const names = [...new Set(guests.flatMap(({ name }) => name ?? []))];
+  const longer = names.filter((name) => name.toLowerCase().includes(text.toLowerCase()));
+  return longer.length > 0 ? longer : present([similarName(text, names)]);
+}

@@ -1,0 +1,179 @@
+import type { ExplainedGuests } from '../../../balancing/diagnostics/explained-guests.ts';
+import type { KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
+import { usageError } from '../../../lib/errors.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
+import { readReports } from '../../../resources/report-contents.ts';
+import type { Command, CommandIo, ExitCode } from '../../command.ts';
+import {
+  describeOptions,
+  type OptionTable,
+  type OptionValues,
+  outputFormat,
+  parseOptions,
+} from '../../option-table.ts';
+import { type Style, styleFor } from '../../terminal/style.ts';
+import { printable, wrapText } from '../../terminal/table.ts';
+import { type ClusterReader, createClusterReader } from './cluster-reader.ts';
+import { KUBERNETES_OPTIONS, withKubernetes } from './kubernetes-options.ts';
+import { createObjects, createPolicies, listGuestReports, type Objects, type Policies } from './objects.ts';
+
+/** The options of every subcommand. */
+export const SHARED_OPTIONS = {
+  output: { value: 'FORM', short: 'o', help: 'text (the default) or json' },
+  ...KUBERNETES_OPTIONS,
+} as const;
+
+/** The input of a subcommand of `kubectl cslb`. */
+export interface PolicyRequest<T extends OptionTable> {
+  /** The GUEST argument, if the subcommand takes one. */
+  readonly guest: string | undefined;
+  readonly values: OptionValues<T>;
+  /** The policies that the command line selects. */
+  readonly policies: Policies;
+  /** The POLICY argument, if it was given. */
+  readonly policyName: string | undefined;
+  readonly clusters: ClusterReader;
+  /**
+   * Accesses the objects of a kind. `Here` is the context's namespace and `Everywhere` is all namespaces.
+   * `--namespace` overrides both.
+   */
+  objects<O extends KubernetesObject>(kind: ResourceKind, where: 'Here' | 'Everywhere'): Objects<O>;
+  /** Returns why each guest of the policy stays. The result is empty if there are no GuestReports. */
+  guestsOf(policy: StoredPolicy): Promise<ExplainedGuests>;
+  readonly io: CommandIo;
+  readonly style: Style;
+  /** Sanitizes untrusted text and wraps it to the terminal's width. */
+  wrap(text: string): readonly string[];
+  /** Returns a command that can be pasted, such as `kubectl cslb approve lab --namespace proxmox`. */
+  commandFor(subcommand: string, object: StoredPolicy | StoredMaintenance): string;
+  /** The `--context` and `--kubeconfig` options to repeat in printed commands, each with a leading space. */
+  readonly clusterOptions: string;
+}
+
+/** The output of a subcommand. */
+export interface CommandOutput {
+  readonly lines: readonly string[];
+  /** The items of `policies` in the JSON output. */
+  readonly reports: readonly PolicyReport[];
+  /** The items of `maintenances` in the JSON output. */
+  readonly maintenances?: readonly PolicyReport[];
+  readonly exitCode?: ExitCode;
+}
+
+interface PolicyReport {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+interface Definition<T extends OptionTable> {
+  readonly name: string;
+  /** The positional arguments, with optional ones in brackets. The default is `[POLICY]`. */
+  readonly words?: readonly ('GUEST' | '[POLICY]')[];
+  readonly about: string;
+  readonly options?: T;
+  readonly examples: readonly string[];
+  execute(request: PolicyRequest<T>): Promise<CommandOutput>;
+}
+
+/** Defines a subcommand of `kubectl cslb`. */
+export function policyCommand<const T extends OptionTable>(definition: Definition<T>): Command {
+  const { name, words = ['[POLICY]'], about, examples } = definition;
+  const options = { ...definition.options, ...SHARED_OPTIONS };
+  const usage = ['kubectl cslb', name, ...words, '[OPTIONS]'].join(' ');
+  return {
+    help: `Usage: ${usage}
+
+${about}
+
+Options:
+${describeOptions(options)}
+
+Examples:
+${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
+    options,
+    async run(args, io) {
+      const parsed = parseOptions<OptionTable>(args, options, { allowPositionals: true });
+      const values = parsed.values as OptionValues<T>;
+      const { output, ...access } = parsed.values as OptionValues<typeof SHARED_OPTIONS>;
+      const form = outputFormat(output, ['text', 'json']);
+      const clusterOptions = (['context', 'kubeconfig'] as const)
+        .flatMap((option) =>
+          access[option] === undefined ? [] : ` --${option} ${shellQuote(access[option])}`,
+        )
+        .join('');
+      const given = parsed.positionals;
+      const needed = words.filter((word) => !word.startsWith('['));
+      if (given.length < needed.length || given.length > words.length) {
+        throw usageError(`the usage is: ${usage}`);
+      }
+      const policyName = given[words.indexOf('[POLICY]')];
+      const { lines, reports, maintenances, exitCode } = await withKubernetes(
+        access,
+        io,
+        (client, namespace) => {
+          const { signal } = new AbortController();
+          const scope = access['all-namespaces'] ? undefined : namespace;
+          return definition.execute({
+            guest: given[words.indexOf('GUEST')],
+            values,
+            policies: createPolicies(client, scope, policyName),
+            policyName,
+            clusters: createClusterReader(client, scope, policyName),
+            objects: (kind, where) =>
+              createObjects(client, kind, where === 'Here' ? namespace : access.namespace),
+            guestsOf: async ({ metadata }) => readReports(await listGuestReports(client, metadata, signal)),
+            io,
+            style: styleFor(io),
+            wrap: (text) => wrapText(printable(text), io.screenSize().columns - 1),
+            commandFor: (subcommand, { kind, metadata }) =>
+              `kubectl cslb ${subcommand} ${kind === 'NodeMaintenance' ? '--maintenance ' : ''}${metadata.name} --namespace ${metadata.namespace}${clusterOptions}`,
+            clusterOptions,
+          });
+        },
+      );
+      const text =
+        form === 'json' ? [JSON.stringify({ policies: reports, maintenances }, undefined, 2)] : lines;
+      io.stdout.write(text.map((line) => `${line}\n`).join(''));
+      return exitCode ?? 0;
+    },
+  };
+}
+
+/** Combines the output for each policy, with a title above each if there are several. */
+export function outputPerPolicy(
+  policies: readonly StoredPolicy[],
+  style: Style,
+  answer: (policy: StoredPolicy) => { readonly lines: readonly string[]; readonly report: object },
+): CommandOutput {
+  const answers = policies.map((policy) => ({ policy, ...answer(policy) }));
+  return {
+    lines: joinSections(
+      answers.map(({ policy, lines }) => ({ title: titleOf(policy), lines })),
+      style,
+    ),
+    reports: answers.map(({ policy, report }) => reportOf(policy, report)),
+  };
+}
+
+/** Concatenates sections of output. Titles are printed only if there are several sections. */
+export function joinSections(
+  sections: readonly { readonly title: string; readonly lines: readonly string[] }[],
+  style: Style,
+): readonly string[] {
+  if (sections.length === 1) return sections.flatMap(({ lines }) => lines);
+  return sections.flatMap(({ title, lines }) => ['', style('bold', title), ...lines]).slice(1);
+}
+
+export function reportOf({ metadata }: Pick<KubernetesObject, 'metadata'>, report: object): PolicyReport {
+  return { namespace: metadata.namespace, name: metadata.name, ...report };
+}
+
+export function titleOf({ kind, metadata }: Pick<KubernetesObject, 'kind' | 'metadata'>): string {
+  return `${kind} ${metadata.name} in namespace ${metadata.namespace}`;
+}
+
+/** Quotes text for a POSIX shell. */
+function shellQuote(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}

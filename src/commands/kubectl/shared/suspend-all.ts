@@ -1,0 +1,128 @@
+import { ApiError } from '../../../kubernetes/client/api-error.ts';
+import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
+import { exponentialBackoff } from '../../../lib/backoff.ts';
+import { invalidInput, isOperatorError, messageOf, type OperatorError } from '../../../lib/errors.ts';
+import { createConcurrencyLimit } from '../../../proxmox/client/concurrency-limit.ts';
+import {
+  BALANCE_POLICIES,
+  NODE_MAINTENANCES,
+  type StoredMaintenance,
+  type StoredPolicy,
+} from '../../../resources/kinds.ts';
+import type { CommandIo } from '../../command.ts';
+import type { OptionTable } from '../../option-table.ts';
+import { printable } from '../../terminal/table.ts';
+import { type PolicyRequest, titleOf } from './policy-command.ts';
+
+/** The concurrency limit for a slow API server. A fast one receives the requests sequentially. */
+const MAX_REQUESTS = 10;
+const SLOW_REQUEST_MS = 200;
+const RETRY_TIMEOUT_MS = 300_000;
+const BACKOFF_MS = { base: 1_000, cap: 15_000 } as const;
+
+/** Starts the warning that a whole kind could not be listed. */
+export const INCOMPLETE_WARNING = 'NOT everything is';
+
+type Request = Pick<PolicyRequest<OptionTable>, 'objects' | 'io' | 'wrap' | 'style'>;
+
+/** Retries an idempotent request while the API server is unavailable. */
+type Retry = <T>(request: () => Promise<T>) => Promise<T>;
+
+/**
+ * Suspends or resumes every policy and maintenance that the user may change, continuing after failures.
+ * @throws OperatorError if there are no such objects, or none can be listed
+ */
+export async function setSuspendOnAll(request: Request, suspend: boolean) {
+  const { io, wrap, style } = request;
+  const retry = createRetry(io);
+  const [policies, maintenances] = await Promise.all([
+    setSuspendOnKind<StoredPolicy>(request, BALANCE_POLICIES, suspend, retry),
+    setSuspendOnKind<StoredMaintenance>(request, NODE_MAINTENANCES, suspend, retry),
+  ]);
+  if (policies.error && maintenances.error) throw policies.error;
+  const errors = [policies, maintenances].flatMap(({ error }) => error ?? []);
+  if (policies.found.length + maintenances.found.length + errors.length === 0) {
+    throw invalidInput('there is no BalancePolicy and no NodeMaintenance.');
+  }
+  const results = [...policies.results, ...maintenances.results];
+  const failed = results.filter(({ error }) => error !== undefined);
+  const changed = results.map(({ object }) => object).filter(({ spec }) => spec.suspend === suspend);
+  const state = suspend ? 'suspended' : 'resumed';
+  const alarm = (text: string) => wrap(text).map((line) => style('red', line));
+  const partial = `You may not list all namespaces, so there may be others that ${suspend ? 'go on' : 'stay suspended'}.`;
+  return {
+    policies: policies.results,
+    maintenances: maintenances.results,
+    changed,
+    lines: [
+      ...changed.map((object) => `${titleOf(object)} is ${state}.`),
+      ...failed.flatMap(({ object, error }) => alarm(`${titleOf(object)} is NOT ${state}: ${error}`)),
+      ...errors.flatMap((error) => alarm(`${INCOMPLETE_WARNING} ${state}: ${error.message}`)),
+      ...(policies.isPartial || maintenances.isPartial ? wrap(partial) : []),
+    ],
+    // Objects that the user may not list do not count as failures.
+    exitCode: failed.length > 0 || errors.some(({ code }) => code !== 'Forbidden') ? 1 : 0,
+  } as const;
+}
+
+interface Found<T> {
+  readonly found: readonly T[];
+  /** Whether other namespaces may have more objects. */
+  readonly isPartial: boolean;
+  /** Why the objects could not be listed. */
+  readonly error?: OperatorError;
+}
+
+async function setSuspendOnKind<T extends StoredPolicy | StoredMaintenance>(
+  { objects }: Request,
+  kind: ResourceKind,
+  suspend: boolean,
+  retry: Retry,
+) {
+  const everywhere = objects<T>(kind, 'Everywhere');
+  const read = async (where: 'Everywhere' | 'Here'): Promise<Found<T>> => {
+    const isPartial = where === 'Here';
+    try {
+      return { found: await retry(objects<T>(kind, where).list), isPartial };
+    } catch (error) {
+      if (!isOperatorError(error)) throw error;
+      if (error.code === 'Forbidden' && !isPartial) return read('Here');
+      // An older operator has no NodeMaintenances.
+      const isUnknownKind = error instanceof ApiError && error.status === 404;
+      return isUnknownKind ? { found: [], isPartial } : { found: [], isPartial: true, error };
+    }
+  };
+  const listed = await read('Everywhere');
+  const limited = createConcurrencyLimit(MAX_REQUESTS, SLOW_REQUEST_MS);
+  // A stop also patches suspended objects, because another client may be resuming them.
+  const results = listed.found
+    .filter(({ spec }) => suspend || spec.suspend)
+    .map((object) =>
+      retry(() => limited(() => everywhere.setSuspend(object, suspend))).then(
+        (changed) => ({ object: changed, error: undefined }),
+        (error: unknown) => ({ object, error: messageOf(error) }),
+      ),
+    );
+  return { ...listed, results: await Promise.all(results) };
+}
+
+/** Returns a retry function whose requests share a five-minute deadline. It warns on the first retry. */
+function createRetry({ clock, stderr }: Pick<CommandIo, 'clock' | 'stderr'>): Retry {
+  const endsAt = clock.monotonic() + RETRY_TIMEOUT_MS;
+  let hasWarned = false;
+  return async (request) => {
+    for (let failures = 0; ; failures += 1) {
+      try {
+        return await request();
+      } catch (error) {
+        const delayMs = exponentialBackoff(failures, BACKOFF_MS.base, BACKOFF_MS.cap);
+        if (!isOperatorError(error, 'ApiServerUnavailable') || clock.monotonic() + delayMs > endsAt) {
+          throw error;
+        }
+        if (!hasWarned) stderr.write(`cslb: ${printable(error.message)}. Retrying for five minutes.\n`);
+        hasWarned = true;
+        await clock.sleep(delayMs);
+      }
+    }
+  };
+}

@@ -1,0 +1,154 @@
+import { isLocal } from '../../balancing/constraints/volumes.ts';
+import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { findCapacityForGuest } from '../../balancing/new-guest/capacity-for-guest.ts';
+import type { NodeChoice } from '../../balancing/new-guest/choose-node.ts';
+import { describeCloneSnapshot } from '../../balancing/new-guest/clone.ts';
+import { expectGuest, type GuestRequest, withGuestsOn } from '../../balancing/new-guest/new-guest.ts';
+import { placeMany } from '../../balancing/new-guest/place-many.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { invalidInput } from '../../lib/errors.ts';
+import { formatPercent } from '../../lib/percent.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { cpuTimeLimit, PLANNING_CPU_MS } from '../../plan-worker/planning-time.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { describeUnmatchedExclusions, examineRunning } from '../check/explained-check.ts';
+import type { LoadedCluster } from '../plan/cluster-source.ts';
+import { withCommands } from './capacity-migrations.ts';
+import { checkUsedCapacity } from './used-capacity.ts';
+
+/** A new guest as the user describes it. */
+export interface PlaceRequest extends Omit<GuestRequest, 'like'> {
+  /** The VMID of an existing guest to use as a model. */
+  readonly like: number | undefined;
+  /** The number of identical guests to place. */
+  readonly count: number;
+  /** Whether to search for migrations that free capacity if the guest does not fit. */
+  readonly makeRoom: boolean;
+}
+
+/** Finds the best node for each new guest, with notes about everything that limits the choice. */
+export async function explainChoice(cluster: LoadedCluster, settings: BalanceSettings, wanted: PlaceRequest) {
+  const { inventory } = cluster;
+  const found = findModelGuest(inventory.cluster, wanted);
+  const like =
+    found && cluster.hasExamination(found) ? { ...found, examination: await cluster.examine(found) } : found;
+  rejectUnknown(inventory, wanted);
+  const expected = expectGuest(inventory.cluster, { ...wanted, like }, settings);
+  const choices = placeMany(expected, wanted.count, settings, cpuTimeLimit(PLANNING_CPU_MS));
+  const isTight = choices.some(({ best, overfilled }) => best === undefined || overfilled.length > 0);
+  const room =
+    wanted.makeRoom && isTight ? await makeRoom(cluster, { ...wanted, like }, settings) : undefined;
+  const places = choices.flatMap(({ best }) => best?.name ?? []);
+  const withNewGuests = (known: Cluster) =>
+    withGuestsOn(expectGuest(known, { ...wanted, like }, settings), places);
+  const used = places.length === 0 ? undefined : await checkUsedCapacity(cluster, settings, withNewGuests);
+  const notes = present([
+    used?.note,
+    ...cluster.unseen(),
+    cluster.assumed(),
+    !inventory.quorate && 'The cluster has no quorum: no guest can be created now.',
+    ...(like === undefined ? [] : modelGuestNotes(like, wanted, indexCluster(inventory.cluster, settings))),
+    wanted.isClone && like && describeCloneSnapshot(like),
+    overfilledNote(choices, settings),
+    crowdedNote(choices),
+    isTight && room === undefined && adviceFor(wanted),
+    ...describeUnmatchedExclusions(inventory.cluster, settings),
+    choices.some(({ best, stays }) => best !== undefined && !stays) &&
+      `Optimize may migrate ${wanted.count === 1 ? 'the guest' : 'some of the guests'} later, when it evens out the cluster.`,
+  ]);
+  return { choices, room, notes, breaksFailover: used?.breaksPolicy === true };
+}
+
+/** Finds migrations that free enough capacity for the guest. Undefined if there are none. */
+async function makeRoom(loaded: LoadedCluster, request: GuestRequest, settings: BalanceSettings) {
+  const cluster = await examineRunning(loaded);
+  const expected = expectGuest(cluster, request, settings);
+  const room = findCapacityForGuest(expected, settings, cpuTimeLimit(PLANNING_CPU_MS));
+  return room && withCommands(room, indexCluster(cluster, settings));
+}
+
+function adviceFor({ makeRoom, count }: PlaceRequest): string {
+  const found = makeRoom ? 'No migrations were found that make enough room. ' : '';
+  const other = makeRoom || count > 1 ? '' : ', or let --make-room look for migrations that make room';
+  return `${found}Stop guests or add a node first${other}.`;
+}
+
+/**
+ * Returns the guest that `--like` or `--clone` names.
+ * @throws OperatorError `InvalidInput` if the cluster has no such guest
+ */
+function findModelGuest({ guests, unreadable }: Cluster, { like, isClone }: PlaceRequest): Guest | undefined {
+  const option = isClone ? '--clone' : '--like';
+  const found = guests.find(({ vmid }) => vmid === like);
+  if (like === undefined || found !== undefined) return found;
+  const why = unreadable.find(({ vmid }) => vmid === like)?.detail.replace(/\.$/, '');
+  throw invalidInput(
+    why === undefined
+      ? `${option} ${like}: the cluster has no such guest, or the user lacks VM.Audit on it.`
+      : `${option} ${like}: the guest cannot be read: ${why}.`,
+  );
+}
+
+/** Rejects an unknown storage or pool with an `InvalidInput` error. */
+function rejectUnknown({ cluster, pools }: Inventory, { disk, pool }: PlaceRequest): void {
+  if (disk !== undefined && cluster.storages.every(({ name }) => name !== disk.storage)) {
+    throw invalidInput(
+      `--storage ${disk.storage}: no node has such a storage, or the user lacks Datastore.Audit on it.`,
+    );
+  }
+  if (pool !== undefined && !pools.includes(pool)) {
+    throw invalidInput(`--pool ${pool}: the cluster has no such pool, or the user lacks Pool.Audit on it.`);
+  }
+}
+
+function overfilledNote(choices: readonly NodeChoice[], { relieveAbove }: BalanceSettings) {
+  const enough = choices.findIndex(({ overfilled }) => overfilled.length > 0);
+  const { best, overfilled = [] } = choices[enough] ?? {};
+  if (best === undefined) return undefined;
+  const thresholds = overfilled.map(
+    (name) => `${formatPercent(relieveAbove[name])} of its ${RESOURCE_NAMES[name]}`,
+  );
+  const [who, guest] =
+    enough === 0
+      ? ['No node has enough capacity', 'the guest']
+      : [`There is enough capacity for only ${enough} of them`, 'one more'];
+  return `${who}: with ${guest}, ${best.name} would use more than ${thresholds.join(' and ')} (relieveAbove).`;
+}
+
+/**
+ * Warns about nodes that would be overloaded if their stopped guests ran too. The table leaves stopped guests
+ * out, because many of them never run again.
+ */
+function crowdedNote(choices: readonly NodeChoice[]): string | undefined {
+  const loads = new Map(choices.map(({ crowded }) => [crowded?.name, crowded]));
+  const crowded = [...loads.values()]
+    .flatMap((load) => load ?? [])
+    .map(
+      ({ name, cpuUsedShare, memoryUsedShare }) =>
+        `${name} ${formatPercent(memoryUsedShare)} of its memory and ${formatPercent(cpuUsedShare)} of its CPU`,
+    );
+  if (crowded.length === 0) return undefined;
+  return `If all stopped guests run as well, nodes are too full: ${abbreviateList(crowded)}.`;
+}
+
+function modelGuestNotes(
+  { vmid, node, template, examination, ha }: Guest,
+  { isClone }: PlaceRequest,
+  index: ClusterIndex,
+): readonly (string | false)[] {
+  const isExamined = examination?.kind === 'Examined';
+  const { volumes, devices } = isExamined ? examination : { volumes: [], devices: [] };
+  // Proxmox clones a template to another node only from shared storage.
+  const isBound = template && volumes.some((volume) => volume.kind === 'Disk' && isLocal(volume, index));
+  return [
+    isBound &&
+      !isClone &&
+      `The disks of template ${vmid} are local to ${node}. Proxmox VE clones it only there: see --clone ${vmid}.`,
+    ha?.fault !== undefined && `Guest ${vmid} is managed by Proxmox HA, but ${ha.fault}.`,
+    !isExamined && `The configuration of guest ${vmid} is not known: any node may lack what it needs.`,
+    devices.length > 0 &&
+      `Guest ${vmid} uses devices of its node, which others may lack: ${devices.join(', ')}.`,
+  ];
+}

@@ -1,0 +1,39 @@
+import { fileURLToPath } from 'node:url';
+import type { Metafile } from 'esbuild';
+
+/** The code that the browser runs. */
+export interface PageAssets {
+  readonly script: string;
+  readonly style: string;
+}
+
+/**
+ * Returns the bundled web UI. The built program has neither its sources nor a bundler, so the build replaces
+ * this module with one that contains the result.
+ */
+export async function pageAssets(): Promise<PageAssets> {
+  return (await bundlePage()).assets;
+}
+
+/** Bundles `src/ui`. */
+export async function bundlePage(): Promise<{ readonly assets: PageAssets; readonly metafile: Metafile }> {
+  const { build } = await import('esbuild');
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: fileURLToPath(new URL('../../../', import.meta.url)),
+    entryPoints: ['src/ui/main.tsx', 'src/ui/page.css'],
+    outdir: 'page',
+    write: false,
+    metafile: true,
+    bundle: true,
+    minify: true,
+    format: 'iife',
+    target: 'es2023',
+    jsx: 'automatic',
+    jsxImportSource: 'preact',
+    tsconfigRaw: {},
+    legalComments: 'none',
+    logLevel: 'warning',
+  });
+  const textOf = (ending: string) => outputFiles.find(({ path }) => path.endsWith(ending))?.text ?? '';
+  return { assets: { script: textOf('.js'), style: textOf('.css') }, metafile };
+}

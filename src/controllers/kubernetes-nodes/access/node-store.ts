@@ -1,0 +1,55 @@
+import type { Clock } from '../../../lib/clock.ts';
+import type { KubernetesNode } from '../model/kubernetes-node.ts';
+import { orFailure, RequestFailure } from './api-server.ts';
+
+/** All nodes of a store, or why they are unknown. */
+export type NodeList = readonly KubernetesNode[] | RequestFailure;
+
+/** A read-only cache of the Nodes, or the Machines, of one API server. */
+export interface NodeStore {
+  /** Lists the nodes without the cache. Every decision to write or to shut down must use this method. */
+  read(signal: AbortSignal): Promise<NodeList>;
+  /** Returns a recent list, which all PveClusters share. */
+  poll(signal: AbortSignal): Promise<NodeList>;
+  /** Makes the next poll read again, after a write. */
+  invalidate(): void;
+  /** The last list that could be read, however old. */
+  latest(): readonly KubernetesNode[] | undefined;
+  /** Whether the last read failed. */
+  isUnreadable(): boolean;
+  /** The NodeMaintenances that have sent a write, which `latest` may not show yet, as `namespace/name`. */
+  readonly writers: Set<string>;
+}
+
+const MAX_AGE_MS = 10_000;
+/** The cache lifetime for an empty list of Machines. Most clusters have none. */
+export const MAX_EMPTY_AGE_MS = 60_000;
+
+export function createNodeStore(
+  list: (signal: AbortSignal) => Promise<readonly KubernetesNode[]>,
+  clock: Pick<Clock, 'monotonic'>,
+  maxEmptyAgeMs = MAX_AGE_MS,
+): NodeStore {
+  let cached: { readonly nodes: NodeList; readonly expiresAt: number } | undefined;
+  let latest: readonly KubernetesNode[] | undefined;
+
+  async function read(signal: AbortSignal): Promise<NodeList> {
+    const nodes = await orFailure(list(signal));
+    if (!(nodes instanceof RequestFailure)) latest = nodes;
+    const isEmpty = nodes === latest && latest.length === 0;
+    cached = { nodes, expiresAt: clock.monotonic() + (isEmpty ? maxEmptyAgeMs : MAX_AGE_MS) };
+    return nodes;
+  }
+
+  return {
+    read,
+    poll: async (signal) =>
+      cached && clock.monotonic() < cached.expiresAt ? cached.nodes : await read(signal),
+    invalidate() {
+      cached = undefined;
+    },
+    latest: () => latest,
+    isUnreadable: () => cached?.nodes instanceof RequestFailure,
+    writers: new Set(),
+  };
+}

@@ -1,0 +1,150 @@
+import { abbreviateList } from '../../../lib/text/listing.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
+import { orFailure, type RequestFailure } from '../access/api-server.ts';
+import type { DrainAuthority, MachineAuthority } from '../access/node-api.ts';
+import type { NodeStore } from '../access/node-store.ts';
+import { type DrainMark, describeNode, type KubernetesNode, ownsCordon } from '../model/kubernetes-node.ts';
+import { skipRemediationFor } from '../model/machine.ts';
+import type { Pod } from '../model/pod.ts';
+import { ignoresCordon } from './scheduling.ts';
+
+/** The steps of draining one Kubernetes node as `kubectl drain` does. Each may throw `RequestFailure`. */
+
+/** A Node that is about to be shut down, with the authority to drain it. */
+export interface DrainTarget {
+  readonly node: KubernetesNode;
+  readonly store: NodeStore;
+  readonly authority: DrainAuthority;
+  /** The node's Cluster API Machine, if the operator can reach one. */
+  readonly machine: MachineTarget | undefined;
+}
+
+export interface MachineTarget {
+  readonly node: KubernetesNode;
+  readonly store: NodeStore;
+  readonly authority: MachineAuthority;
+}
+
+/** What a drain or its cleanup waits for. */
+export interface DrainWait {
+  readonly message: string;
+  /** Whether only a person can end the wait. */
+  readonly stalled: boolean;
+}
+
+/** The maximum number of concurrent evictions. It is above a kubelet's default pod limit. */
+const MAX_EVICTIONS = 128;
+
+/**
+ * Cordons and marks the node if necessary, and keeps Cluster API from replacing it. The mark is written
+ * first, because the cleanup uses it to find the other changes.
+ */
+export async function cordonNode(
+  { node, store, authority, machine }: DrainTarget,
+  { by, since, owner }: Pick<DrainMark, 'by' | 'since' | 'owner'>,
+  signal: AbortSignal,
+): Promise<DrainMark> {
+  let mark = node.drainMark?.by === by ? node.drainMark : undefined;
+  if (!mark || !node.isCordoned || mark.owner !== owner) {
+    const pods = await authority.listPods(node.name, signal);
+    mark = {
+      by,
+      since: mark?.since ?? since,
+      uncordon: ownsCordon(node),
+      newestPod: mark?.newestPod ?? formatTime(pods.reduce((max, pod) => Math.max(max, pod.createdAt), 0)),
+      owner,
+      localMachine: machine?.store === store || node.drainMark?.localMachine === true,
+    };
+    store.writers.add(by);
+    await authority.cordon(node, mark, signal);
+    store.invalidate();
+  }
+  if (machine && machine.node.skipRemediation === undefined) {
+    machine.store.writers.add(by);
+    await machine.authority.setSkipRemediation(machine.node, skipRemediationFor(by), signal);
+  }
+  return mark;
+}
+
+/** Whether the pod was scheduled despite the cordon. If it were evicted, its replacement would return too. */
+export function hasReturned(pod: Pod, mark: DrainMark | undefined): boolean {
+  return mark !== undefined && pod.createdAt > Date.parse(mark.newestPod) && ignoresCordon(pod);
+}
+
+/** The pods that have to leave before the shutdown. */
+export function leavingPods(pods: readonly Pod[], mark: DrainMark | undefined): readonly Pod[] {
+  return pods.filter((pod) => !pod.isNodeAgent && !pod.isFinished && !hasReturned(pod, mark));
+}
+
+/** Reports pods without a controller, which an eviction would delete for good. */
+export function checkControllers(node: KubernetesNode, leaving: readonly Pod[]): DrainWait | undefined {
+  const bare = leaving.filter(({ controller, isTerminating }) => controller === undefined && !isTerminating);
+  const [first] = bare;
+  if (!first) return undefined;
+  const command = `kubectl delete pod --namespace ${first.namespace} ${first.name}`;
+  const message = `Pods without a controller are on ${describeNode(node)}, delete them: ${nameAll(bare)} (\`${command}\`).`;
+  return { message, stalled: true };
+}
+
+/** Evicts the pods concurrently, so that a rejection holds up no other pod. Returns the rejections. */
+export async function evictPods(
+  { node, authority }: DrainTarget,
+  pods: readonly Pod[],
+  options: { readonly dryRun: boolean },
+  signal: AbortSignal,
+): Promise<DrainWait | undefined> {
+  const results = await Promise.all(
+    pods
+      .filter(({ isTerminating }) => !isTerminating)
+      .slice(0, MAX_EVICTIONS)
+      .map(async (pod) => {
+        const failure = await orFailure(authority.evict(pod, options, signal));
+        // A 404 means that the pod is gone, and a 409 that a new pod has taken its name.
+        if (!failure || failure.status === 404 || failure.status === 409) return [];
+        return [`${pod.key} (${describeRejection(failure)})`];
+      }),
+  );
+  const rejections = results.flat();
+  if (rejections.length === 0) return undefined;
+  return {
+    message: `Pods may not leave ${describeNode(node)} yet: ${abbreviateList(rejections, 3)}.`,
+    stalled: false,
+  };
+}
+
+function describeRejection({ status, message }: RequestFailure): string {
+  if (status === 429) return 'a PodDisruptionBudget keeps it';
+  if (status === 500) return 'HTTP 500: check whether more than one PodDisruptionBudget selects it';
+  if (status === 403)
+    return 'HTTP 403: its namespace is being deleted, or the operator may not create pods/eviction';
+  return message;
+}
+
+export function waitForPods(node: KubernetesNode, pods: readonly Pod[]): DrainWait | undefined {
+  if (pods.length === 0) return undefined;
+  return { message: `Pods are leaving ${describeNode(node)}: ${nameAll(pods)}.`, stalled: false };
+}
+
+/** Reports attached volumes that none of the pods uses. Kubernetes is about to detach these. */
+export async function waitForVolumes(
+  { node, authority }: DrainTarget,
+  pods: readonly Pod[],
+  signal: AbortSignal,
+): Promise<DrainWait | undefined> {
+  const attached = new Set(await authority.listAttachedVolumes(node.name, signal));
+  const claims = pods
+    .filter(({ isFinished }) => !isFinished)
+    .flatMap(({ namespace, claims }) => claims.map((name) => ({ namespace, name })));
+  for (const claim of claims)
+    if (attached.size > 0) attached.delete((await authority.getClaimedVolume(claim, signal)) ?? '');
+  if (attached.size === 0) return undefined;
+  const message = `Volumes are being detached from ${describeNode(node)}: ${abbreviateList([...attached], 3)}.`;
+  return { message, stalled: false };
+}
+
+function nameAll(pods: readonly Pod[]): string {
+  return abbreviateList(
+    pods.map(({ key }) => key),
+    3,
+  );
+}

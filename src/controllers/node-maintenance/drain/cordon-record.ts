@@ -1,0 +1,54 @@
+import type { NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
+import type { StoredMaintenance } from '../../../resources/kinds.ts';
+import type { NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
+import type { DrainTarget, DrainWait } from '../../kubernetes-nodes/drain/drain-node.ts';
+import { releaseCommand } from '../../kubernetes-nodes/drain/release-nodes.ts';
+import { describeNode, isObjectName, ownsCordon } from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { retryCommand } from '../status/maintenance-conditions.ts';
+
+/**
+ * Records the cordoned Nodes of other clusters in the status. A restarted operator may have no credentials for
+ * such a cluster, and could not otherwise report that a Node is still cordoned.
+ */
+
+// The CRD's bound.
+const MAX_NODES = 32;
+
+export function withCordons(
+  status: NodeMaintenanceStatus,
+  targets: readonly DrainTarget[],
+): NodeMaintenanceStatus {
+  const { hold } = status;
+  const known = hold?.cordoned ?? [];
+  const added = targets
+    .map(({ node }) => ({ cluster: node.cluster, name: node.name, uncordon: ownsCordon(node) }))
+    .filter(
+      (node) => node.cluster !== '' && !known.some((each) => describeNode(each) === describeNode(node)),
+    );
+  if (!hold || added.length === 0) return status;
+  return { ...status, hold: { ...hold, cordoned: [...known, ...added].slice(0, MAX_NODES) } };
+}
+
+export function withoutCordons(status: NodeMaintenanceStatus): NodeMaintenanceStatus {
+  if (!status.hold) return status;
+  const { cordoned: _, ...hold } = status.hold;
+  return { ...status, hold };
+}
+
+/** Reports the recorded Nodes that none of the sources can reach, with the commands to release them. */
+export function unreachableCordons(
+  { status, metadata }: StoredMaintenance,
+  sources: readonly NodeSource[],
+): readonly DrainWait[] {
+  const reachable = sources.flatMap((source) => (source.kind === 'Other' ? source.cluster : []));
+  const lost = (status?.hold?.cordoned ?? []).filter(
+    ({ cluster, name }) => !reachable.includes(cluster) && isObjectName(name),
+  );
+  if (lost.length === 0) return [];
+  const messages = [...Map.groupBy(lost, ({ cluster }) => cluster)].map(([cluster, nodes]) => {
+    const commands = nodes.map(({ name, uncordon }) => releaseCommand(name, uncordon)).join('; ');
+    return `The operator has lost its access to the Kubernetes cluster '${cluster}', so release its nodes there: \`${commands}\`.`;
+  });
+  if (metadata.deletionTimestamp === undefined) messages.push(`Then confirm: \`${retryCommand(metadata)}\`.`);
+  return [{ message: messages.join(' '), stalled: true }];
+}

@@ -1,0 +1,188 @@
+import { findCondition } from '../../../api/condition-updates.ts';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
+import type { StoredMaintenance } from '../../../resources/kinds.ts';
+import { asSentence, orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
+import type { NodeAccess, NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
+import {
+  checkControllers,
+  cordonNode,
+  type DrainTarget,
+  type DrainWait,
+  evictPods,
+  hasReturned,
+  leavingPods,
+  waitForPods,
+  waitForVolumes,
+} from '../../kubernetes-nodes/drain/drain-node.ts';
+import { findOwnPod, type TargetWithPods } from '../../kubernetes-nodes/drain/outage-facts.ts';
+import { heldBy, releaseAdvice, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
+import { DRAIN_MARK, type DrainMark, describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { clusterKeyOf } from '../../physical-cluster/find-cluster.ts';
+import {
+  type MaintenanceContext,
+  type MaintenanceReconcilerOptions,
+  timeoutOf,
+} from '../state/maintenance-context.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import { unreachableCordons, withCordons } from './cordon-record.ts';
+import { type KubernetesShutdown, toWaitReason } from './kubernetes-shutdown.ts';
+
+/** Drains the Kubernetes nodes that a reboot shuts down, and releases them afterwards. */
+
+interface CordonedTarget extends TargetWithPods {
+  readonly mark: DrainMark;
+}
+
+/**
+ * Takes the next step of the drain. Returns undefined once every node is cordoned and empty. A failed request
+ * is a reason to wait like any other, so that it shows in the status and `timeouts.drain` runs.
+ */
+export async function drainKubernetesNodes(
+  context: MaintenanceContext,
+  { kubernetes: { targets } }: { readonly kubernetes: Pick<KubernetesShutdown, 'targets'> },
+): Promise<{ readonly why: WaitReason; readonly isLate: boolean } | undefined> {
+  const result = await orFailure(drainAll(context, targets));
+  const hasFailed = result instanceof RequestFailure;
+  const why = toWaitReason(hasFailed ? [{ message: asSentence(result), stalled: result.isDenied }] : result);
+  if (!why) return undefined;
+  // If the cordon keeps failing, no mark records the start time, so the host's time is used.
+  const isUnmarked = hasFailed && targets.every(({ node }) => node.drainMark === undefined);
+  const isLate = isUnmarked ? isHostLate(context) : isKubernetesDrainLate(context);
+  const prefix = isLate ? 'Kubernetes nodes are not empty in time. ' : '';
+  return { why: { ...why, message: prefix + why.message }, isLate };
+}
+
+/** Whether a node has been cordoned for longer than `timeouts.drain`, whatever the reboot waits for. */
+export function isKubernetesDrainLate(context: MaintenanceContext): boolean {
+  const { object } = context.record;
+  const by = objectKey(object);
+  return sourcesFor(context.nodeAccess, object).some((source) => {
+    const held = heldBy(source, by);
+    if (held.length > 0) return held.some(({ drainMark }) => isOverdue(context, drainMark?.since));
+    return source.store.isUnreadable() && mayHold(source, object) && isHostLate(context);
+  });
+}
+
+function isHostLate(context: MaintenanceContext): boolean {
+  return isOverdue(context, context.record.status.nodes?.find(({ state }) => state === 'Drained')?.since);
+}
+
+function isOverdue({ clock, record }: MaintenanceContext, since: string | undefined): boolean {
+  return since !== undefined && clock.now() - Date.parse(since) > timeoutOf(record.object.spec, 'drain');
+}
+
+async function drainAll(context: MaintenanceContext, targets: readonly DrainTarget[]) {
+  const { signal, nodeAccess } = context;
+  await context.record.store((status) => withCordons(status, targets));
+  const cordoned: CordonedTarget[] = [];
+  // All nodes are cordoned before any eviction, so that no pod moves from one of them to the next.
+  for (const target of targets) {
+    const mark = await cordon(context, target);
+    cordoned.push({ ...target, mark, pods: await target.authority.listPods(target.node.name, signal) });
+  }
+  const own = findOwnPod(cordoned, nodeAccess.ownPod);
+  if (!own) return await Promise.all(cordoned.map((target) => drain(target, signal)));
+  // The operator's pod is evicted first, before other pods can take the capacity that it needs.
+  const { target, pod } = own;
+  const { name } = target.node;
+  if (hasReturned(pod, target.mark)) {
+    const message = `The operator's own pod came back to ${name} despite the cordon: narrow the chart's \`tolerations\`.`;
+    return [{ message, stalled: true }];
+  }
+  const rejected = await evictPods(target, [pod], { dryRun: false }, signal);
+  return [rejected ?? { message: `The operator moves its own pod off ${name} first.`, stalled: false }];
+}
+
+async function cordon(context: MaintenanceContext, target: DrainTarget): Promise<DrainMark> {
+  const { clock, clusters, events, logger, signal } = context;
+  const { object } = context.record;
+  const { node } = target;
+  const by = objectKey(object);
+  const owner = clusters.cluster(clusterKeyOf(object))?.metadata.uid;
+  const mark = await cordonNode(target, { by, owner, since: formatTime(clock.now()) }, signal);
+  if (node.isCordoned) return mark;
+  const name = describeNode(node);
+  const isAgain = node.drainMark?.by === by;
+  const message = isAgain
+    ? `The Kubernetes node ${name} was uncordoned during its drain, and is cordoned again. To stop the drain, set spec.suspend.`
+    : `The Kubernetes node ${name} is cordoned.`;
+  const type = isAgain ? 'Warning' : 'Normal';
+  events.record(object, { type, reason: 'NodeCordoned', action: 'Maintain', message });
+  logger.info({ node: name, detail: message }, 'Cordoned Kubernetes node');
+  return mark;
+}
+
+async function drain(target: CordonedTarget, signal: AbortSignal): Promise<DrainWait | undefined> {
+  const { node, pods, mark } = target;
+  const leaving = leavingPods(pods, mark);
+  return (
+    checkControllers(node, leaving) ??
+    (await evictPods(target, leaving, { dryRun: false }, signal)) ??
+    waitForPods(node, leaving) ??
+    (await waitForVolumes(target, pods, signal))
+  );
+}
+
+/**
+ * Undoes every cordon and annotation of the maintenance, even if its PveCluster is deleted. Returns why the
+ * release is incomplete, if it is. Sends no request if the maintenance cannot have changed anything.
+ *
+ * @param isHostOff Whether the nodes' host is offline and `nodesThatMayBeOff` names it.
+ */
+export async function releaseKubernetesNodes(
+  { nodeAccess }: Pick<MaintenanceReconcilerOptions, 'nodeAccess'>,
+  maintenance: StoredMaintenance,
+  signal: AbortSignal,
+  isHostOff = false,
+): Promise<WaitReason | undefined> {
+  // A node that never becomes Ready must not block a deletion or the other hosts.
+  const options = { awaitsReady: !isHostOff && maintenance.metadata.deletionTimestamp === undefined };
+  const sources = sourcesFor(nodeAccess, maintenance);
+  const waits = [...unreachableCordons(maintenance, sources)];
+  for (const source of sources)
+    if (mayHold(source, maintenance)) waits.push(...(await releaseIn(source, maintenance, options, signal)));
+  const why = toWaitReason(waits);
+  return why && { ...why, reason: 'NodeUnavailable' };
+}
+
+async function releaseIn(
+  source: NodeSource,
+  maintenance: StoredMaintenance,
+  options: { readonly awaitsReady: boolean },
+  signal: AbortSignal,
+): Promise<readonly DrainWait[]> {
+  const by = objectKey(maintenance);
+  const nodes = await source.store.read(signal);
+  if (nodes instanceof RequestFailure) {
+    const [held] = heldBy(source, by);
+    const advice = held
+      ? releaseAdvice(source, held)
+      : `Nodes with the annotation ${DRAIN_MARK} may still be cordoned: check with \`kubectl get nodes\`.`;
+    return [{ message: `${asSentence(nodes)} ${advice}`, stalled: nodes.isDenied }];
+  }
+  const held = heldBy(source, by, nodes);
+  const results = await Promise.all(held.map((node) => releaseNode(source, node, options, signal)));
+  // The list now includes all of the maintenance's writes.
+  source.store.writers.delete(by);
+  return results.flatMap((wait) => wait ?? []);
+}
+
+/** The PveCluster's sources, and connections that the maintenance used before they were retired. */
+function sourcesFor(nodeAccess: NodeAccess, maintenance: StoredMaintenance): readonly NodeSource[] {
+  const key = clusterKeyOf(maintenance);
+  const retired = nodeAccess.connections().filter((each) => each.clusterKey === key && each.isRetired());
+  return [...nodeAccess.sourcesOf(key), ...retired];
+}
+
+function mayHold(source: NodeSource, maintenance: StoredMaintenance): boolean {
+  const { spec, status } = maintenance;
+  const by = objectKey(maintenance);
+  if (source.store.writers.has(by)) return true;
+  if (source.store.latest()) return heldBy(source, by).length > 0;
+  // This process has never read the source, and an earlier one may have written to it.
+  const mayWrite = (source.kind === 'Machines' ? source.machines : source.drain) !== undefined;
+  const hasStarted = status?.nodes?.some(({ state, drainTime }) => state !== 'Waiting' || drainTime) ?? false;
+  const isComplete = findCondition(status?.conditions, 'Complete')?.status === 'True';
+  return mayWrite && hasStarted && !isComplete && spec.guestsThatCannotMove === 'Shutdown';
+}

@@ -1,0 +1,164 @@
+import { ACTIONS, type MaintenanceAction, rebootsNodes } from '../../../api/maintenance-actions.ts';
+import { availableMemoryBytes } from '../../../balancing/constraints/target-block.ts';
+import type { BlockKind } from '../../../balancing/model/block.ts';
+import { type Cluster, type Guest, requiredMemoryBytes } from '../../../balancing/model/cluster.ts';
+import { NO_PLACEMENT } from '../../../balancing/model/placement.ts';
+import type { Plan } from '../../../balancing/model/plan.ts';
+import { indexCluster } from '../../../balancing/rules/cluster-index.ts';
+import { formatBytes } from '../../../lib/bytes.ts';
+import { present } from '../../../lib/text/listing.ts';
+import { movedGuests } from '../../../migrations/record/companions.ts';
+import type { ShutdownImpact } from '../../../proxmox/nodes/node-power.ts';
+import type { LeavingGuest } from '../state/next-step.ts';
+import { haErrorCommands, type WaitReason } from '../state/obstacles.ts';
+
+/** Blocks that only a person can lift. Any other block sets `Stalled` once it has lasted too long. */
+const PERMANENT_BLOCKS: readonly BlockKind[] = [
+  'Excluded',
+  'NodeExcluded',
+  'ContainerNeedsRestart',
+  'LocalDisk',
+  'Passthrough',
+  'LocalImage',
+  'FixedDisk',
+  'LocalSnapshot',
+  'PinnedElsewhere',
+  'NoRoom',
+];
+
+interface Leaving {
+  readonly node: string;
+  readonly action: MaintenanceAction;
+  /** The plan that drains the node. */
+  readonly plan: Plan;
+  readonly cluster: Cluster;
+  readonly impact: Pick<ShutdownImpact, 'haMovesGuests' | 'tasks'>;
+}
+
+/**
+ * Returns the guests that have to leave the node, sorted by VMID, including those migrating to it. Templates
+ * stay. For a reboot, stopped guests stay too. So do guests that HA would migrate straight back, if HA
+ * evacuates them on shutdown.
+ */
+export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
+  const { node, cluster, action, plan, impact } = leaving;
+  const planned = new Set(plan.migrations.flatMap(movedGuests).map(({ vmid }) => vmid));
+  const skipped = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
+  const there = cluster.guests.filter(
+    (guest) =>
+      guest.node === node &&
+      !guest.template &&
+      (ACTIONS[action].movesStoppedGuests || guest.status !== 'stopped'),
+  );
+  const onlyHa = there.every((guest) => guest.ha !== undefined);
+  const leftToHa = new Set(guestsLeftToHa(there, skipped, leaving));
+  const whyNot = ({ vmid }: Pick<Guest, 'vmid'>): WaitReason | undefined => {
+    if (planned.has(vmid)) return undefined;
+    const found = skipped.get(vmid);
+    if (found?.block === 'HaNodeAffinity') return haTakesBack(node, found.reason, onlyHa);
+    const message = found?.reason ?? plan.undecided ?? plan.exhausted ?? 'no other node may take it';
+    const stalled = found !== undefined && PERMANENT_BLOCKS.includes(found.block);
+    return { reason: found?.block === 'NoRoom' ? 'NoRoom' : 'GuestsLeft', message, stalled };
+  };
+  const known = there
+    .filter(({ vmid }) => !leftToHa.has(vmid))
+    .map((guest) => {
+      const { vmid, name } = guest;
+      const why = whyNot(guest);
+      if (!why) return { vmid, name, why };
+      const needs = why.reason === 'NoRoom' ? ` of ${formatBytes(requiredMemoryBytes(guest))}` : '';
+      const advice = unblockAdvice(guest, impact.tasks);
+      const message = present([why.message + needs, advice]).join('; ');
+      return { vmid, name, why: { ...why, message, ...(advice !== undefined && { stalled: true }) } };
+    });
+  const unreadable = cluster.unreadable
+    .filter((guest) => guest.node === node || guest.node === '')
+    .map(({ vmid, detail }): LeavingGuest => {
+      const message = `it could not be read: ${detail}`;
+      return { vmid, name: '', why: { reason: 'DataIncomplete', message } };
+    });
+  const coming = cluster.incoming
+    .filter((guest) => guest.node === node && !there.some(({ vmid }) => vmid === guest.vmid))
+    .map(({ vmid }) => ({
+      vmid,
+      name: cluster.guests.find((guest) => guest.vmid === vmid)?.name ?? '',
+      why: undefined,
+    }));
+  return [...known, ...unreadable, ...coming].sort((one, other) => one.vmid - other.vmid);
+}
+
+/** Matches the locks that a task removes when it ends, unless it is killed. */
+const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
+
+/**
+ * Returns the commands that unblock a guest, if its block will not clear by itself.
+ *
+ * @param tasks The tasks running on the guest's node, such as `vzdump 101`.
+ */
+function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefined {
+  if (guest.ha?.state === 'error') return `it is in the HA error state: ${haErrorCommands(guest)}`;
+  const { lock = '', activeTask, type, vmid, status } = guest;
+  if (status === 'paused') return `resume it with \`qm resume ${vmid}\`, or shut it down`;
+  // A backup task for several guests has no VMID, so any backup task counts.
+  const isBackedUp = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
+  if (isBackedUp || activeTask !== undefined || !TASK_LOCKS.test(lock)) return undefined;
+  return `no task of it runs, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
+}
+
+/**
+ * Explains how to drain a guest that HA would migrate back.
+ *
+ * @param onlyHa Whether HA manages all guests of the node. Only HA guests can leave a node in maintenance
+ *   mode.
+ */
+function haTakesBack(node: string, reason: string, onlyHa: boolean): WaitReason {
+  // Proxmox has no API for this mode.
+  const command = `, or run on any node: ha-manager crm-command node-maintenance enable ${node}`;
+  const message = `${reason}; set \`shutdown_policy=migrate\` for HA in the datacenter's options${onlyHa ? command : ''}`;
+  return { reason: 'HaTakesBack', message, stalled: true };
+}
+
+/** Returns the guests that HA would migrate back after a drain, but can evacuate itself on shutdown. */
+function guestsLeftToHa(
+  there: readonly Guest[],
+  skipped: ReadonlyMap<number, { readonly block: BlockKind }>,
+  { node, cluster, action, impact }: Leaving,
+): readonly number[] {
+  if (!rebootsNodes(action) || !impact.haMovesGuests) return [];
+  const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
+  const freeMemory = new Map(
+    cluster.nodes.flatMap((each) =>
+      each.availability === 'Online' && each.name !== node
+        ? [[each.name, availableMemoryBytes(each, index, NO_PLACEMENT)] as const]
+        : [],
+    ),
+  );
+  return there
+    .filter((guest) => guest.ha !== undefined && skipped.get(guest.vmid)?.block === 'HaNodeAffinity')
+    .filter((guest) => {
+      const bytes = requiredMemoryBytes(guest);
+      const target = [...freeMemory].find(
+        ([name, free]) => free >= bytes && mayRunOn(guest.vmid, name, cluster),
+      );
+      if (!target) return false;
+      freeMemory.set(target[0], target[1] - bytes);
+      return true;
+    })
+    .map(({ vmid }) => vmid);
+}
+
+/** Whether HA's strict rules allow the guest on the node. */
+function mayRunOn(vmid: number, node: string, { ha, guests }: Cluster): boolean {
+  return ha.rules
+    .filter((rule) => rule.vmids.includes(vmid))
+    .every((rule) => {
+      if (rule.kind === 'NodeAffinity') {
+        const isListed = rule.nodes.some(({ name }) => name === node);
+        return !rule.strict || isListed === (rule.affinity === 'Positive');
+      }
+      const beside = guests.some(
+        (guest) => guest.vmid !== vmid && guest.node === node && rule.vmids.includes(guest.vmid),
+      );
+      return rule.affinity === 'Positive' || !beside;
+    });
+}

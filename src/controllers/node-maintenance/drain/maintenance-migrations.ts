@@ -1,0 +1,165 @@
+import { POLICY_DEFAULTS } from '../../../api/generated/balance-policy-defaults.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
+import { ACTIONS } from '../../../api/maintenance-actions.ts';
+import type { BalanceSettings } from '../../../balancing/model/plan.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
+import type { MigrationContext, RecordChange } from '../../../migrations/migration-context.ts';
+import { adoptUntrackedMigrations } from '../../../migrations/outcome/adoption.ts';
+import { statisticsDelayMs } from '../../../migrations/outcome/settled-statistics.ts';
+import { type LivePlan, planMigrations } from '../../../migrations/plan/plan-migrations.ts';
+import { liveCooldowns, MAX_COOLDOWNS } from '../../../migrations/record/cooldowns.ts';
+import { failureBackoff } from '../../../migrations/record/failure-backoff.ts';
+import { untrackedMigrations } from '../../../migrations/record/in-flight.ts';
+import type { MigrationRecord } from '../../../migrations/record/migration-record.ts';
+import { continueRun } from '../../../migrations/run/continue-run.ts';
+import { planId, startRun } from '../../../migrations/run/run.ts';
+import { loadWindowOf, migrationLimits } from '../../../policy/settings.ts';
+import { digestOf } from '../../../policy/spec-digest.ts';
+import { runStopReason } from '../../../policy/stop-reason.ts';
+import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
+import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
+import { clusterKeyOf, type FoundCluster } from '../../physical-cluster/find-cluster.ts';
+import { maintenancePeer, migrationsOf, peersOf } from '../../physical-cluster/peers.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { activeNode } from '../state/node-entries.ts';
+import { drainSettings, inheritedSpec, returnSettings } from './inherited-settings.ts';
+
+/** Plans and starts the migrations that drain a node and return its guests after the reboot. */
+
+/** The number of history entries that fit into the status. */
+const HISTORY_LIMIT = 50;
+
+type WithoutMigrations = Omit<MaintenanceContext, 'migrations'>;
+
+/** Creates the reconcile context for a maintenance and its cluster. */
+export function createMaintenanceContext(
+  shared: Omit<WithoutMigrations, 'peers' | 'ownKey' | keyof FoundCluster>,
+  cluster: FoundCluster,
+): MaintenanceContext {
+  const own = maintenancePeer(shared.record.object);
+  const peers = peersOf(own, cluster, shared.clusters);
+  const context = { ...shared, ...cluster, ownKey: own.key, peers };
+  return { ...context, migrations: migrationContext(context) };
+}
+
+function migrationContext(context: WithoutMigrations): MigrationContext {
+  const { record, peers, memories, proxmox, identity, clock, kubernetesNodes } = context;
+  return {
+    ...context,
+    async readInventory(signal, until) {
+      const inventory = await proxmox.readInventory(signal, until);
+      const known = kubernetesNodes.get(clusterKeyOf(record.object));
+      return { ...inventory, cluster: withKubernetesNodes(inventory.cluster, known) };
+    },
+    record: {
+      get status() {
+        return record.object.status ?? {};
+      },
+      store: (change) => record.store(withoutPolicyFields(change)),
+      storeWithRetry: (change) => record.storeWithRetry(withoutPolicyFields(change)),
+    },
+    memory: memories.of(context.ownKey, record.object.metadata.uid),
+    limits: () =>
+      migrationLimits({
+        migration: inheritedSpec(peers.policies).migration,
+        stabilization: { ...POLICY_DEFAULTS.stabilization, guestCooldown: '0s' },
+        historyLimit: HISTORY_LIMIT,
+      }),
+    others: () => migrationsOf(peers, memories.lastEnd),
+    stopReason(run) {
+      const node = activeNode(record.status);
+      // The digest stops a run that was planned with different settings.
+      const specDigest = digestOf(node ? settingsFor(context, node) : {});
+      return runStopReason(record.object, run, { identity, specDigest }, clock.now());
+    },
+  };
+}
+
+/** Adapts a record change by dropping the fields that a maintenance's status does not have. */
+function withoutPolicyFields(change: RecordChange): (status: NodeMaintenanceStatus) => NodeMaintenanceStatus {
+  return (status) => {
+    const { totals: _, departures: __, ...kept } = change<NodeMaintenanceStatus & MigrationRecord>(status);
+    return kept;
+  };
+}
+
+function settingsFor({ peers, record }: WithoutMigrations, { name, state }: MaintainedNode): BalanceSettings {
+  const spec = inheritedSpec(peers.policies);
+  return state === 'Returning'
+    ? returnSettings(spec, name, record.status.away ?? [])
+    : drainSettings(spec, name);
+}
+
+/**
+ * Plans the node's drain or the return of its guests, without starting or storing anything.
+ *
+ * A guest may migrate again immediately, even to a node that it has just left. Cooldowns apply only after
+ * failed migrations.
+ */
+export async function planFor(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  inventory: Inventory,
+): Promise<LivePlan> {
+  const { migrations, planner, record } = context;
+  const { cluster } = inventory;
+  // Before a reboot, guests that do not run may stay.
+  const isBefore = !ACTIONS[record.object.spec.action].movesStoppedGuests && node.state !== 'Returning';
+  const guests = cluster.guests.filter(
+    (guest) => !isBefore || guest.node !== node.name || guest.status !== 'stopped',
+  );
+  const settings = settingsFor(context, node);
+  const { cooldowns = [], failingTargets = [] } = migrations.record.status;
+  const others = migrations.others();
+  return await planMigrations(migrations, {
+    inventory: { ...inventory, cluster: { ...cluster, guests } },
+    settings,
+    loadWindowMs: loadWindowOf({ ...inheritedSpec(context.peers.policies), strategy: settings.strategy }),
+    restrictions: {
+      cooldowns: [...cooldowns, ...others.cooldowns].filter(({ failures }) => failures > 0),
+      departures: [],
+      failingTargets: [...failingTargets, ...others.failingTargets],
+    },
+    planner,
+    tenant: record.object.metadata.namespace,
+  });
+}
+
+/** Starts executing a plan for the active node. Returns false if the plan's inventory was out of date. */
+export async function startMigrations(
+  { migrations, record, clock, announce }: MaintenanceContext,
+  inventory: Inventory,
+  { plan, settings }: LivePlan,
+): Promise<boolean> {
+  const { memory } = migrations;
+  if ((await statisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
+  if (await adoptUntrackedMigrations(migrations, inventory)) return false;
+  const isNew = record.object.status?.lastEvaluationTime === undefined;
+  const starts = plan.migrations.length > 0 && !isBlocked(migrations, inventory);
+  const time = formatTime(clock.now());
+  if (isNew || starts) await record.store((status) => ({ ...status, lastEvaluationTime: time }));
+  memory.ended.clear();
+  if (!starts) return true;
+  const { uid, generation = 0 } = record.object.metadata;
+  announce.unhonouredTags(plan);
+  startRun(migrations, {
+    planId: planId(uid, generation, time, plan.migrations),
+    migrations: plan.migrations,
+    settings,
+    specDigest: digestOf(settings),
+  });
+  await continueRun(migrations, inventory);
+  return true;
+}
+
+/** Whether new migrations must wait for a backoff, for cooldowns to expire, or for untracked migrations. */
+function isBlocked(
+  { record, memory, clock, proxmox, others }: MigrationContext,
+  { proxmoxTime, runningMigrations }: Inventory,
+): boolean {
+  return (
+    failureBackoff(record.status, proxmoxTime) !== undefined ||
+    liveCooldowns(record.status, clock.now()).length >= MAX_COOLDOWNS ||
+    untrackedMigrations(others().entries, runningMigrations, proxmox.user, memory.ended).length > 0
+  );
+}

@@ -1,0 +1,66 @@
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
+import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
+import type { RebootHolder } from '../../../proxmox/nodes/node-power.ts';
+import { parseLock, REBOOT_POOL } from '../../../proxmox/nodes/reboot-lock.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { activeNode, inState, withNode } from '../state/node-entries.ts';
+import { ownLockId } from '../state/reboot-lock.ts';
+
+/** Completes a status from the lock's comment if the status is older than the lock, as after a restore. */
+
+/** The maintenance's own lock, if it records a reboot that the status lacks. */
+export async function unknownReboot(
+  context: MaintenanceContext,
+  { pools }: Inventory,
+): Promise<RebootHolder | undefined> {
+  if (!pools.includes(REBOOT_POOL)) return undefined;
+  const comment = (await context.proxmox.readRebootLock(context.signal)) ?? '';
+  const holder = parseLock(comment);
+  if (!holder || holder.isLease || ownLockId(context, comment) === undefined) return undefined;
+  if (holder.time === context.memory.unsentIntentTime) return undefined;
+  return knowsReboot(context.record.status, holder) ? undefined : holder;
+}
+
+/** Stores the reboot that only the lock records. Returns whether there is one. */
+export async function resumeReboot(context: MaintenanceContext, inventory: Inventory): Promise<boolean> {
+  const holder = await unknownReboot(context, inventory);
+  if (holder)
+    await context.record.store((status) => withLock(status, holder, context.identity, context.clock.now()));
+  return holder !== undefined;
+}
+
+function knowsReboot({ nodes, hold, reboot }: NodeMaintenanceStatus, { node, time }: RebootHolder): boolean {
+  if (reboot?.intentTime === time) return true;
+  const state = nodes?.find(({ name }) => name === node)?.state;
+  // The reboot is over, and only the release of its lock is pending.
+  return hold?.node === node && state !== 'Draining' && state !== 'Drained';
+}
+
+/** The status with everything that the lock records. */
+export function withLock(
+  status: NodeMaintenanceStatus,
+  { id, node, time, guests, isLease }: RebootHolder,
+  identity: string,
+  now: number,
+): NodeMaintenanceStatus {
+  const hold = { ...status.hold, node, lockId: id };
+  if (isLease) return { ...status, hold };
+  const previous = activeNode(status);
+  const idle = previous ? withNode(status, inState(previous, 'Waiting', now)) : status;
+  const since = formatTime(now);
+  const entry: MaintainedNode = { name: node, state: 'Rebooting', since, rebootTime: since };
+  const reboot = { node, identity, intentTime: time, requests: 1, storages: [], guests };
+  return withNode({ ...idle, node, hold, reboot }, entry);
+}
+
+/**
+ * Adds a missing `status.hold` to a reboot that an older version requested, or that resumes after a failure.
+ */
+export async function recordHold(context: MaintenanceContext, node: string): Promise<void> {
+  const { record, proxmox, signal } = context;
+  if (record.status.hold?.node === node) return;
+  const lockId =
+    ownLockId(context, (await proxmox.readRebootLock(signal)) ?? '') ?? record.object.metadata.uid;
+  await record.store((status) => ({ ...status, hold: { ...status.hold, node, lockId } }));
+}

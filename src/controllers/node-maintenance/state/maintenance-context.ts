@@ -1,0 +1,51 @@
+import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
+import type { Logger } from '../../../lib/logger.ts';
+import type { MigrationContext } from '../../../migrations/migration-context.ts';
+import { specDuration } from '../../../policy/settings.ts';
+import type { StoredMaintenance } from '../../../resources/kinds.ts';
+import type { ControllerDependencies } from '../../dependencies.ts';
+import type { NodeAccess } from '../../kubernetes-nodes/access/node-access.ts';
+import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
+import type { Peers } from '../../physical-cluster/peers.ts';
+import type { FinalizerRecord } from '../../status-record.ts';
+import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
+import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memory.ts';
+
+export interface MaintenanceReconcilerOptions extends ControllerDependencies {
+  readonly maintenanceMemories: MaintenanceMemories;
+  /**
+   * Whether the operator's RBAC permissions are namespace-scoped. They are deleted with the namespace, after
+   * which the operator could not remove a finalizer.
+   */
+  readonly isNamespaced: boolean;
+  readonly nodeAccess: NodeAccess;
+}
+
+export type MaintenanceRecord = FinalizerRecord<StoredMaintenance, NodeMaintenanceStatus>;
+
+/** The part of the reconcile context that is available without a cluster. */
+export interface BaseMaintenanceContext extends MaintenanceReconcilerOptions {
+  readonly record: MaintenanceRecord;
+  readonly memory: MaintenanceMemory;
+  readonly announce: MaintenanceAnnouncer;
+  readonly logger: Logger;
+  /** Aborted when the operator stops or the reconcile times out. */
+  readonly signal: AbortSignal;
+}
+
+/** The context that the steps of one reconcile share. */
+export interface MaintenanceContext extends BaseMaintenanceContext, FoundCluster {
+  /** The maintenance's key among its peers and in the in-memory state: `NodeMaintenance 'lab/kernels'`. */
+  readonly ownKey: string;
+  /** Aborted when this reconcile has ended and no longer needs what it read. */
+  readonly ended: AbortSignal;
+  /** Policies and other maintenances on the same physical cluster. */
+  readonly peers: Peers;
+  /** The context for the migrations that drain nodes and return guests. */
+  readonly migrations: MigrationContext;
+}
+
+/** Returns the timeout of a phase, in milliseconds. */
+export function timeoutOf({ timeouts }: NodeMaintenanceSpec, phase: 'drain' | 'reboot'): number {
+  return specDuration(timeouts[phase], `spec.timeouts.${phase}`);
+}

@@ -1,0 +1,79 @@
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import type { NodeKernels } from '../../../proxmox/nodes/node-power.ts';
+import type { StoredMaintenance } from '../../../resources/kinds.ts';
+import { clusterKeyOf } from '../../physical-cluster/find-cluster.ts';
+import { unfinishedReboot } from './node-entries.ts';
+
+/** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
+export interface MaintenanceMemory {
+  /** The object as last stored, in case a user removes its status. */
+  last: StoredMaintenance | undefined;
+  /** Whether the credentials may take the cluster's lock; undefined until that was read. */
+  mayLock?: boolean;
+  /** The time of the last reboot intent whose request was not sent, which the lock may still record. */
+  unsentIntentTime?: string;
+  /** When the lock was last confirmed. This and the following times are monotonic. */
+  lockCheckedAt?: number;
+  /** When this process started tracking the reboot with this intent. */
+  following?: { readonly intentTime: string; readonly since: number };
+  /** When releasing the lock or a cordon first failed. */
+  releasingSince?: number | undefined;
+  /** When the current series of failed reconciles started. */
+  failingSince?: number | undefined;
+  /** What the maintenance waits for, if anything. */
+  wait?: {
+    readonly reason: string | undefined;
+    readonly reportedAt: number;
+    /** The time spent waiting for each reason since the last progress. */
+    readonly waitedMs: ReadonlyMap<string | undefined, number>;
+  };
+  /** The recent migrations off the node that is being drained. */
+  departures: readonly { readonly vmid: number; readonly at: number }[];
+  /** The cached kernel versions by node. Reading them is slow, because Proxmox scans all packages. */
+  readonly kernels: Map<string, { readonly kernels: NodeKernels; readonly readAt: number }>;
+}
+
+export interface MaintenanceMemories {
+  /**
+   * Returns the state for `namespace/name`. The key has no UID, so a recreated maintenance still knows about
+   * its predecessor's reboot.
+   */
+  of(key: string): MaintenanceMemory;
+  forget(key: string): void;
+  /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
+  needCluster(key: string, now: number): boolean;
+  /**
+   * Returns the maintenances with the status that this process last stored, because the cache lags behind.
+   */
+  known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[];
+}
+
+export function createMaintenanceMemories(): MaintenanceMemories {
+  const memories = new Map<string, MaintenanceMemory>();
+  return {
+    of(key) {
+      const known = memories.get(key);
+      if (known) return known;
+      const memory: MaintenanceMemory = { last: undefined, departures: [], kernels: new Map() };
+      memories.set(key, memory);
+      return memory;
+    },
+    forget: (key) => {
+      memories.delete(key);
+    },
+    needCluster(key, now) {
+      return [...memories.values()].some(
+        ({ last }) =>
+          last &&
+          clusterKeyOf(last) === key &&
+          (last.status?.hold || unfinishedReboot(last.status ?? {}, now)),
+      );
+    },
+    known(listed) {
+      return listed.map((maintenance) => {
+        const status = memories.get(objectKey(maintenance))?.last?.status;
+        return status ? { ...maintenance, status } : maintenance;
+      });
+    },
+  };
+}

@@ -1,0 +1,38 @@
+import { findCondition } from '../../../api/condition-updates.ts';
+import type { Reason } from '../../../api/reasons.ts';
+import { type BaseMaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import { EXPECTED_REASONS } from './maintenance-conditions.ts';
+
+/** Backups, migrations and other maintenances may take many hours without anything being wrong. */
+const SLOW_REASONS: readonly Reason[] = ['NodeBusy', 'ClusterHeld', 'Migrating'];
+const SLOW_TIMEOUT_MS = 24 * 3_600_000;
+
+/**
+ * Marks a wait as stalled once it has lasted too long. Time accumulates per reason, so that a failed read in
+ * between does not restart the timeout.
+ */
+export function escalate(
+  { memory, clock, record }: BaseMaintenanceContext,
+  why: WaitReason | undefined,
+): WaitReason | undefined {
+  const now = clock.monotonic();
+  // A restart of the operator must not resolve the alert.
+  const last = memory.wait ?? {
+    reason: findCondition(record.status.conditions, 'Stalled')?.reason,
+    reportedAt: why?.stalled ? now : Number.NEGATIVE_INFINITY,
+    waitedMs: [],
+  };
+  const waitedMs = new Map(last.waitedMs);
+  waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + now - last.reportedAt);
+  memory.wait = { reason: why?.reason, reportedAt: now, waitedMs };
+  // `Maintaining` is timed too, because a reboot that keeps being postponed has this reason.
+  if (!why || (why.reason !== 'Maintaining' && EXPECTED_REASONS.includes(why.reason))) {
+    waitedMs.clear();
+    return why;
+  }
+  const timeoutMs = SLOW_REASONS.includes(why.reason)
+    ? SLOW_TIMEOUT_MS
+    : timeoutOf(record.object.spec, 'drain');
+  return (waitedMs.get(why.reason) ?? 0) > timeoutMs ? { ...why, stalled: true } : why;
+}

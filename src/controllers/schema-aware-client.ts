@@ -1,0 +1,110 @@
+import type { Condition } from '../api/generated/condition.ts';
+import { fitToSchema } from '../api/validation/fit.ts';
+import type { ApiClient } from '../kubernetes/client/api-client.ts';
+import { ApiError } from '../kubernetes/client/api-error.ts';
+import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
+import { statusEquals, statusOf } from '../kubernetes/runtime/status-writer.ts';
+import { OperatorError } from '../lib/errors.ts';
+import { type Fields, fieldsOf } from '../lib/fields.ts';
+import { OLDER_CRD, type ServedSchemas } from './served-schemas.ts';
+
+const NOTICE = `The CustomResourceDefinition is ${OLDER_CRD}. `;
+/**
+ * The HTTP codes with which the API server rejects a status that violates its schema. Unknown fields cause a
+ * 500.
+ */
+const SCHEMA_REJECTION_CODES: ReadonlySet<number | undefined> = new Set([400, 422, 500]);
+
+/**
+ * The status fields of each kind that must never be pruned. Without them, the next process would repeat a
+ * migration or a reboot.
+ */
+const REQUIRED_STATUS_FIELDS: Readonly<Record<string, readonly string[]>> = {
+  BalancePolicy: ['migrations'],
+  NodeMaintenance: ['migrations', 'nodes', 'reboot'],
+};
+
+/**
+ * Wraps the API client so that the controllers work with any version of our CRDs. A status is pruned to the
+ * served schema before it is written. The full status is kept in memory and restored on reads, so that the
+ * controllers do not repeat finished work.
+ */
+export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchemas): ApiClient {
+  /** The statuses that were pruned, by object UID. */
+  const prunedStatuses = new Map<string, { readonly stored: object | undefined; readonly full: object }>();
+
+  function withFullStatus<T extends KubernetesObject>(object: T): T {
+    const known = prunedStatuses.get(object.metadata.uid);
+    return known && statusEquals(statusOf(object), known.stored) ? { ...object, status: known.full } : object;
+  }
+
+  function storable({ kind }: ResourceKind, status: object): object {
+    const schema = schemas.statusOf(kind);
+    const fit = schema ? fitToSchema(schema, status) : status;
+    const stored = fieldsOf(fit);
+    const wanted: Fields = { ...status };
+    const lost = REQUIRED_STATUS_FIELDS[kind]?.find((name) => sizeOf(stored[name]) < sizeOf(wanted[name]));
+    if (lost !== undefined) {
+      const message = `status.${lost} cannot be stored: the CustomResourceDefinition is ${OLDER_CRD}`;
+      throw new OperatorError('ApiServerRefused', message);
+    }
+    return schemas.missing(kind).length === 0 ? stored : withNotice(stored);
+  }
+
+  return {
+    ...client,
+    async get<T extends KubernetesObject>(...call: Parameters<ApiClient['get']>) {
+      const object = await client.get<T>(...call);
+      return object && withFullStatus(object);
+    },
+    async list<T extends KubernetesObject>(...call: Parameters<ApiClient['list']>) {
+      const page = await client.list<T>(...call);
+      return { ...page, items: page.items.map(withFullStatus) };
+    },
+    async *watch<T extends KubernetesObject>(...call: Parameters<ApiClient['watch']>) {
+      for await (const event of client.watch<T>(...call)) {
+        if (event.type === 'Deleted') prunedStatuses.delete(event.object.metadata.uid);
+        yield event.type === 'Bookmark' ? event : { ...event, object: withFullStatus(event.object) };
+      }
+    },
+    async applyStatus<T extends KubernetesObject>(...call: Parameters<ApiClient['applyStatus']>) {
+      const [kind, object, fieldManager, signal] = call;
+      const { uid } = object.metadata;
+      const write = async () => {
+        const status = storable(kind, object.status);
+        const stored = await client.applyStatus<T>(kind, { ...object, status }, fieldManager, signal);
+        if (statusEquals(status, object.status)) prunedStatuses.delete(uid);
+        else prunedStatuses.set(uid, { stored: statusOf(stored), full: object.status });
+        return withFullStatus(stored);
+      };
+      try {
+        return await write();
+      } catch (error) {
+        // The CRDs may have been rolled back a moment ago.
+        const isRejected = error instanceof ApiError && SCHEMA_REJECTION_CODES.has(error.status);
+        if (isRejected && (await schemas.refresh(signal))) return await write();
+        throw error;
+      }
+    },
+  };
+}
+
+function sizeOf(value: unknown): number {
+  return Array.isArray(value) ? value.length : Number(value !== undefined);
+}
+
+/**
+ * Prepends the outdated-CRD notice to the `Ready` message. It is not appended, because the message may end
+ * with a command.
+ */
+function withNotice(status: Fields): object {
+  const { conditions } = status;
+  if (!Array.isArray(conditions)) return status;
+  const noted = conditions.map((condition: Condition) =>
+    condition.type !== 'Ready' || condition.message.startsWith(NOTICE)
+      ? condition
+      : { ...condition, message: `${NOTICE}${condition.message}` },
+  );
+  return { ...status, conditions: noted };
+}

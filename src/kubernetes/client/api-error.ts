@@ -1,0 +1,104 @@
+import { type ErrorCode, messageOf, OperatorError } from '../../lib/errors.ts';
+import { parseFields } from '../../lib/fields.ts';
+
+/** The API server refused a request or could not be reached. */
+export class ApiError extends OperatorError {
+  /** The HTTP status. Undefined if no response came. */
+  readonly status: number | undefined;
+  /**
+   * Whether the API server may have applied the write despite the error. True for timeouts, resets and 5xx:
+   * read the object to find out. False if the server rejected the write or was never reached.
+   */
+  readonly mayHaveTakenEffect: boolean;
+
+  constructor(
+    code: ErrorCode,
+    message: string,
+    details: { readonly status?: number; readonly mayHaveTakenEffect: boolean; readonly cause?: unknown },
+  ) {
+    super(code, message, details.cause === undefined ? undefined : { cause: details.cause });
+    this.status = details.status;
+    this.mayHaveTakenEffect = details.mayHaveTakenEffect;
+  }
+}
+
+/** Names a request in messages: `PATCH /apis/…/balancepolicies/lab/status`. */
+export interface RequestSummary {
+  readonly method: string;
+  readonly path: string;
+}
+
+const MAX_MESSAGE_LENGTH = 2_000;
+
+/**
+ * The error for a response that is not 2xx. Quotes the message in the server's `Status` object, or else the
+ * whole text.
+ */
+export function statusError(request: RequestSummary, status: number, body: string): ApiError {
+  const isWrite = request.method !== 'GET';
+  // `ApiClient.get` does not report the 404 of a missing object, so here the kind is missing.
+  const hint = status === 404 && !isWrite ? '; is its CustomResourceDefinition installed?' : '';
+  const message = `${describe(request)} returned HTTP ${status}: ${statusMessage(body)}${hint}`;
+  return new ApiError(codeOfStatus(status, isWrite), message, {
+    status,
+    mayHaveTakenEffect: isWrite && (status >= 500 || status === 408),
+  });
+}
+
+/** The error for a request that got no response, or only part of one. */
+export function transportError(request: RequestSummary, error: unknown): ApiError {
+  const cause = rootCause(error);
+  return new ApiError('ApiServerUnavailable', `${describe(request)} got no response: ${messageOf(cause)}`, {
+    mayHaveTakenEffect: request.method !== 'GET' && !neverConnected(cause),
+    cause: error,
+  });
+}
+
+/** The error for a 2xx response with the wrong content, such as a proxy's login page. */
+export function contentError(
+  { request, status }: { readonly request: RequestSummary; readonly status: number },
+  what: string,
+): ApiError {
+  return new ApiError('ApiServerUnavailable', `${describe(request)} returned HTTP ${status} with ${what}`, {
+    status,
+    mayHaveTakenEffect: request.method !== 'GET',
+  });
+}
+
+function codeOfStatus(status: number, isWrite: boolean): ErrorCode {
+  if (status === 409) return 'Conflict';
+  if (status === 404 && isWrite) return 'ObjectGone';
+  if (status === 408 || status === 429 || status >= 500) return 'ApiServerUnavailable';
+  return 'ApiServerRefused';
+}
+
+function describe({ method, path }: RequestSummary): string {
+  return `${method} ${path}`;
+}
+
+function statusMessage(body: string): string {
+  const { message } = parseFields(body);
+  const text = typeof message === 'string' ? message : body.trim();
+  if (text === '') return 'no message';
+  return text.length > MAX_MESSAGE_LENGTH ? `${text.slice(0, MAX_MESSAGE_LENGTH)}…` : text;
+}
+
+// fetch hides the real error inside a TypeError 'fetch failed' or 'terminated'.
+function rootCause(error: unknown): unknown {
+  let cause = error;
+  while (cause instanceof Error && cause.cause !== undefined) cause = cause.cause;
+  return cause;
+}
+
+const NEVER_CONNECTED = new Set([
+  'ECONNREFUSED',
+  'EHOSTUNREACH',
+  'ENETUNREACH',
+  'ENOTFOUND',
+  'EAI_AGAIN',
+  'UND_ERR_CONNECT_TIMEOUT',
+]);
+
+function neverConnected(cause: unknown): boolean {
+  return cause instanceof Error && 'code' in cause && NEVER_CONNECTED.has(String(cause.code));
+}

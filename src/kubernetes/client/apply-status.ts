@@ -1,0 +1,86 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type Fields, fieldsOf, listOf } from '../../lib/fields.ts';
+import { isRecord } from '../../lib/is-record.ts';
+import { ApiError } from './api-error.ts';
+import { toObject } from './api-response.ts';
+import type { ApiTransport } from './api-transport.ts';
+import type { KubernetesObject } from './kubernetes-object.ts';
+import { type ResourceKind, resourcePath } from './resource-kind.ts';
+
+/**
+ * Writes a status with a forced server-side apply.
+ *
+ * An apply cannot remove fields that another manager owns, such as a tool that restored a backup. It leaves
+ * them in place, or fails with 422 if the remainder is invalid. For kinds with `conditionTypes`, a merge
+ * patch then removes them.
+ */
+export async function applyStatus<T extends KubernetesObject>(
+  exchange: ApiTransport,
+  kind: ResourceKind,
+  object: KubernetesObject & { readonly status: object },
+  fieldManager: string,
+  signal: AbortSignal,
+): Promise<T> {
+  const objectPath = resourcePath(kind, object.metadata.namespace, object.metadata.name);
+
+  async function patch(contentType: string, body: object, query: Readonly<Record<string, string>>) {
+    const path = `${objectPath}/status`;
+    const request = { method: 'PATCH', path, query: { fieldManager, ...query }, contentType, body } as const;
+    return toObject<T>(kind, await exchange.send(request, signal));
+  }
+
+  /** Returns undefined if the stored status has nothing to remove. */
+  async function removeLeftovers(stored: T, resourceVersion: string): Promise<T | undefined> {
+    const status = cleanupPatch(kind, fieldsOf(fieldsOf(stored).status), fieldsOf(object.status));
+    if (!status) return undefined;
+    const body = { metadata: { resourceVersion }, status };
+    return await patch('application/merge-patch+json', body, { fieldValidation: 'Strict' });
+  }
+
+  let applied: T;
+  try {
+    applied = await patch('application/apply-patch+yaml', object, { force: 'true' });
+  } catch (error) {
+    if (!kind.conditionTypes || !(error instanceof ApiError) || error.status !== 422) throw error;
+    const stored = toObject<T>(kind, await exchange.send({ method: 'GET', path: objectPath }, signal));
+    const cleaned = await removeLeftovers(stored, object.metadata.resourceVersion);
+    if (!cleaned) throw error;
+    return cleaned;
+  }
+  return (await removeLeftovers(applied, applied.metadata.resourceVersion)) ?? applied;
+}
+
+/** The merge patch from the stored status to the wanted one; undefined if it would remove nothing. */
+function cleanupPatch({ conditionTypes }: ResourceKind, stored: Fields, wanted: Fields): Fields | undefined {
+  if (!conditionTypes) return undefined;
+  const conditions = listOf(wanted.conditions).map(fieldsOf);
+  const foreign = listOf(stored.conditions)
+    .map(fieldsOf)
+    .filter(({ type }) => !conditionTypes.includes(String(type)))
+    .filter(({ type }) => !conditions.some((condition) => condition.type === type));
+  const target = {
+    ...wanted,
+    // The CRDs give a new object this field, and clients need it until the first real value is written.
+    observedGeneration: wanted.observedGeneration ?? stored.observedGeneration,
+    ...(foreign.length > 0 && { conditions: [...conditions, ...foreign] }),
+  };
+  return hasLeftovers(stored, target) ? mergePatch(stored, target) : undefined;
+}
+
+function hasLeftovers(stored: unknown, wanted: unknown): boolean {
+  if (wanted === undefined) return true;
+  if (Array.isArray(stored)) return stored.length > listOf(wanted).length;
+  return Object.entries(fieldsOf(stored)).some(([name, value]) =>
+    hasLeftovers(value, fieldsOf(wanted)[name]),
+  );
+}
+
+function mergePatch(from: Fields, to: Fields): Fields {
+  const changed = Object.keys({ ...from, ...to }).filter((name) => !isDeepStrictEqual(from[name], to[name]));
+  return Object.fromEntries(
+    changed.map((name) => {
+      const [before, after = null] = [from[name], to[name]];
+      return [name, isRecord(before) && isRecord(after) ? mergePatch(before, after) : after];
+    }),
+  );
+}

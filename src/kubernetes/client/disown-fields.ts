@@ -1,0 +1,30 @@
+import type { V1ObjectMeta } from '@kubernetes/client-node';
+import type { ApiTransport } from './api-transport.ts';
+import type { NamespacedName } from './kubernetes-object.ts';
+import { type ResourceKind, resourcePath } from './resource-kind.ts';
+
+/**
+ * Releases a field manager's ownership of the fields it has updated, and keeps their values. The next tool to
+ * apply the object, such as Helm 4, can then take them over without a conflict.
+ */
+export async function disownFields(
+  exchange: ApiTransport,
+  kind: ResourceKind,
+  { namespace, name }: NamespacedName,
+  manager: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const path = resourcePath(kind, namespace, name);
+  const { text } = await exchange.send({ method: 'GET', path }, signal);
+  const { managedFields = [] }: V1ObjectMeta = JSON.parse(text).metadata;
+  const index = managedFields.findIndex((entry) => entry.manager === manager && entry.operation === 'Update');
+  if (index < 0) return;
+  const entry = `/metadata/managedFields/${index}`;
+  // Another client may have changed the list meanwhile.
+  const body = [
+    { op: 'test', path: `${entry}/manager`, value: manager },
+    { op: 'remove', path: entry },
+  ];
+  const contentType = 'application/json-patch+json';
+  await exchange.send({ method: 'PATCH', path, contentType, body }, signal);
+}

@@ -1,0 +1,144 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { V1LeaseSpec } from '@kubernetes/client-node';
+import { withTimeout } from '../../lib/abort.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { isOperatorError } from '../../lib/errors.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import type { Json, KubernetesObject, NamespacedName } from '../client/kubernetes-object.ts';
+import { microTime } from '../client/micro-time.ts';
+import type { ResourceKind } from '../client/resource-kind.ts';
+import type { LeaseTiming } from './lease-timing.ts';
+
+export const LEASE_KIND: ResourceKind = {
+  apiVersion: 'coordination.k8s.io/v1',
+  plural: 'leases',
+  kind: 'Lease',
+};
+
+/** Other writers of the Lease may leave out any field. */
+export type LeaseSpec = Json<V1LeaseSpec>;
+
+export interface Lease extends KubernetesObject {
+  readonly spec?: LeaseSpec;
+}
+
+/** The result of an attempt to take or keep the lease. */
+export type Attempt =
+  /** `writtenAt` is taken before the write is sent, so an expiry computed from it is never too late. */
+  | { readonly kind: 'Held'; readonly writtenAt: Moment }
+  /** `holder` is undefined if the lease was released. */
+  | { readonly kind: 'HeldByOther'; readonly holder: string | undefined };
+
+/** One moment on both clocks. */
+export interface Moment {
+  readonly monotonic: number;
+  /** Wall clock. */
+  readonly wall: number;
+}
+
+export interface LeaseOptions {
+  readonly client: ApiClient;
+  readonly lease: NamespacedName;
+  readonly identity: string;
+  readonly timing: LeaseTiming;
+  readonly clock: Clock;
+}
+
+/**
+ * Reads and writes the Lease, and tracks when this process last saw it change. Another holder's lease has
+ * expired if it has not changed for its whole duration. The timestamps in the Lease are ignored, because
+ * clocks differ between machines and can jump.
+ */
+export function createLeaseRecord({ client, lease: metadata, identity, timing, clock }: LeaseOptions) {
+  const { leaseDurationMs, renewDeadlineMs } = timing;
+  // Half the deadline, so that there is time for a second request when the first gets no response.
+  const timeout = { clock, milliseconds: Math.max(1_000, renewDeadlineMs / 2) };
+  let seen: Lease | undefined;
+  let changedAt = 0;
+
+  function observe(lease: Lease | undefined): void {
+    // Only the spec counts: other clients may change annotations and labels.
+    if (!isDeepStrictEqual(seen?.spec, lease?.spec)) changedAt = clock.monotonic();
+    seen = lease;
+  }
+
+  async function read(signal: AbortSignal): Promise<Lease | undefined> {
+    const { namespace, name } = metadata;
+    observe(
+      await withTimeout(timeout, signal, (timeoutSignal) =>
+        client.get<Lease>(LEASE_KIND, namespace, name, timeoutSignal),
+      ),
+    );
+    return seen;
+  }
+
+  /** Writes this process as the holder. Returns undefined if the lease has changed since it was read. */
+  async function hold(lease: Lease | undefined, signal: AbortSignal): Promise<Attempt | undefined> {
+    const writtenAt = { monotonic: clock.monotonic(), wall: clock.now() };
+    const time = microTime(writtenAt.wall);
+    const transitions = lease?.spec === undefined ? 0 : (lease.spec.leaseTransitions ?? 0) + 1;
+    const spec = {
+      ...lease?.spec,
+      holderIdentity: identity,
+      leaseDurationSeconds: Math.ceil(leaseDurationMs / 1_000),
+      renewTime: time,
+      ...(holderOf(lease) !== identity && { acquireTime: time, leaseTransitions: transitions }),
+    };
+    const { apiVersion, kind } = LEASE_KIND;
+    try {
+      const stored = await withTimeout(timeout, signal, (timeoutSignal) =>
+        lease === undefined
+          ? client.create(LEASE_KIND, { apiVersion, kind, metadata, spec }, timeoutSignal)
+          : client.update<Lease>(LEASE_KIND, { ...lease, spec }, timeoutSignal),
+      );
+      observe(stored);
+      return { kind: 'Held', writtenAt };
+    } catch (error) {
+      signal.throwIfAborted();
+      if (isOperatorError(error, 'Conflict', 'ObjectGone')) return undefined;
+      throw error;
+    }
+  }
+
+  return {
+    /**
+     * Acquires the lease if it is free, or renews it if we hold it. With `renewOnly`, an existing lease is
+     * never taken over, but a deleted one is recreated. Returns undefined on a conflict. The lease may have
+     * been written even if this call throws.
+     */
+    async attempt(renewOnly: boolean, signal: AbortSignal): Promise<Attempt | undefined> {
+      // A renewal needs no read, because the write fails if another client has changed the lease.
+      const renewed = holderOf(seen) === identity ? await hold(seen, signal) : undefined;
+      if (renewed) return renewed;
+      const lease = await read(signal);
+      const holder = holderOf(lease);
+      const declaredMs = (lease?.spec?.leaseDurationSeconds ?? 0) * 1_000;
+      const isExpired = clock.monotonic() - changedAt >= (declaredMs > 0 ? declaredMs : leaseDurationMs);
+      const isTaken = renewOnly ? lease !== undefined : holder !== undefined && !isExpired;
+      if (holder !== identity && isTaken) return { kind: 'HeldByOther', holder };
+      return await hold(lease, signal);
+    },
+
+    /** Releases the lease if we hold it, so that another candidate can acquire it immediately. */
+    async release(signal: AbortSignal): Promise<void> {
+      const lease = await read(signal);
+      if (!lease || holderOf(lease) !== identity) return;
+      const time = microTime(clock.now());
+      const releasedFields = {
+        holderIdentity: '',
+        leaseDurationSeconds: 1,
+        acquireTime: time,
+        renewTime: time,
+      };
+      const released = { ...lease, spec: { ...lease.spec, ...releasedFields } };
+      await withTimeout(timeout, signal, (timeoutSignal) =>
+        client.update<Lease>(LEASE_KIND, released, timeoutSignal),
+      );
+    },
+  };
+}
+
+/** Returns the holder's identity, or undefined if the lease is free. */
+function holderOf(lease: Lease | undefined): string | undefined {
+  return lease?.spec?.holderIdentity || undefined;
+}

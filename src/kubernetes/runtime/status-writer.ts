@@ -1,0 +1,123 @@
+import { exponentialBackoff, withJitter } from '../../lib/backoff.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import type { Fields } from '../../lib/fields.ts';
+import { isRecord } from '../../lib/is-record.ts';
+import type { Logger } from '../../lib/logger.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { ApiError } from '../client/api-error.ts';
+import { type KubernetesObject, objectKey } from '../client/kubernetes-object.ts';
+import type { ResourceKind } from '../client/resource-kind.ts';
+
+export interface StatusWrite<T extends KubernetesObject> {
+  readonly client: Pick<ApiClient, 'get' | 'applyStatus'>;
+  readonly kind: ResourceKind;
+  /** The object that the status was computed from. The write fails if its `resourceVersion` is stale. */
+  readonly object: T;
+  /** The complete status. Fields that are missing here are removed. */
+  readonly status: object;
+  readonly fieldManager: string;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Writes the whole status with one forced server-side apply. If nothing changes, the `resourceVersion` stays
+ * the same.
+ *
+ * @throws ApiError Conflict: the object has changed and nothing was written. ObjectGone. ApiServerRefused.
+ *   ApiServerUnavailable: if it says `mayHaveTakenEffect`, read the object to find out whether it was
+ *   written.
+ */
+export async function writeStatus<T extends KubernetesObject>(options: StatusWrite<T>): Promise<T> {
+  const { client, kind, object, status, fieldManager, signal } = options;
+  const { name, namespace, uid, resourceVersion } = object.metadata;
+  // Only the resourceVersion guards the write. With an empty one we would overwrite what others wrote.
+  if (resourceVersion === '')
+    throw new TypeError(`${kind.kind} ${namespace}/${name} must have a resourceVersion`);
+  const body = {
+    apiVersion: kind.apiVersion,
+    kind: kind.kind,
+    metadata: { name, namespace, uid, resourceVersion },
+    status,
+  };
+  return await client.applyStatus<T>(kind, body, fieldManager, signal);
+}
+
+/**
+ * Whether two statuses are equal once stored. Undefined fields count as absent, and field order is ignored.
+ * This runs on every reconcile, so it copies nothing and skips parts that are identical by reference.
+ */
+export function statusEquals(left: unknown, right: unknown): boolean {
+  if (left === right) return true;
+  if (Array.isArray(left) && Array.isArray(right))
+    return left.length === right.length && left.every((item, index) => statusEquals(item, right[index]));
+  if (!isRecord(left) || !isRecord(right)) return false;
+  const names = new Set([...Object.keys(left), ...Object.keys(right)]);
+  return [...names].every((name) => statusEquals(left[name], right[name]));
+}
+
+/** The object is identified by name and `uid`. It need not be the latest version. */
+export interface StatusChange<T extends KubernetesObject> extends Omit<StatusWrite<T>, 'status'> {
+  /**
+   * Returns the new status for the current object, or undefined when there is nothing left to store. May be
+   * called often.
+   */
+  readonly change: (current: T) => object | undefined;
+  readonly clock: Clock;
+  /** Returns a random number in [0, 1). */
+  readonly random?: () => number;
+  readonly logger?: Logger;
+}
+
+const BACKOFF_MS = { base: 200, cap: 15_000 } as const;
+
+/**
+ * Reads the object, applies the change and writes it. Repeats this after conflicts and through outages until
+ * the change is stored. Returns the changed object, or undefined when the object is gone or another one has
+ * its name. If the response to a write was lost, the next attempt reads the object first; so `change` must
+ * recognize that it was already made.
+ *
+ * @throws ApiError ApiServerRefused, except for 401 and 403: the API server will never accept this status.
+ *   When aborted, the signal's reason.
+ */
+export async function persistStatusChange<T extends KubernetesObject>(
+  options: StatusChange<T>,
+): Promise<T | undefined> {
+  const { kind, object, clock, signal, random = Math.random, logger } = options;
+  for (let failures = 0; ; failures += 1) {
+    try {
+      return await tryStatusChange(options);
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!isRetryable(error)) throw error;
+      logger?.warn(
+        { kind: kind.kind, object: objectKey(object), error: messageOf(error) },
+        'Status not stored yet',
+      );
+    }
+    const delayMs = exponentialBackoff(failures, BACKOFF_MS.base, BACKOFF_MS.cap);
+    await clock.sleep(withJitter(delayMs, 0.2, random), signal);
+  }
+}
+
+async function tryStatusChange<T extends KubernetesObject>(options: StatusChange<T>): Promise<T | undefined> {
+  const { client, kind, object, change, fieldManager, signal } = options;
+  const { namespace, name, uid } = object.metadata;
+  const current = await client.get<T>(kind, namespace, name, signal);
+  if (!current || current.metadata.uid !== uid) return undefined;
+  const status = change(current);
+  if (status === undefined || statusEquals(statusOf(current), status)) return current;
+  return await writeStatus({ client, kind, object: current, status, fieldManager, signal });
+}
+
+/** Whether it makes sense to try again. */
+function isRetryable(error: unknown): boolean {
+  if (isOperatorError(error, 'Conflict', 'ObjectGone', 'ApiServerUnavailable')) return true;
+  // Permissions and tokens may come back, and an API server that just started may not know them yet.
+  return error instanceof ApiError && (error.status === 401 || error.status === 403);
+}
+
+/** Returns the object's status, or undefined if it has none. */
+export function statusOf(object: KubernetesObject): Fields | undefined {
+  return 'status' in object && isRecord(object.status) ? object.status : undefined;
+}

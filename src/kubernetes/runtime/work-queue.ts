@@ -1,0 +1,159 @@
+import { whenAborted } from '../../lib/abort.ts';
+import { exponentialBackoff, withJitter } from '../../lib/backoff.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { createFairBacklog, type Fairness, NO_FAIRNESS } from './fair-backlog.ts';
+
+/** Observes the queue for metrics. */
+export interface WorkQueueObserver {
+  /** Called when a key is added that was not already waiting. */
+  added(key: string): void;
+  taken(key: string): void;
+  done(key: string): void;
+  /** Called when a failed key is requeued with backoff. */
+  retried(key: string): void;
+}
+
+export interface WorkQueueOptions {
+  readonly clock: Clock;
+  /** Returns a random number in [0, 1). */
+  readonly random: () => number;
+  readonly observer?: WorkQueueObserver;
+  /** Shares the workers among the owners of keys. Without it, the queue is first in, first out. */
+  readonly fairness?: Fairness;
+}
+
+/** The retry backoff. The cap bounds how long it takes to notice that the cause of a failure is gone. */
+const BACKOFF_MS = { base: 1_000, cap: 60_000 } as const;
+
+/** Keys of objects that need work. Behaves like client-go's rate limiting work queue. */
+export type WorkQueue = ReturnType<typeof createWorkQueue>;
+
+export function createWorkQueue({ clock, random, observer, fairness = NO_FAIRNESS }: WorkQueueOptions) {
+  // Keys that need work. Invariant: `ready` holds exactly the keys of `dirty` that are not in `processing`,
+  // each once. So two workers never have the same key, and a key that is added while a worker has it is
+  // worked on once more.
+  const dirty = new Set<string>();
+  const processing = new Set<string>();
+  const ready = createFairBacklog(fairness);
+  // Invariant: no worker waits while there is a key to take. A worker that receives undefined must exit.
+  const waiters = new Set<(key: string | undefined) => void>();
+  const timers = new Map<string, { readonly due: number; readonly controller: AbortController }>();
+  const failures = new Map<string, number>();
+  let shuttingDown = false;
+
+  function add(key: string): void {
+    if (shuttingDown || dirty.has(key)) return;
+    dirty.add(key);
+    observer?.added(key);
+    if (processing.has(key)) return;
+    ready.add(key);
+    serveWaiters();
+  }
+
+  /**
+   * Adds the key after a delay. If the key is already scheduled, the earlier time wins. A call to `add` does
+   * not cancel the timer.
+   */
+  function addAfter(key: string, milliseconds: number): void {
+    if (shuttingDown) return;
+    if (milliseconds <= 0) {
+      add(key);
+      return;
+    }
+    const due = clock.monotonic() + milliseconds;
+    const existing = timers.get(key);
+    if (existing && existing.due <= due) return;
+    existing?.controller.abort();
+    const controller = new AbortController();
+    timers.set(key, { due, controller });
+    clock.sleep(milliseconds, controller.signal).then(
+      () => {
+        timers.delete(key);
+        add(key);
+      },
+      () => undefined,
+    );
+  }
+
+  function take(): string | undefined {
+    const key = ready.take();
+    if (key === undefined) return undefined;
+    dirty.delete(key);
+    processing.add(key);
+    observer?.taken(key);
+    return key;
+  }
+
+  function isDrained(): boolean {
+    return shuttingDown && dirty.size === 0;
+  }
+
+  function serveWaiters(): void {
+    for (const waiter of waiters) {
+      const key = take();
+      if (key === undefined && !isDrained()) return;
+      waiters.delete(waiter);
+      waiter(key);
+    }
+  }
+
+  return {
+    add,
+    addAfter,
+
+    /** Adds the key with exponential backoff, which grows with every call until `forget`. */
+    addRateLimited(key: string): void {
+      const count = failures.get(key) ?? 0;
+      failures.set(key, count + 1);
+      observer?.retried(key);
+      // Add jitter, so that keys that failed for the same reason are not all retried at the same time.
+      addAfter(key, withJitter(exponentialBackoff(count, BACKOFF_MS.base, BACKOFF_MS.cap), 0.1, random));
+    },
+
+    /** Resets the key's backoff. Does not remove the key from the queue. */
+    forget(key: string): void {
+      failures.delete(key);
+    },
+
+    /** How often `addRateLimited` was called since the last `forget`. */
+    retries: (key: string) => failures.get(key) ?? 0,
+
+    /**
+     * The next key whose owners may have another worker. No other worker gets it until `done`. Undefined if
+     * the signal is aborted, or when the queue is empty after `shutDown`.
+     */
+    async next(signal: AbortSignal): Promise<string | undefined> {
+      if (signal.aborted) return undefined;
+      const key = take();
+      if (key !== undefined || isDrained()) return key;
+      const { promise, resolve } = Promise.withResolvers<string | undefined>();
+      waiters.add(resolve);
+      const removeListener = whenAborted(signal, () => {
+        waiters.delete(resolve);
+        resolve(undefined);
+      });
+      return await promise.finally(removeListener);
+    },
+
+    done(key: string): void {
+      processing.delete(key);
+      ready.done(key);
+      observer?.done(key);
+      if (dirty.has(key)) ready.add(key);
+      serveWaiters();
+    },
+
+    /** Stops accepting keys and drops the delayed ones. */
+    shutDown(): void {
+      shuttingDown = true;
+      for (const { controller } of timers.values()) controller.abort();
+      timers.clear();
+      serveWaiters();
+    },
+
+    /** How many keys wait for a worker. */
+    get length(): number {
+      return ready.length;
+    },
+  };
+}

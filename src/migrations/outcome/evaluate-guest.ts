@@ -1,0 +1,256 @@
+import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
+import type { GuestReading } from '../../proxmox/guests/guest.ts';
+import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
+import { type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
+import type { MigrationEnd, Outcome } from '../record/migration-record.ts';
+import type { Arrival } from './arrival.ts';
+
+/**
+ * The result of evaluating a migration. Its tasks show whether it was ours, has started or was rejected. The
+ * guest's location and state then decide the outcome. This file is pure, and uses Proxmox time.
+ */
+
+export type Verdict =
+  /**
+   * There is no outcome yet. `isApart` is set if a group is split between source and target while HA is idle.
+   */
+  { readonly kind: 'Undecided'; readonly isApart?: boolean } | Ended;
+
+export type Ended = { readonly kind: 'Ended' } & Omit<MigrationEnd, 'endTime'>;
+
+/** The observed state of one guest once no task of our request is running. */
+export interface GuestFindings {
+  readonly vmid: number;
+  readonly source: GuestReading;
+  readonly target: GuestReading;
+  /** The guest's state on the target. Undefined if it is elsewhere, or was stopped before the migration. */
+  readonly arrival?: Arrival | undefined;
+  readonly request: RequestEnd;
+}
+
+export type RequestEnd =
+  /** No task shows that the request ever arrived. */
+  | { readonly by: 'None' }
+  /** The request's task has ended. */
+  | ({ readonly by: 'Task' } & TaskEnd)
+  | HaRequest;
+
+/** The result of a task. `exitStatus` is undefined if the task log was pruned. */
+export interface TaskEnd {
+  readonly exitStatus: string | undefined;
+  readonly errorText: string | undefined;
+}
+
+/**
+ * A request that was handed to Proxmox HA (docs/development/proxmox-api.md §6.4). `OK` from our task only
+ * confirms the handover.
+ */
+export interface HaRequest extends TaskEnd {
+  readonly by: 'HA';
+  readonly sinceRequestMs: number;
+  readonly targetNode: string;
+  /** Whether the guest's HA state was `stopped` at the time of the request. */
+  readonly wasStopped: boolean;
+  /**
+   * The guest's migrate tasks on the source since the request, from any user, oldest first. `exitStatus` and
+   * `errorText` come from the newest one.
+   */
+  readonly newerTasks: readonly MigrateTask[];
+  /** Time since the guest was first seen settled on the target. Undefined if it has not been seen there. */
+  readonly sinceArrivalMs: number | undefined;
+  /** The impact on the guest, from the newest task's log. */
+  readonly impact?: GuestImpact;
+}
+
+type GuestLocation = 'Source' | 'Target' | 'Neither';
+
+export function evaluateGuest(guest: GuestFindings): Verdict {
+  const { request, arrival, vmid, source, target } = guest;
+  const location: GuestLocation =
+    target.kind === 'Present' ? 'Target' : source.kind === 'Present' ? 'Source' : 'Neither';
+  const downGuest = location === 'Target' ? vmid : undefined;
+  if (request.by === 'HA') {
+    if (request.newerTasks.some(({ running }) => running)) return UNDECIDED;
+    if (isGuestInError(guest)) return { ...IN_ERROR, downGuest };
+    const reading = location === 'Target' ? target : source;
+    if (reading.kind === 'Present' && !isSettled(reading, request.newerTasks)) return UNDECIDED;
+  }
+  if (arrival?.kind === 'Unclear') return UNDECIDED;
+  if (arrival?.kind === 'Down') return { ...ended('Failed', arrival.message), downGuest };
+  switch (request.by) {
+    case 'None':
+      return NEVER_ARRIVED[location];
+    case 'Task':
+      return evaluateTask(request, location, guest);
+    case 'HA':
+      return evaluateHaRequest(request, location, guest);
+  }
+}
+
+const UNDECIDED: Verdict = { kind: 'Undecided' };
+
+const NEVER_ARRIVED: Readonly<Record<GuestLocation, Verdict>> = {
+  Source: ended(
+    'NotStarted',
+    'Proxmox VE has no task for it and the guest is unlocked on its source: the request never arrived.',
+  ),
+  Target: ended('Succeeded', 'The guest is on the target; its task log is gone.'),
+  Neither: ended(
+    'Unknown',
+    'The guest is neither on the source nor on the target, and no task log explains why.',
+  ),
+};
+
+/**
+ * Exit statuses that reveal neither the guest's location nor its state (docs/development/proxmox-api.md
+ * §6.6).
+ */
+const INCONCLUSIVE_EXIT_STATUSES = ['migration problems', 'unexpected status'];
+
+function evaluateTask(
+  { exitStatus, errorText }: TaskEnd,
+  location: GuestLocation,
+  { source, target }: GuestFindings,
+): Verdict {
+  if (exitStatus !== undefined && succeeded(exitStatus)) {
+    const warnings = exitStatus === 'OK' ? '' : `, with warnings in the task log (${exitStatus})`;
+    // The location is ignored, because a user may have migrated the guest again.
+    return ended('Succeeded', `Migrated${warnings}.`);
+  }
+  const how = exitStatus ?? 'log pruned';
+  if (location === 'Target')
+    return ended(
+      'Succeeded',
+      `The guest is on the target (${stateOf(target)}), though the task ended with '${how}': check its log.`,
+    );
+  if (location === 'Neither')
+    return ended('Unknown', `The task ended with '${how}' and the guest is on neither node: look for it.`);
+  if (exitStatus !== undefined) {
+    const where = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
+      ? ` The guest is on its source (${stateOf(source)}).`
+      : '';
+    return ended('Failed', `${withCause(exitStatus, errorText)}${where}`);
+  }
+  // A task that runs for days can outlive its log.
+  if (source.kind === 'Present' && source.lock === 'migrate') return UNDECIDED;
+  return ended('Failed', 'The guest is still on its source; the task log is gone.');
+}
+
+function withCause(exitStatus: string, errorText: string | undefined): string {
+  return errorText && errorText !== exitStatus ? `${exitStatus}: ${errorText}.` : `${exitStatus}.`;
+}
+
+function stateOf(reading: GuestReading): string {
+  if (reading.kind === 'Absent') return 'gone';
+  return reading.lock ? `${reading.status}, locked (${reading.lock})` : reading.status;
+}
+
+/** How long the guest must stay on the target. HA may still move it back in its next cycles. */
+const MIN_TIME_ON_TARGET_MS = 25_000;
+/** After this time the request counts as dropped. HA picks up a request within two cycles of its managers. */
+const DROPPED_AFTER_MS = 60_000;
+/** How long to wait for a guest that is on neither node. HA takes a minute to recover a guest. */
+const LOST_AFTER_MS = 180_000;
+
+const IN_ERROR = ended(
+  'Failed',
+  "HA put the guest into the state 'error': clear it with ha-manager, then look at its task log.",
+);
+
+function evaluateHaRequest(
+  request: HaRequest,
+  location: GuestLocation,
+  { source, target }: GuestFindings,
+): Verdict {
+  const { sinceRequestMs, sinceArrivalMs = 0, targetNode, wasStopped } = request;
+  if (location === 'Source') return evaluateOnSource(request, source);
+  if (location === 'Neither') {
+    if (sinceRequestMs < LOST_AFTER_MS) return UNDECIDED;
+    return ended('Unknown', 'HA moved the guest to another node, or the guest is gone.');
+  }
+  if (sinceArrivalMs < MIN_TIME_ON_TARGET_MS) return UNDECIDED;
+  const haState = haStateOf(target);
+  const finalState = wasStopped ? 'still stopped' : `and then ${describeHaState(haState)}`;
+  const how = haState === 'started' ? `, and started on ${targetNode}` : ` to ${targetNode}, ${finalState}`;
+  return ended('Succeeded', `Migrated by HA${how}.${lockOf(target)}`);
+}
+
+/** Evaluates a guest that is on the source and has no HA operation in progress. */
+function evaluateOnSource(
+  { sinceRequestMs, sinceArrivalMs, targetNode, wasStopped, newerTasks, exitStatus, errorText }: HaRequest,
+  source: GuestReading,
+): Verdict {
+  const haState = haStateOf(source);
+  // The guest may have moved to the target and back between two polls.
+  if (sinceArrivalMs !== undefined || exitStatus === 'OK')
+    return ended(
+      'Failed',
+      `HA moved the guest to ${targetNode} and back again: one of its rules wants it there.`,
+    );
+  if (sinceRequestMs < DROPPED_AFTER_MS) return UNDECIDED;
+  if (haState !== (wasStopped ? 'stopped' : 'started'))
+    return ended('Failed', `The guest was ${describeHaState(haState)} before HA moved it.`);
+  if (newerTasks.length === 0)
+    return ended(
+      'Refused',
+      'HA dropped the request, because of its rules or the state of the target. The log of the HA manager says which.',
+    );
+  const cause = errorText === undefined || errorText === exitStatus ? '' : ` The cause: ${errorText}.`;
+  return ended(
+    'Failed',
+    `HA's migration ended with '${exitStatus ?? 'unknown'}' and the guest is on its source.${cause}${lockOf(source)}`,
+  );
+}
+
+function haStateOf(reading: GuestReading): string | undefined {
+  return reading.kind === 'Present' ? reading.haState : undefined;
+}
+
+function lockOf(reading: GuestReading): string {
+  if (reading.kind === 'Absent' || reading.lock === undefined) return '';
+  return ` It is still locked (${reading.lock}): look at its task log.`;
+}
+
+function describeHaState(haState: string | undefined): string {
+  return haState === undefined || haState === 'ignored' ? 'taken from HA' : `${haState} in HA`;
+}
+
+/** Whether HA has put the guest into the `error` state. */
+export function isGuestInError({ source, target }: GuestFindings): boolean {
+  return [source, target].some((reading) => haStateOf(reading) === 'error');
+}
+
+/** Whether the guest is on the target and has no HA operation in progress. */
+export function hasArrived({ target, request }: GuestFindings): boolean {
+  return request.by === 'HA' && target.kind === 'Present' && isSettled(target, request.newerTasks);
+}
+
+/**
+ * Whether the guest has no HA operation in progress. This includes a queued guest that a user has stopped or
+ * removed from HA, which cancels the request. A migration that is killed or fails to clean up leaves its lock
+ * behind. The HA state distinguishes such a stale lock from a migration in progress.
+ */
+function isSettled(
+  { haState, lock }: GuestReading & { readonly kind: 'Present' },
+  newerTasks: readonly MigrateTask[],
+): boolean {
+  const isStaleLock =
+    lock === 'migrate' && newerTasks.length > 0 && newerTasks.every(({ running }) => !running);
+  return (lock === undefined || isStaleLock) && HA_IDLE_STATES.includes(haState);
+}
+
+/** Matches a rejection by HA: `command 'ha-manager migrate vm:100 pve2' failed: exit code 255`. */
+const HA_REJECTION_PATTERN = /^command '.*' failed: exit code \d+$/;
+
+/**
+ * Returns the verdict Refused if HA rejected the request. After any other task failure, HA may already have
+ * received the request and will still execute it.
+ */
+export function haRejection({ exitStatus, errorText }: TaskEnd): Ended | undefined {
+  if (exitStatus === undefined || !HA_REJECTION_PATTERN.test(exitStatus)) return undefined;
+  return ended('Refused', withCause(exitStatus, errorText));
+}
+
+function ended(outcome: Outcome, message: string): Ended {
+  return { kind: 'Ended', outcome, message };
+}

@@ -1,0 +1,82 @@
+import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { Outcome } from '../record/migration-record.ts';
+import {
+  type Ended,
+  evaluateGuest,
+  type GuestFindings,
+  hasArrived,
+  isGuestInError,
+  type Verdict,
+} from './evaluate-guest.ts';
+
+/**
+ * Decides the outcome of a migration run by Proxmox HA, which may move several guests together. Each guest is
+ * evaluated separately, and the migration ends once all have an outcome. This file is pure.
+ */
+
+/** How long HA gets to reunite a split group: enough for several HA cycles and a container restart. */
+const REGROUP_TIMEOUT_MS = 180_000;
+
+type EndedGuest = GuestFindings & Ended;
+
+/**
+ * Combines the verdicts of all guests of a migration.
+ *
+ * @param guests The requested guest, followed by its companions.
+ * @param sinceApartMs How long the guests have been on different nodes while HA was idle.
+ */
+export function evaluateMigration(
+  { source, target }: Pick<MigrationEntry, 'source' | 'target'>,
+  guests: readonly GuestFindings[],
+  sinceApartMs: number,
+): Verdict {
+  const ended = guests.flatMap((each): readonly EndedGuest[] => {
+    const verdict = evaluateGuest(each);
+    return verdict.kind === 'Ended' ? [{ ...each, ...verdict }] : [];
+  });
+  const [lead, ...companions] = ended;
+  if (lead === undefined || ended.length < guests.length) return { kind: 'Undecided' };
+  const downGuest = ended.find((each) => each.downGuest !== undefined)?.downGuest;
+  const end = (outcome: Outcome, message: string): Ended => ({ kind: 'Ended', outcome, message, downGuest });
+  if (companions.length === 0) return end(lead.outcome, lead.message);
+
+  const onTarget = ended.filter((each) => each.target.kind === 'Present');
+  const onSource = ended.filter((each) => each.source.kind === 'Present');
+  const isApart = onTarget.length > 0 && onSource.length > 0;
+  if (isApart && !ended.some(isGuestInError) && sinceApartMs < REGROUP_TIMEOUT_MS)
+    return { kind: 'Undecided', isApart };
+
+  const named = listOf(companions);
+  const abnormal = ended.find((each) => each.outcome !== 'Succeeded' || !isStartedOnTarget(each));
+  if (abnormal === undefined)
+    return end('Succeeded', `Migrated by HA with ${named}, and started on ${target}.`);
+  const outcome = outcomeOf(ended);
+  if (outcome === 'Refused') return end(outcome, `With ${named}: ${lead.message}`);
+  const lost = ended.filter((each) => !onTarget.includes(each) && !onSource.includes(each));
+  const places = [
+    [target, onTarget],
+    [source, onSource],
+    ['neither node', lost],
+  ] as const;
+  const where = places.flatMap(([node, some]) => (some.length === 0 ? [] : [`On ${node}: ${listOf(some)}`]));
+  const reported = ended.find((each) => each.outcome === 'Failed') ?? abnormal;
+  return end(outcome, `${where.join('; ')}. Guest ${reported.vmid}: ${reported.message}`);
+}
+
+function listOf(guests: readonly GuestFindings[]): string {
+  return abbreviateList(guests.map(({ vmid }) => String(vmid)));
+}
+
+function outcomeOf(ended: readonly EndedGuest[]): Outcome {
+  const outcomes = new Set(ended.map(({ outcome }) => outcome));
+  const [only] = outcomes;
+  if (outcomes.size === 1 && only !== undefined) return only;
+  return outcomes.has('Unknown') && !outcomes.has('Failed') ? 'Unknown' : 'Failed';
+}
+
+function isStartedOnTarget(guest: GuestFindings): boolean {
+  const { target } = guest;
+  if (!hasArrived(guest) || target.kind !== 'Present') return false;
+  return target.haState === 'started' && target.lock === undefined;
+}

@@ -1,0 +1,101 @@
+import type { BalancePolicySpec, MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { type Cluster, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { parseBytes } from '../../lib/bytes.ts';
+import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
+import { guestMovesOf, movedGuests } from './companions.ts';
+
+/**
+ * Finds the migrations in flight in a physical cluster, from the recorded entries and the running tasks of
+ * all users. `entries` must include every policy and maintenance on the cluster.
+ */
+
+/** A guest that any user is migrating. Its target may be unknown. */
+export interface MigratingGuest {
+  readonly source: string;
+  readonly target: string | undefined;
+}
+
+/**
+ * Returns the guests that count towards the concurrency limits, from our entries and all other running tasks.
+ */
+export function migratingGuests(
+  entries: readonly MigrationEntry[],
+  running: readonly RunningMigration[],
+): MigratingGuest[] {
+  const others = foreignMigrations(entries, running);
+  return [
+    ...entries.flatMap(guestMovesOf),
+    ...others.map(({ node: source, target }) => ({ source, target })),
+  ];
+}
+
+/** Running migrations of any user that no entry accounts for. */
+export function foreignMigrations(
+  entries: readonly MigrationEntry[],
+  running: readonly RunningMigration[],
+): readonly RunningMigration[] {
+  return running.filter((task) => !entries.some((entry) => isEntryOf(entry, task)));
+}
+
+/** Returns the running migrations of our own user that have no entry and are not known to have ended. */
+export function untrackedMigrations(
+  entries: readonly MigrationEntry[],
+  running: readonly RunningMigration[],
+  user: string,
+  ended: ReadonlySet<string>,
+): readonly RunningMigration[] {
+  return foreignMigrations(entries, running).filter((task) => task.user === user && !ended.has(task.upid));
+}
+
+// Matches by guest and source as well as by UPID. An entry has no UPID if the response was lost, and HA runs
+// a queued migration as a separate task.
+function isEntryOf(entry: MigrationEntry, task: RunningMigration): boolean {
+  if (entry.upid === task.upid) return true;
+  if (entry.source !== task.node) return false;
+  return movedGuests(entry).some(({ vmid, type }) => vmid === task.vmid && type === task.type);
+}
+
+/**
+ * Returns the cluster with each in-flight guest's memory reserved on its target, unless a running task
+ * already reserves it.
+ */
+export function withIncomingMemory(cluster: Cluster, entries: readonly MigrationEntry[]): Cluster {
+  const added = entries.flatMap((entry) =>
+    movedGuests(entry).flatMap(({ vmid }) => {
+      const node = entry.target;
+      const guest = cluster.guests.find((each) => each.vmid === vmid);
+      // Once the guest has arrived, the target's statistics include its memory.
+      if (guest?.node === node) return [];
+      if (cluster.incoming.some((each) => each.vmid === vmid && each.node === node)) return [];
+      // For an unreadable guest, use the entry's memory. That is an upper bound, as it covers the whole
+      // group.
+      const bytes = guest ? requiredMemoryBytes(guest) : parseBytes(entry.memory ?? '');
+      return [{ node, vmid, bytes: bytes ?? 0 }];
+    }),
+  );
+  return added.length === 0 ? cluster : { ...cluster, incoming: [...cluster.incoming, ...added] };
+}
+
+/** `perNode` counts a node as source or target. */
+export type ConcurrencyLimits = BalancePolicySpec['migration']['concurrency'];
+
+/**
+ * Whether the concurrency limits allow one more migration, counting each of its guests. A migration with an
+ * unknown target counts on every node. A group that is larger than the limits may start once nothing else is
+ * in flight.
+ */
+export function fitsConcurrencyLimits(
+  next: { readonly source: string; readonly target: string; readonly companions?: readonly unknown[] },
+  inFlight: readonly MigratingGuest[],
+  limits: ConcurrencyLimits,
+): boolean {
+  const count = 1 + (next.companions?.length ?? 0);
+  if (count > 1 && count > Math.min(limits.total, limits.perNode)) return inFlight.length === 0;
+  if (inFlight.length + count > limits.total) return false;
+  return [next.source, next.target].every((node) => countOn(node, inFlight) + count <= limits.perNode);
+}
+
+function countOn(node: string, inFlight: readonly MigratingGuest[]): number {
+  return inFlight.filter(({ source, target }) => source === node || target === node || target === undefined)
+    .length;
+}

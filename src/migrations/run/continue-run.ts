@@ -1,0 +1,131 @@
+import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { describeMissingStats } from '../../balancing/diagnostics/missing-stats.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { MigrationContext } from '../migration-context.ts';
+import type { Run } from '../migration-memory.ts';
+import { readQuorateInventory } from '../quorum.ts';
+import { guestMovesOf, movedGuests } from '../record/companions.ts';
+import { liveCooldowns, MAX_COOLDOWNS } from '../record/cooldowns.ts';
+import {
+  type ConcurrencyLimits,
+  fitsConcurrencyLimits,
+  migratingGuests,
+  untrackedMigrations,
+} from '../record/in-flight.ts';
+import { allInFlightEntries, type RunContext, runPreflight } from './preflight.ts';
+import { requestMigration } from './request-migration.ts';
+import { dropRun, endRunIfStopped, removeStep, runStateAt } from './run.ts';
+import { guestRelations, mayStillBecomePossible, NO_RELATIONS, stepReadiness } from './step-order.ts';
+
+/** The poll interval while other migrations keep the cluster busy. */
+export const BUSY_CLUSTER_POLL_MS = 10_000;
+
+/**
+ * Starts as many of the run's migrations as the limits allow. Reads the inventory unless `freshInventory` is
+ * given. Nothing is read while the owner's own migrations use up the limits.
+ */
+export async function continueRun(context: MigrationContext, freshInventory?: Inventory): Promise<void> {
+  const { memory, proxmox, clock } = context;
+  const { run } = memory;
+  if (!run || run.remaining.length === 0) return;
+  if (clock.monotonic() < (run.waitsUntil ?? 0)) return;
+  const others = context.others();
+  const entries = allInFlightEntries({ context, others });
+  if (entries.some(({ state }) => state === 'Overdue')) return;
+  const { concurrency } = context.limits();
+  if (!canStartAny(entries, run, concurrency)) return;
+
+  const inventory = freshInventory ?? (await readQuorateInventory(context));
+  const { settings } = run;
+  const untracked = untrackedMigrations(entries, inventory.runningMigrations, proxmox.user, memory.ended);
+  const reason =
+    untracked.length > 0
+      ? 'another client is migrating guests as our Proxmox user'
+      : describeMissingStats(inventory.cluster, settings.exclusions);
+  if (reason !== undefined) {
+    dropRun(context, reason);
+    return;
+  }
+  await startMigrations({ context, inventory, settings, others }, run);
+
+  if (memory.run && canStartAny(allInFlightEntries({ context, others }), memory.run, concurrency)) {
+    memory.run = { ...memory.run, waitsUntil: clock.monotonic() + BUSY_CLUSTER_POLL_MS };
+  }
+}
+
+/** Whether any step might be able to start, based on the records alone. */
+function canStartAny(entries: readonly MigrationEntry[], run: Run, limits: ConcurrencyLimits): boolean {
+  const ours = migratingGuests(entries, []);
+  const withoutInventory = { relations: NO_RELATIONS, proxmoxTime: 0 };
+  return run.remaining.some(
+    (step) =>
+      fitsConcurrencyLimits(step, ours, limits) &&
+      stepReadiness(step, runStateAt(run, step, entries, withoutInventory)).kind !== 'Waits',
+  );
+}
+
+/**
+ * Starts the steps in plan order, skipping those that wait for others (`step-order.ts`). Each step passes a
+ * preflight check and has its intent stored before its only request is sent
+ * (docs/development/architecture.md).
+ */
+async function startMigrations(runContext: RunContext, run: Run): Promise<void> {
+  const { context, inventory, settings } = runContext;
+  const { memory, announce } = context;
+  const relations = guestRelations(indexCluster(inventory.cluster, settings));
+  const { proxmoxTime } = inventory;
+  let waitReason: string | undefined;
+  for (const migration of run.remaining) {
+    // Storing an outcome reads the object again, and it may have changed since the plan was made.
+    if (context.signal.aborted || endRunIfStopped(context)) return;
+    if (isCooldownListFull(context, migration)) {
+      dropRun(context, `${(settings.terms ?? SPEC_TERMS).cooldowns} is full`);
+      return;
+    }
+    const state = runStateAt(memory.run ?? run, migration, allInFlightEntries(runContext), {
+      relations,
+      proxmoxTime,
+    });
+    const readiness = stepReadiness(migration, state);
+    if (readiness.kind === 'Waits') {
+      waitReason ??= `${nameOf(migration)} waits: ${readiness.reason}`;
+      continue;
+    }
+    if (readiness.kind === 'Never') {
+      announce.dropped(1, `${nameOf(migration)}: ${readiness.reason}`);
+      removeStep(memory, migration);
+      continue;
+    }
+    const inFlight = migratingGuests(allInFlightEntries(runContext), inventory.runningMigrations);
+    if (!fitsConcurrencyLimits(migration, inFlight, context.limits().concurrency)) continue;
+    const preflight = await runPreflight(runContext, migration);
+    if (
+      preflight.kind === 'Prevented' &&
+      guestMovesOf(migration).some((move) => mayStillBecomePossible(move, state))
+    ) {
+      waitReason ??= `${nameOf(migration)} waits: ${preflight.reason}`;
+      continue;
+    }
+    // Reading the guest may have taken long.
+    if (endRunIfStopped(context)) return;
+    if (preflight.kind === 'Clear') await requestMigration(context, run.planId, migration, preflight);
+    else announce.dropped(1, `${nameOf(migration)}: ${preflight.reason}`);
+    removeStep(memory, migration);
+  }
+  if (memory.run) memory.run = { ...memory.run, waitReason };
+}
+
+function nameOf({ type, vmid, name }: PlannedMigration): string {
+  return `${type}/${vmid} '${name}'`;
+}
+
+/**
+ * Whether the cooldown list would overflow if every in-flight guest and the next migration needed an entry.
+ */
+function isCooldownListFull({ record, clock }: MigrationContext, next: PlannedMigration): boolean {
+  const guests = [...(record.status.migrations ?? []), next].flatMap(movedGuests).length;
+  return liveCooldowns(record.status, clock.now()).length + guests > MAX_COOLDOWNS;
+}

@@ -1,0 +1,28 @@
+import type { Cluster } from '../balancing/model/cluster.ts';
+import type { BalanceSettings, Plan } from '../balancing/model/plan.ts';
+import { makePlan } from '../balancing/planner.ts';
+import { cpuTimeLimit, PLANNING_CPU_MS } from './planning-time.ts';
+
+/** Makes all plans of this process. Callers need not know which thread makes a plan. */
+export interface Planner {
+  /** Rejects with the signal's reason when that is aborted first. */
+  makePlan(cluster: Cluster, settings: BalanceSettings, request: PlanRequest): Promise<Plan>;
+}
+
+export interface PlanRequest {
+  /** The key for fair queuing, such as a namespace. The least recently served tenant goes first. */
+  readonly tenant: string;
+  /** Aborted when the plan is not wanted any more. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Plans in the caller's thread, which does nothing else in the meantime. For commands, which only wait for their
+ * plan.
+ */
+export const blockingPlanner: Planner = {
+  async makePlan(cluster, settings, { signal }) {
+    signal.throwIfAborted();
+    return makePlan(cluster, settings, { shouldStop: cpuTimeLimit(PLANNING_CPU_MS) });
+  },
+};

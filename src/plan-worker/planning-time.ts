@@ -1,0 +1,20 @@
+import type { TimeCheck } from '../balancing/optimize/state/search-context.ts';
+
+/** CPU time that one plan may take. 10,000 guests on 100 nodes need about a second. */
+export const PLANNING_CPU_MS = 5_000;
+
+/**
+ * Returns a check for whether this thread has used `limit` milliseconds of CPU time, or a fraction of that.
+ * CPU time is used so that a busy machine does not produce worse plans.
+ */
+export function cpuTimeLimit(limit: number): TimeCheck {
+  const startedAt = performance.now();
+  const before = process.threadCpuUsage();
+  return (fraction = 1) => {
+    const milliseconds = limit * fraction;
+    // Check the elapsed time first: it is ten times cheaper to read, and CPU time cannot exceed it.
+    if (performance.now() - startedAt < milliseconds) return false;
+    const { user, system } = process.threadCpuUsage(before);
+    return (user + system) / 1_000 >= milliseconds;
+  };
+}

@@ -1,0 +1,36 @@
+import { parentPort } from 'node:worker_threads';
+import type { Cluster } from '../balancing/model/cluster.ts';
+import type { BalanceSettings, Plan } from '../balancing/model/plan.ts';
+import { makePlan } from '../balancing/planner.ts';
+import { cpuTimeLimit, PLANNING_CPU_MS } from './planning-time.ts';
+
+/** A request to the thread, one at a time. */
+export interface Task {
+  readonly cluster: Cluster;
+  readonly settings: BalanceSettings;
+}
+
+/** A message from the thread. `Started` comes first. */
+export type ThreadMessage =
+  | { readonly kind: 'Started' }
+  | { readonly kind: 'Planned'; readonly plan: Plan }
+  | { readonly kind: 'Failed'; readonly error: unknown };
+
+/** The path of this file, which has another name in the built program. */
+export const THREAD_MAIN = import.meta.url;
+
+// The main thread loads this file too, only for the path.
+if (parentPort) serve(parentPort);
+
+function serve(port: NonNullable<typeof parentPort>): void {
+  const send = (message: ThreadMessage) => port.postMessage(message);
+  port.on('message', ({ cluster, settings }: Task) => {
+    try {
+      const shouldStop = cpuTimeLimit(PLANNING_CPU_MS);
+      send({ kind: 'Planned', plan: makePlan(cluster, settings, { shouldStop }) });
+    } catch (error) {
+      send({ kind: 'Failed', error });
+    }
+  });
+  send({ kind: 'Started' });
+}

@@ -1,0 +1,49 @@
+import type { PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { parseBytes } from '../../lib/bytes.ts';
+import { planId } from '../../migrations/run/run.ts';
+import type { Policy, PolicyStore } from '../policy.ts';
+import { specDuration } from '../settings.ts';
+import { specDigest } from '../spec-digest.ts';
+
+/**
+ * Returns the stored plan that awaits approval and its expiry time, or undefined if no plan can be approved.
+ */
+export function planAwaitingApproval(
+  policy: Policy,
+  now: number,
+): { readonly plan: PlanStatus; readonly expires: number } | undefined {
+  const { spec, status, generation } = policy;
+  const plan = status.plan;
+  if (spec.mode !== 'Approve' || !plan || plan.id === status.lastHandledApproval) return undefined;
+  if (generationOf(plan) !== generation && plan.specDigest !== specDigest(spec)) return undefined;
+  // The id differs if a user has changed the status. Only the approved plan may run.
+  if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
+  const expires = Date.parse(plan.time) + specDuration(spec.approvalTimeout, 'spec.approvalTimeout');
+  return expires > now ? { plan, expires } : undefined;
+}
+
+/** Adds `specDigest` to a plan that an older operator stored without it. */
+export async function backfillSpecDigest({ policy, status, store }: PolicyStore): Promise<void> {
+  const { plan } = status;
+  const { spec, generation } = policy;
+  if (spec.mode !== 'Approve' || !plan || plan.specDigest !== undefined) return;
+  if (generationOf(plan) !== generation) return;
+  await store((stored) => ({ ...stored, plan: { ...plan, specDigest: specDigest(spec) } }));
+}
+
+function generationOf({ id }: PlanStatus): number {
+  return Number.parseInt(id, 10);
+}
+
+/**
+ * Returns the migrations of a stored plan. Their memory is only for display: the status stores one rounded
+ * total for a guest and its companions.
+ */
+export function movesOf(plan: PlanStatus): readonly PlannedMigration[] {
+  return plan.migrations.map(({ memory, companions = [], ...migration }) => ({
+    ...migration,
+    memoryBytes: parseBytes(memory) ?? 0,
+    companions: companions.map((each) => ({ ...each, memoryBytes: 0 })),
+  }));
+}

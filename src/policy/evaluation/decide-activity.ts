@@ -1,0 +1,109 @@
+import { isUrgentPlan } from '../../balancing/continuation.ts';
+import { LASTING_FRACTION } from '../../balancing/load/average-load.ts';
+import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
+import { nextDailyMigration } from '../../migrations/record/daily-migrations.ts';
+import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
+import type { Policy } from '../policy.ts';
+import { mismatchedApproval } from '../requests.ts';
+import { loadWindowOf, specDuration } from '../settings.ts';
+import type { Activity } from '../status/activity.ts';
+import { windowState } from '../windows.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+import type { Proposal } from './propose.ts';
+
+export interface ActivityInput {
+  readonly proposal: Proposal;
+  readonly inventory: Inventory;
+  /** When the current imbalance was first seen, on the operator's clock. */
+  readonly imbalancedSince: number;
+  /**
+   * The earliest time at which a migration blocked only by cooldowns becomes possible. Undefined if there is
+   * none.
+   */
+  readonly coolingUntil: number | undefined;
+  /** Running migrations of our Proxmox user that are in no record. */
+  readonly untrackedMigrations: readonly RunningMigration[];
+}
+
+/** Returns the first reason not to execute the plan, or `Acting` if there is none. */
+export function decideActivity(context: EvaluationContext, input: ActivityInput): Activity {
+  const blocked = blockingActivity(context, input);
+  if (blocked) return blocked;
+  // Acquire the cluster after those checks, so that a blocked policy does not hold it.
+  const by = context.host?.acquireCluster();
+  if (by !== undefined) return { kind: 'ClusterHeld', by };
+  const { untrackedMigrations, coolingUntil } = input;
+  const tasks = untrackedMigrations.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
+  if (tasks.length > 0) return { kind: 'ForeignMigrations', user: context.proxmox.user, tasks };
+  if (coolingUntil !== undefined) return { kind: 'CoolingDown', until: coolingUntil };
+  return { kind: 'Acting' };
+}
+
+function blockingActivity(context: EvaluationContext, input: ActivityInput): Activity | undefined {
+  const { proposal, inventory } = input;
+  const policy = context.record.policy;
+  const { spec, status } = policy;
+  const now = context.clock.now();
+  // Parse the windows first, so that an invalid one is reported even in a dry run.
+  const window = windowState(spec.windows, now);
+  if (spec.suspend) return { kind: 'Suspended' };
+  if (spec.mode === 'DryRun') return { kind: 'DryRun' };
+  const backoff = failureBackoff(status, inventory.proxmoxTime);
+  if (backoff) return { kind: 'MigrationsFailing', ...backoff };
+  if (liveCooldowns(status, now).length >= MAX_COOLDOWNS) return { kind: 'CooldownsFull' };
+  if (window.kind === 'Closed') return { kind: 'OutsideWindow', opens: window.opens };
+  const node = context.host?.nodeInMaintenance();
+  if (node) return { kind: 'NodeMaintenance', by: node.by, node: node.name };
+  if (proposal.migrations.length === 0) return dailyLimitReached(policy, proposal, now);
+  return stabilizing(policy, input, now) ?? awaitingApproval(context, proposal);
+}
+
+function dailyLimitReached(
+  { spec, status }: Policy,
+  { latestPlan }: Proposal,
+  now: number,
+): Activity | undefined {
+  const limit = spec.maxMigrationsPerDay;
+  if (limit === undefined || !latestPlan.countsTowardsDailyLimit) return undefined;
+  const until = nextDailyMigration(status, limit, now);
+  return until > now ? { kind: 'DailyLimitReached', limit, until } : undefined;
+}
+
+function stabilizing(
+  policy: Policy,
+  { proposal, imbalancedSince }: ActivityInput,
+  now: number,
+): Activity | undefined {
+  if (isUrgentPlan(proposal.latestPlan) || isBalancing(policy)) return undefined;
+  const { window } = policy.spec.stabilization;
+  const until = Math.max(
+    imbalancedSince + specDuration(window, 'spec.stabilization.window'),
+    proposal.latestPlan.imbalanceIsNew ? now + LASTING_FRACTION * loadWindowOf(policy.spec) : now,
+  );
+  return until > now ? { kind: 'Stabilizing', until } : undefined;
+}
+
+function awaitingApproval(
+  { record: { policy }, host }: EvaluationContext,
+  proposal: Proposal,
+): Activity | undefined {
+  if (policy.spec.mode !== 'Approve' || proposal.approved) return undefined;
+  const mismatchedPlanId = mismatchedApproval(policy, proposal.id);
+  return {
+    kind: 'AwaitingApproval',
+    command: host?.approveCommand(proposal.id),
+    planId: proposal.id,
+    expires: proposal.expires,
+    ...(mismatchedPlanId === undefined ? {} : { stray: mismatchedPlanId }),
+  };
+}
+
+/**
+ * Whether the policy continues a balancing run although the imbalance is within the tolerance. Only Automatic
+ * mode does, so that users are not asked to approve such plans.
+ */
+export function isBalancing({ spec, status }: Pick<Policy, 'spec' | 'status'>): boolean {
+  return spec.mode === 'Automatic' && status.balancingSince !== undefined;
+}

@@ -1,0 +1,289 @@
+import { withConditions } from '../../api/condition-updates.ts';
+import type { BalancePolicyStatus, FailingTarget, PlanStatus } from '../../api/generated/balance-policy.ts';
+import { continuesAfter } from '../../balancing/continuation.ts';
+import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import { formatTime, formatTimeAfter } from '../../lib/timestamp.ts';
+import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
+import { type LivePlan, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import { readQuorateInventory } from '../../migrations/quorum.ts';
+import { normalizeCooldowns, withForeignMoves } from '../../migrations/record/cooldowns.ts';
+import { liveDailyMigrations, remainingDailyMigrations } from '../../migrations/record/daily-migrations.ts';
+import { liveDepartures, withDepartures } from '../../migrations/record/departures.ts';
+import { describeFailingTargets, stillFailing } from '../../migrations/record/failing-targets.ts';
+import { markHardToMigrate, mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
+import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
+import { startRun } from '../../migrations/run/run.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { Policy } from '../policy.ts';
+import { handledRequests, isEvaluationRequested, isRetryRequested } from '../requests.ts';
+import { balanceSettings, loadWindowOf, specDuration, usesCpuHistory } from '../settings.ts';
+import { specDigest } from '../spec-digest.ts';
+import type { Activity } from '../status/activity.ts';
+import { drainedCondition } from '../status/drained-condition.ts';
+import { appendLoadSample } from '../status/load-series.ts';
+import { nodeLossCondition } from '../status/node-loss-condition.ts';
+import { ruleConflictIn } from '../status/placement-messages.ts';
+import { MAX_STORED_MIGRATIONS } from '../status/plan-status.ts';
+import {
+  awaitsCpuHistory,
+  dataProblem,
+  evaluatedConditions,
+  summarize,
+} from '../status/policy-conditions.ts';
+import { withStrategyAdvice } from './advise-strategy.ts';
+import { decideActivity, isBalancing } from './decide-activity.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+import { type Proposal, propose } from './propose.ts';
+import { nextEvaluation } from './schedule.ts';
+
+// The CRD's bound.
+const MAX_FINDING_LENGTH = 1024;
+
+type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
+
+/** Options for an evaluation outside Kubernetes. */
+export interface EvaluationOptions {
+  /**
+   * Whether to use current loads and ignore `spec.load.window`. A process that evaluates once has no load
+   * history.
+   */
+  readonly presentLoads?: boolean;
+  /** The setting names to use in messages. Defaults to the BalancePolicy's field names. */
+  readonly terms?: SettingTerms;
+}
+
+/**
+ * Reads the cluster, makes a plan and stores the result. Starts a run if the policy may execute the plan. If
+ * there are untracked migrations to adopt, it only adopts them, and planning waits until they end.
+ */
+export async function evaluatePolicy(
+  cycle: EvaluationContext,
+  { presentLoads = false, terms }: EvaluationOptions = {},
+): Promise<Inventory> {
+  const { record, memory, proxmox, host } = cycle;
+  const inventory = await readQuorateInventory(cycle);
+  const { cluster, proxmoxTime } = inventory;
+  const now = cycle.clock.now();
+  if (mayAdopt(cycle) && (await adoptUntrackedMigrations(cycle, inventory))) return inventory;
+  const policy = record.policy;
+  const { spec } = policy;
+  const others = cycle.others();
+  const untracked = untrackedMigrations(
+    others.entries,
+    inventory.runningMigrations,
+    proxmox.user,
+    memory.ended,
+  );
+  const seesAllGuests = spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(cycle.signal));
+  const failoverFacts =
+    spec.placement.failures === undefined
+      ? undefined
+      : await proxmox.readFailoverFacts(inventory, isEvaluationRequested(policy), cycle.signal);
+  // A user's retry request clears all failing targets.
+  const failingTargets = isRetryRequested(policy)
+    ? []
+    : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
+  const before = mergeHardToMigrate(recordForeignMoves(cycle, inventory, now), others, now);
+  const marked = { ...inventory, cluster: markHardToMigrate({ ...cluster, failoverFacts }, before) };
+  const planFor = async (wanted: Policy, planContext: EvaluationContext) =>
+    planMigrations(planContext, {
+      inventory: !presentLoads && usesCpuHistory(wanted.spec) ? await withCpuHistory(cycle, marked) : marked,
+      settings: { ...settingsOf(wanted, now), terms },
+      loadWindowMs: presentLoads ? 0 : loadWindowOf(wanted.spec),
+      // Cooldowns from other policies and maintenances apply too.
+      restrictions: {
+        cooldowns: [...(before.cooldowns ?? []), ...others.cooldowns],
+        departures: [...(before.departures ?? []), ...others.departures],
+        failingTargets: [...failingTargets, ...others.failingTargets],
+      },
+      planner: cycle.planner,
+      isRequested: isEvaluationRequested(policy),
+      tenant: host?.tenant ?? '',
+    });
+  const live = await withStrategyAdvice(cycle, await planFor(policy, cycle), planFor);
+  const proposal = propose(policy, live, now);
+  const { id: planId, migrations } = proposal;
+  const evaluation = evaluationOf(proposal.latestPlan, before.evaluation, now);
+  const activity = decideActivity(cycle, {
+    proposal,
+    inventory,
+    imbalancedSince: Date.parse(evaluation.imbalancedSince ?? formatTime(now)),
+    coolingUntil: live.coolingUntil,
+    untrackedMigrations: untracked,
+  });
+  const acts = activity.kind === 'Acting' && migrations.length > 0;
+  const found = { before, proposal, live, activity, acts, evaluation, failingTargets, seesAllGuests };
+  await storeEvaluation(cycle, found);
+  memory.ended.clear();
+  memory.knownApproval = proposal.approved ? planId : undefined;
+  host?.reportGuests(live, { ...proposal.latestPlan, migrations });
+  announce(cycle, proposal, before);
+  const run = { planId, migrations, settings: live.settings, specDigest: specDigest(spec) };
+  const { countsTowardsDailyLimit = false } = proposal.statusFields.plan ?? {};
+  if (acts) startRun(cycle, { ...run, countsTowardsDailyLimit });
+  else host?.releaseCluster();
+  return inventory;
+}
+
+async function withCpuHistory(
+  { proxmox, signal }: EvaluationContext,
+  inventory: Inventory,
+): Promise<Inventory> {
+  const cpuHistory = await proxmox.readCpuHistory(inventory, signal);
+  return { ...inventory, cluster: { ...inventory.cluster, cpuHistory } };
+}
+
+function settingsOf(policy: Policy, now: number): LivePlan['settings'] {
+  const limit = policy.spec.maxMigrationsPerDay;
+  const settings = {
+    ...balanceSettings(policy.spec),
+    continues: isBalancing(policy),
+    ...(limit !== undefined && {
+      remainingDailyMigrations: remainingDailyMigrations(policy.status, limit, now),
+    }),
+  };
+  if (policy.spec.mode !== 'Approve') return settings;
+  // An approved plan is executed from the status, so it must fit there.
+  return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MAX_STORED_MIGRATIONS) };
+}
+
+/**
+ * Whether the policy may adopt untracked migrations. If it may, this call also acquires the cluster for it.
+ */
+export function mayAdopt({ record, host }: EvaluationContext): boolean {
+  const { spec, status } = record.policy;
+  const isNew = status.lastEvaluationTime === undefined;
+  return isNew && spec.mode !== 'DryRun' && host?.acquireCluster() === undefined;
+}
+
+/** Builds `status.evaluation`, which later decisions read instead of parsing conditions. */
+function evaluationOf(found: Plan, before: Evaluation | undefined, now: number): Evaluation {
+  const ruleConflict = ruleConflictIn(found);
+  const conflict = ruleConflict === undefined ? {} : { ruleConflict };
+  if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...conflict };
+  if (found.balanced) return { result: 'Balanced', ...conflict };
+  // The stored time is in the future only if the clock was set back.
+  const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
+  const result = found.exhausted === undefined ? 'Imbalanced' : 'Exhausted';
+  return { result, imbalancedSince: formatTime(since), ...conflict };
+}
+
+interface EvaluationResult {
+  /** The previous status, updated with other users' recent migrations. */
+  readonly before: BalancePolicyStatus;
+  readonly proposal: Proposal;
+  readonly live: LivePlan;
+  readonly activity: Activity;
+  readonly acts: boolean;
+  readonly evaluation: Evaluation;
+  /** The failing targets of this policy only. */
+  readonly failingTargets: readonly FailingTarget[];
+  /** Whether the credentials can see every guest in the cluster. */
+  readonly seesAllGuests: boolean;
+}
+
+async function storeEvaluation(
+  { record, clock, random, limits, host }: EvaluationContext,
+  { before, proposal, live, activity, acts, evaluation, failingTargets, seesAllGuests }: EvaluationResult,
+): Promise<void> {
+  const { cluster, settings } = live;
+  const { spec, generation } = record.policy;
+  const now = clock.now();
+  const next = nextEvaluation(record.policy, now, random);
+  const messageParts = {
+    warnings: host?.warnings() ?? [],
+    notes: [...describeFailingTargets(cluster), ...(host?.notes(live) ?? [])],
+    terms: settings.terms,
+  };
+  const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.latestPlan, activity });
+  const conditions = [
+    ...evaluatedConditions(proposal.latestPlan, activity, dataProblem(cluster), messageParts),
+    drained,
+    nodeLossCondition(spec, live.plan.nodeLoss),
+  ];
+  const continues = continuesAfter(live.plan, isBalancing(record.policy), {
+    acts: acts && spec.mode === 'Automatic',
+    isInCooldown: live.coolingUntil !== undefined,
+  });
+  const { plan: _, imbalance: __, balancingSince = formatTime(now), ...status } = before;
+  await record.store((stored) => ({
+    ...status,
+    conditions: withConditions(stored.conditions, conditions, generation, now),
+    observedGeneration: generation,
+    ...handledRequests(record.policy),
+    // Consume the approval in the write that starts the run. It is valid for one run, whatever the outcome.
+    ...(acts && proposal.approved && { lastHandledApproval: proposal.id }),
+    lastEvaluationTime: formatTime(now),
+    nextEvaluationTime: formatTimeAfter(
+      activity.kind === 'OutsideWindow' ? Math.min(next, activity.opens) : next,
+    ),
+    evaluation: {
+      ...evaluation,
+      ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
+    },
+    ...(continues && { balancingSince }),
+    activity: activity.kind === 'Acting' ? (acts ? 'Migrating' : 'Idle') : activity.kind,
+    ...proposal.statusFields,
+    // Only the web UI reads the series, so the state file of `cslb balance` does not get one.
+    ...(host && { loadSeries: nextLoadSeries(record.policy, live.plan, now) }),
+    inFlight: status.migrations?.length ?? 0,
+    // `historyLimit` may have been lowered since the entries were stored.
+    ...(status.history && { history: status.history.slice(0, spec.historyLimit) }),
+    ...(status.cooldowns && {
+      cooldowns: normalizeCooldowns(status, cluster.guests, limits().cooldownMs, now),
+    }),
+    ...(status.dailyMigrations && { dailyMigrations: liveDailyMigrations(status, now) }),
+    ...(status.departures && { departures: liveDepartures(status, now) }),
+    ...(status.failingTargets && { failingTargets }),
+    totals: status.totals ?? { succeeded: 0, failed: 0 },
+  }));
+}
+
+/** Returns the status with cooldowns and departures for guests that other users have migrated. */
+function recordForeignMoves(
+  { record, proxmox, limits, host }: EvaluationContext,
+  { endedMigrations, proxmoxTime }: Inventory,
+  now: number,
+): BalancePolicyStatus {
+  // `cslb balance` shares root@pam with the admins. Its own migrations are recorded already, and add nothing.
+  const sharesUser = host === undefined && proxmox.user === 'root@pam';
+  const moves = endedMigrations
+    .filter(({ user }) => sharesUser || user !== proxmox.user)
+    .map(({ vmid, source, endTime }) => ({ vmid, source, millisecondsAgo: proxmoxTime - endTime }));
+  return withDepartures(withForeignMoves(record.status, moves, limits().cooldownMs, now), moves, now);
+}
+
+/** Reports what is new since the last evaluation. */
+function announce(
+  { record, announce }: EvaluationContext,
+  { latestPlan, id, migrations }: Proposal,
+  { evaluation: before, plan: planBefore }: BalancePolicyStatus,
+): void {
+  const { result, ruleConflict } = record.status.evaluation ?? {};
+  // Report a plan only once, although every evaluation finds it again until it is executed.
+  if (migrations.length > 0 && !isSamePlan(migrations, planBefore)) announce.planned(latestPlan, id);
+  if (result === 'Balanced' && before?.result !== result) announce.balanced(summarize(latestPlan));
+  if (result === 'Exhausted' && before?.result !== result) announce.exhausted(summarize(latestPlan));
+  if (ruleConflict !== undefined && ruleConflict !== before?.ruleConflict)
+    announce.ruleConflict(ruleConflict);
+}
+
+function isSamePlan(migrations: readonly PlannedMigration[], before: PlanStatus | undefined): boolean {
+  if (before?.migrationCount !== migrations.length) return false;
+  return before.migrations.every(({ vmid, source, target }, index) => {
+    const now = migrations[index];
+    return now?.vmid === vmid && now.source === source && now.target === target;
+  });
+}
+
+function nextLoadSeries({ spec, status }: Policy, { nodes }: Plan, now: number): readonly string[] {
+  return appendLoadSample(status.loadSeries ?? [], {
+    timeMs: now,
+    nodes,
+    drainNodes: spec.placement.drainNodes,
+    intervalMs: specDuration(spec.interval, 'spec.interval'),
+    migrated: status.totals?.succeeded ?? 0,
+  });
+}

@@ -1,0 +1,56 @@
+import type { GuestDecisions } from '../../balancing/diagnostics/explained-guests.ts';
+import type { MigrationContext } from '../../migrations/migration-context.ts';
+import type { MigrationMemory } from '../../migrations/migration-memory.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { Planner } from '../../plan-worker/planner.ts';
+import type { PolicyStore } from '../policy.ts';
+import type { PolicyAnnouncer } from '../policy-announcer.ts';
+
+/** The dependencies of a policy's evaluation, in addition to those that execute its plan. */
+export interface EvaluationContext extends MigrationContext {
+  readonly record: PolicyStore;
+  readonly memory: PolicyMemory;
+  readonly announce: PolicyAnnouncer;
+  readonly planner: Planner;
+  /** Returns a random number in [0, 1). */
+  readonly random: () => number;
+  /** The operator that runs the policy. It is absent in `cslb balance`. */
+  readonly host?: PolicyHost;
+}
+
+/** What the operator adds to an evaluation, because it runs many policies and maintenances side by side. */
+export interface PolicyHost {
+  /** The policy's namespace. Tenants take turns in the planning thread. */
+  readonly tenant: string;
+  /** Acquires the physical cluster for this policy, or returns its holder: `BalancePolicy 'lab/lab'`. */
+  acquireCluster(): string | undefined;
+  releaseCluster(): void;
+  /** Returns the node that is being drained or rebooted, and the key of its NodeMaintenance. */
+  nodeInMaintenance(): { readonly name: string; readonly by: string } | undefined;
+  /** Returns warnings about the stored object, for the `Ready` condition. */
+  warnings(): readonly string[];
+  /** Returns notes about guests that are Kubernetes nodes, for the `Ready` condition. */
+  notes(live: LivePlan): readonly string[];
+  /** Returns the command that approves the plan. */
+  approveCommand(planId: string): string;
+  /** Publishes why each guest moves or stays. */
+  reportGuests(live: LivePlan, plan: GuestDecisions): void;
+}
+
+/** The in-memory state of a policy between evaluations. It may be lost at any moment. */
+export interface PolicyMemory extends MigrationMemory {
+  /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
+  knownApproval?: string | undefined;
+  strategyAdvice?: CachedAdvice;
+}
+
+/** What Optimize would have done when it was last compared with a stuck Cslb. */
+interface CachedAdvice {
+  readonly message: string;
+  readonly specDigest: string;
+  readonly placementDigest: string;
+  /** The time of the comparison, as messages print it. */
+  readonly time: string;
+  readonly monotonicTime: number;
+  readonly maxAgeMs: number;
+}

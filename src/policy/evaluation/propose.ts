@@ -1,0 +1,76 @@
+import type { BalancePolicySpec, PlanStatus } from '../../api/generated/balance-policy.ts';
+import { whyNoLongerPossible } from '../../balancing/constraints/recheck.ts';
+import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { MAX_PLANNED_COMPANIONS, withinCompanionLimit } from '../../migrations/record/companions.ts';
+import { planId } from '../../migrations/run/run.ts';
+import type { Policy } from '../policy.ts';
+import { isApproved } from '../requests.ts';
+import { specDuration } from '../settings.ts';
+import { specDigest } from '../spec-digest.ts';
+import { type PlanStatusFields, planStatusFields } from '../status/plan-status.ts';
+import { movesOf, planAwaitingApproval } from './approval.ts';
+
+/** The result of an evaluation, with the one plan that may be executed. */
+export interface Proposal {
+  /** The state of the cluster, and the plan for it. */
+  readonly latestPlan: Plan;
+  /** The status fields to store, including the proposed plan if there is one. */
+  readonly statusFields: PlanStatusFields;
+  /** The ID of the proposed plan. */
+  readonly id: string;
+  readonly migrations: readonly PlannedMigration[];
+  readonly approved: boolean;
+  /** When the approval times out, in milliseconds since the epoch. */
+  readonly expires: number;
+}
+
+/** Proposes the plan that awaits approval if it is still feasible, and otherwise the new plan. */
+export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
+  const { spec, generation } = policy;
+  const { plan, clusterWithCooldowns, settings } = live;
+  // Only a fully stored plan can be approved, so migrations that do not fit are left to the next plan.
+  const storable = withinCompanionLimit(plan.migrations, MAX_PLANNED_COMPANIONS);
+  const latestPlan = spec.mode === 'Approve' ? { ...plan, migrations: storable } : plan;
+  const time = formatTime(now);
+  const id = planId(policy.uid, generation, time, latestPlan.migrations);
+  const statusFields = planStatusFields(latestPlan, id, time);
+  const isDone = latestPlan.balanced === true && latestPlan.migrations.length === 0;
+  const pending = isDone ? undefined : planAwaitingApproval(policy, now);
+  const isUndecided = latestPlan.undecided !== undefined;
+  const moves = pending ? movesOf(pending.plan) : [];
+  if (
+    pending &&
+    (isUndecided || moves.some((move) => !whyNoLongerPossible(move, clusterWithCooldowns, settings)))
+  ) {
+    return {
+      latestPlan,
+      statusFields: { ...statusFields, plan: withSpecDigest(pending.plan, spec) },
+      id: pending.plan.id,
+      // Nothing migrates while too little is known of the cluster, but the next evaluation may know more.
+      migrations: isUndecided ? [] : moves,
+      approved: isApproved(policy, pending.plan),
+      expires: pending.expires,
+    };
+  }
+  return {
+    latestPlan,
+    statusFields: {
+      ...statusFields,
+      ...(statusFields.plan && { plan: withSpecDigest(statusFields.plan, spec) }),
+    },
+    id,
+    migrations: latestPlan.migrations,
+    approved: false,
+    expires: now + specDuration(spec.approvalTimeout, 'spec.approvalTimeout'),
+  };
+}
+
+/**
+ * Adds the spec digest in Approve mode, so that a pending plan survives a generation change with an
+ * equivalent spec.
+ */
+function withSpecDigest(plan: PlanStatus, spec: BalancePolicySpec): PlanStatus {
+  return spec.mode === 'Approve' ? { ...plan, specDigest: specDigest(spec) } : plan;
+}

@@ -1,0 +1,38 @@
+import { withJitter } from '../../lib/backoff.ts';
+import type { Policy } from '../policy.ts';
+import { isApproved, isEvaluationRequested } from '../requests.ts';
+import { specDuration } from '../settings.ts';
+import type { PolicyMemory } from './evaluation-context.ts';
+
+const INTERVAL_JITTER = 0.1;
+
+/**
+ * Returns the milliseconds until the next evaluation, or 0 if it is due. It is always due after a failed
+ * reconcile.
+ */
+export function evaluationDelayMs(
+  policy: Policy,
+  { knownApproval }: Pick<PolicyMemory, 'knownApproval'>,
+  now: number,
+): number {
+  const { status, generation } = policy;
+  if (status.nextEvaluationTime === undefined) return 0;
+  if (status.observedGeneration !== generation || isEvaluationRequested(policy)) return 0;
+  const { plan } = status;
+  // If the last evaluation already knew of the approval, something else, such as a window, keeps the plan waiting.
+  if (plan && isApproved(policy, plan) && plan.id !== knownApproval) return 0;
+  const remaining = Date.parse(status.nextEvaluationTime) - now;
+  // The time of an evaluation is rounded up to a second.
+  const maxDelayMs = intervalMs(policy) * (1 + INTERVAL_JITTER) + 1_000;
+  // A longer delay means that the clock was set back, or that the status was edited or restored.
+  return remaining > maxDelayMs ? 0 : Math.max(0, remaining || 0);
+}
+
+/** Returns the time of the next evaluation with jitter, in milliseconds since the epoch. */
+export function nextEvaluation(policy: Policy, now: number, random: () => number): number {
+  return now + withJitter(intervalMs(policy), INTERVAL_JITTER, random);
+}
+
+function intervalMs({ spec }: Policy): number {
+  return specDuration(spec.interval, 'spec.interval');
+}

@@ -1,0 +1,138 @@
+import type { ErrorOutcome } from '../api/error-outcomes.ts';
+import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
+import type { Plan } from '../balancing/model/plan.ts';
+import type { Logger } from '../lib/logger.ts';
+import { formatPercent } from '../lib/percent.ts';
+import { abbreviateList } from '../lib/text/listing.ts';
+import type { MigrationAnnouncer } from '../migrations/migration-context.ts';
+import { movedGuests } from '../migrations/record/companions.ts';
+import { describeNotConverging, formatDowntime, isLongDowntime } from '../migrations/record/downtime.ts';
+import { HARD_TO_MIGRATE_DAYS } from '../migrations/record/hard-to-migrate.ts';
+import type { MigrationEnd } from '../migrations/record/migration-record.ts';
+
+/** Reports a policy's activity as Events and log lines. */
+export interface PolicyAnnouncer extends MigrationAnnouncer {
+  planned(plan: Plan, planId: string): void;
+  /** Warns about tags of ProxLB that the plan does not follow. `planned` includes this. */
+  unhonouredTags(plan: Plan): void;
+  balanced(message: string): void;
+  ruleConflict(message: string): void;
+  exhausted(message: string): void;
+  failed(failure: ErrorOutcome): void;
+}
+
+/** A notification for users. The operator records it as an Event, and `cslb balance` prints it. */
+export interface PolicyEvent {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly action: string;
+  readonly message: string;
+}
+
+export function createPolicyAnnouncer(
+  onEvent: (event: PolicyEvent) => void,
+  logger: Logger,
+): PolicyAnnouncer {
+  const emit = (type: PolicyEvent['type'], reason: string, action: string, message: string) =>
+    onEvent({ type, reason, action, message });
+  const unhonouredTags = ({ problems }: Plan) => {
+    for (const { subject, reason } of problems.filter(({ kind }) => kind === 'Unhonoured')) {
+      emit('Warning', 'TagsNotHonoured', 'Plan', `The BalancePolicy's spec.placement.${subject} ${reason}.`);
+    }
+  };
+  return {
+    unhonouredTags,
+    planned(plan, planId) {
+      const migrations = plan.migrations.map((each) => {
+        const vmids = movedGuests(each).map(({ vmid }) => vmid);
+        return `${vmids.join('+')} ${each.source} → ${each.target}`;
+      });
+      const imbalanceChange = `${formatPercent(plan.imbalance.value)} → ${formatPercent(plan.predicted.value)}`;
+      emit(
+        'Normal',
+        'Planned',
+        'Plan',
+        `Plan ${planId}, imbalance ${imbalanceChange}: ${abbreviateList(migrations, 10)}`,
+      );
+      logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
+      unhonouredTags(plan);
+    },
+    started(entry, upid) {
+      logger.info({ migration: entry, upid }, 'Started migration');
+    },
+    ended(entry, end) {
+      const { outcome } = end;
+      const message = describeEnd(end);
+      const hasSucceeded = outcome === 'Succeeded';
+      const why = hasSucceeded && entry.reason !== undefined ? ` Reason: ${entry.reason}` : '';
+      const text = `${describeMigration(entry)}: ${message}${why}`;
+      emit(hasSucceeded ? 'Normal' : 'Warning', `Migration${outcome}`, 'Migrate', text);
+      const fields = { migration: entry, outcome, detail: message };
+      logger[hasSucceeded ? 'info' : 'warn'](fields, 'Ended migration');
+      const warning = describeLongDowntime(entry, end);
+      if (warning !== undefined) emit('Warning', 'LongDowntime', 'Migrate', warning);
+    },
+    notConverging(entry) {
+      const text = `${describeMigration(entry)} is ${describeNotConverging(entry)}. Proxmox VE slows the VM down and doubles that pause until the migration can finish. It is not aborted.`;
+      emit('Warning', 'MigrationNotConverging', 'Migrate', text);
+      logger.warn({ migration: entry }, 'Migration does not converge');
+    },
+    overdue(entry) {
+      const text = `${describeMigration(entry)} takes longer than spec.migration.timeout. The operator does not abort it (${entry.upid ?? 'its task is not known yet'})`;
+      emit('Warning', 'MigrationOverdue', 'Migrate', text);
+      logger.warn({ migration: entry }, 'Migration is overdue');
+    },
+    adopted(entry) {
+      const text = `${describeMigration(entry)} was already running (${entry.upid})`;
+      emit('Normal', 'MigrationAdopted', 'Migrate', text);
+      logger.info({ migration: entry }, 'Adopted running migration');
+    },
+    tieOverridden(warning) {
+      emit('Warning', 'NodeTieOverridden', 'Migrate', warning);
+      logger.warn({ warning }, 'Migrating a guest despite a tie to its node');
+    },
+    containerStopped(entry) {
+      const text = `${describeMigration(entry)}: the container stopped for its migration, which failed, and is still stopped. The operator does not start it. Run this on ${entry.source}: pct start ${entry.vmid}`;
+      emit('Warning', 'ContainerStopped', 'Migrate', text);
+      logger.warn({ migration: entry }, 'Container is stopped after its migration failed');
+    },
+    dropped(count, why) {
+      const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} not started: ${why}`;
+      emit('Normal', 'MigrationsDropped', 'Plan', text);
+      logger.info({ count, why }, 'Dropped planned migrations');
+    },
+    balanced(message) {
+      emit('Normal', 'Balanced', 'Evaluate', message);
+      logger.info({ detail: message }, 'Cluster is balanced');
+    },
+    ruleConflict(message) {
+      emit('Warning', 'RuleConflict', 'Evaluate', message);
+      logger.warn({ detail: message }, 'Cannot satisfy the placement');
+    },
+    exhausted(message) {
+      emit('Warning', 'StrategyExhausted', 'Evaluate', message);
+      logger.warn({ detail: message }, 'Strategy found nothing to migrate');
+    },
+    failed({ event, reason, message }) {
+      if (event) emit('Warning', reason, 'Evaluate', message);
+    },
+  };
+}
+
+export function describeMigration(entry: MigrationEntry | HistoryEntry): string {
+  const { type, vmid, name, source, target, companions = [] } = entry;
+  const others =
+    companions.length === 0 ? '' : ` with ${abbreviateList(companions.map((each) => String(each.vmid)))}`;
+  return `${type}/${vmid} '${name}'${others} ${source} → ${target}`;
+}
+
+/** The message of a finished migration, with its downtime if that is known. */
+export function describeEnd({ message, downtime }: MigrationEnd): string {
+  return downtime ? `${message} Downtime: ${formatDowntime(downtime.milliseconds)}.` : message;
+}
+
+/** The warning about a long pause; undefined if there was none. */
+export function describeLongDowntime(entry: MigrationEntry, { downtime }: MigrationEnd): string | undefined {
+  if (!downtime || !isLongDowntime(downtime)) return undefined;
+  return `${describeMigration(entry)} paused the VM for ${formatDowntime(downtime.milliseconds)}: check its services. It does not move for balance in the next ${HARD_TO_MIGRATE_DAYS} days.`;
+}

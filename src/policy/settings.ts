@@ -1,0 +1,164 @@
+import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
+import type { Placement } from '../balancing/model/placement.ts';
+import type { BalanceSettings } from '../balancing/model/plan.ts';
+import { parseBytes } from '../lib/bytes.ts';
+import { parseDuration } from '../lib/duration.ts';
+import { OperatorError } from '../lib/errors.ts';
+import type { MigrationLimits } from '../migrations/migration-context.ts';
+
+/** The spread that a plan aims for, as a fraction of the tolerance. */
+const TARGET_SPREAD_FRACTION = 0.5;
+
+export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
+// The defaults that the CRD describes. It cannot fill them in, because they belong to one strategy.
+const DEFAULT_LOAD_WINDOW = '15m';
+const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
+/** `BalanceSettings.contentionThreshold`, unless the policy sets `relieveAbove.cpu`. */
+const CONTENTION_THRESHOLD = 0.85;
+
+/**
+ * Converts a policy's spec to the planner's settings. Throws `InvalidSpec` if an invalid spec bypassed
+ * validation.
+ */
+export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mode'>): BalanceSettings {
+  const { exclusions, load, migration } = spec;
+  const { cpu, memory } = spec.weights ?? DEFAULT_WEIGHTS;
+  if (!(cpu >= 0 && memory >= 0 && cpu + memory > 0)) {
+    throw new OperatorError(
+      'InvalidSpec',
+      `weights {cpu: ${cpu}, memory: ${memory}}: must have \`cpu\` or \`memory\` above 0, such as {cpu: 40, memory: 60}.`,
+    );
+  }
+  const tolerance = fractionOf(spec.tolerance, 'tolerance');
+  const relieveAbove = { ...DEFAULT_RELIEVE_ABOVE, ...spec.relieveAbove };
+  const { memoryPressure, cpuPressure } = relieveAbove;
+  const pressureAbove = {
+    ...(memoryPressure && { memory: fractionOf(memoryPressure, 'relieveAbove.memoryPressure') }),
+    ...(cpuPressure && { cpu: fractionOf(cpuPressure, 'relieveAbove.cpuPressure') }),
+  };
+  return {
+    strategy: spec.strategy,
+    tolerance,
+    targetSpread: tolerance * TARGET_SPREAD_FRACTION,
+    continues: false,
+    weights: { cpu, memory },
+    exclusions,
+    maxMigrations: spec.maxMigrations,
+    containers: migration.containers,
+    localDisks: migration.localDisks,
+    ...(migration.replicatedDisks && { replicatedDisks: true }),
+    ...(migration.ignoreTies && { ignoredTies: migration.ignoreTies }),
+    placement: placementOf(spec.placement),
+    minimumGain: fractionOf(spec.stabilization.minimumGain, 'stabilization.minimumGain'),
+    relieveAbove: {
+      memory: fractionOf(relieveAbove.memory, 'relieveAbove.memory'),
+      cpu: fractionOf(relieveAbove.cpu, 'relieveAbove.cpu'),
+    },
+    // With a tolerance of 100 %, a policy enforces rules but does not balance.
+    ...(tolerance === 1 && {
+      relievesNone: (['memory', 'cpu'] as const).filter((name) => spec.relieveAbove?.[name] === undefined),
+    }),
+    ...(usesCpuHistory(spec) &&
+      tolerance < 1 &&
+      spec.relieveAbove?.cpu === undefined && { contentionThreshold: CONTENTION_THRESHOLD }),
+    ...(Object.keys(pressureAbove).length > 0 && { pressureAbove }),
+    ...(load?.window && { pressureWindowMs: specDuration(load.window, 'spec.load.window') }),
+    ignoreBelow: fractionOf(spec.ignoreBelow ?? '0%', 'ignoreBelow'),
+    ...(load?.zfsCache !== undefined && { zfsCacheBytes: sizeOf(load.zfsCache, 'load.zfsCache') }),
+    ...(load?.cpuSpeeds && {
+      cpuSpeeds: load.cpuSpeeds.map(({ nodes, speed }) => ({
+        nodes,
+        speed: fractionOf(speed, 'load.cpuSpeeds'),
+      })),
+    }),
+  };
+}
+
+/**
+ * Converts a policy's spec to migration limits. Throws `InvalidSpec` if an invalid spec bypassed validation.
+ */
+export function migrationLimits({
+  migration,
+  stabilization,
+  historyLimit,
+}: Pick<BalancePolicySpec, 'migration' | 'stabilization' | 'historyLimit'>): MigrationLimits {
+  const { concurrency, timeout, bandwidthLimit } = migration;
+  return {
+    concurrency,
+    timeoutMs: specDuration(timeout, 'spec.migration.timeout'),
+    ...(bandwidthLimit !== undefined && {
+      bandwidthLimitBytes: sizeOf(bandwidthLimit, 'migration.bandwidthLimit'),
+    }),
+    cooldownMs: specDuration(stabilization.guestCooldown, 'spec.stabilization.guestCooldown'),
+    historyLimit,
+  };
+}
+
+/**
+ * Returns the window over which loads are averaged, in milliseconds. It is 0 for Cslb, which uses current
+ * loads.
+ */
+export function loadWindowOf({ strategy, load }: Pick<BalancePolicySpec, 'strategy' | 'load'>): number {
+  return strategy === 'Optimize' ? specDuration(load?.window ?? DEFAULT_LOAD_WINDOW, 'spec.load.window') : 0;
+}
+
+/**
+ * Whether the policy uses the CPU history to ignore bursts. With `load.window` set, it balances the averages
+ * over that window instead.
+ */
+export function usesCpuHistory({
+  strategy,
+  load,
+  weights,
+}: Pick<BalancePolicySpec, 'strategy' | 'load' | 'weights'>): boolean {
+  return strategy === 'Optimize' && load?.window === undefined && weights?.cpu !== 0;
+}
+
+function placementOf(placement: BalancePolicySpec['placement']): Placement {
+  const { domains, failures, overcommit } = placement;
+  return {
+    rules: placement.rules.map(({ guests, nodes = [], enforcement = 'Required', across, ...rule }) => ({
+      ...rule,
+      guests: { vmids: [], tags: [], pools: [], ...guests },
+      ...(across === 'Domains' && { acrossDomains: true }),
+      nodes,
+      enforcement,
+    })),
+    ...(domains && { domains }),
+    ...(placement.proxlbTags !== undefined && { proxlbTags: placement.proxlbTags }),
+    drainNodes: placement.drainNodes,
+    ...(placement.kubernetesNodes === 'Apart' && { spreadsKubernetesNodes: true }),
+    ...(placement.overfill === 'Never' && { waitsForCapacity: true }),
+    ...(failures && { failures: failures === 1 ? 1 : 2 }),
+    memoryReserveFraction: fractionOf(placement.reserve.memory, 'placement.reserve.memory'),
+    ...(overcommit.memory !== 'Unlimited' && {
+      memoryOvercommitRatio: fractionOf(overcommit.memory, 'placement.overcommit.memory'),
+    }),
+    ...(overcommit.cpu !== undefined && {
+      cpuOvercommitRatio: fractionOf(overcommit.cpu, 'placement.overcommit.cpu'),
+    }),
+  };
+}
+
+function fractionOf(percentage: string, field: string): number {
+  const [, number] = /^(\d+(?:\.\d+)?)%$/.exec(percentage) ?? [];
+  return Number(requireValid(number, `${field} '${percentage}': must be a percentage such as '20%'.`)) / 100;
+}
+
+function sizeOf(quantity: string, field: string): number {
+  return requireValid(parseBytes(quantity), `${field} '${quantity}': must be a size such as '16Gi'.`);
+}
+
+/** Parses a duration from the spec into milliseconds. */
+export function specDuration(text: string, field: string): number {
+  return requireValid(parseDuration(text), `\`${field}\` is '${text}', it must be a duration such as '5m'`);
+}
+
+/**
+ * Throws `InvalidSpec` if a value could not be parsed, which happens only if the API server's validation was
+ * bypassed.
+ */
+function requireValid<T>(value: T | undefined, problem: string): T {
+  if (value === undefined) throw new OperatorError('InvalidSpec', problem);
+  return value;
+}

@@ -1,0 +1,36 @@
+import { createHash } from 'node:crypto';
+import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
+import { isRecord } from '../lib/is-record.ts';
+import { DEFAULT_WEIGHTS } from './settings.ts';
+
+/**
+ * Returns a digest that is equal for equivalent specs. Tools increase the generation when they add or omit
+ * defaults, which must not discard a pending or approved plan. The digest is stored, so later versions must
+ * compute the same value.
+ */
+export function specDigest({ weights, windows, placement, ...rest }: BalancePolicySpec): string {
+  const complete = {
+    ...rest,
+    weights: weights ?? DEFAULT_WEIGHTS,
+    windows: windows.map((window) => ({ timeZone: 'UTC', ...window })),
+    placement: {
+      ...placement,
+      rules: placement.rules.map(({ guests, ...rule }) => ({
+        enforcement: 'Required',
+        nodes: [],
+        ...rule,
+        ...(guests && { guests: { vmids: [], tags: [], pools: [], ...guests } }),
+      })),
+    },
+  };
+  return digestOf(complete);
+}
+
+/** Returns a digest that does not depend on the order of the keys. */
+export function digestOf(value: object): string {
+  return createHash('sha256').update(JSON.stringify(value, sortKeys)).digest('hex').slice(0, 12);
+}
+
+function sortKeys(_key: string, value: unknown): unknown {
+  return isRecord(value) ? Object.fromEntries(Object.entries(value).sort()) : value;
+}

@@ -1,0 +1,148 @@
+import type { ConditionUpdate } from '../../api/condition-updates.ts';
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import type { Policy } from '../policy.ts';
+import { type Activity, reportActivity } from './activity.ts';
+
+/**
+ * Admins rely on `Drained` to reboot or remove the nodes in `drainNodes`, so it is True only if they are
+ * known to be empty.
+ */
+
+interface DrainInput {
+  readonly spec: Pick<BalancePolicySpec, 'placement' | 'strategy'>;
+  /** The cluster, with all in-flight migrations listed in `incoming`. */
+  readonly cluster: Cluster;
+  /** Whether the credentials can see every guest in the cluster. */
+  readonly seesAllGuests: boolean;
+  readonly plan: Pick<Plan, 'skipped' | 'exhausted'>;
+  readonly activity: Activity;
+}
+
+/** Returns the `Drained` condition after an evaluation. An offline node is drained if it has no guests. */
+export function drainedCondition(input: DrainInput): ConditionUpdate {
+  const { spec, cluster, plan } = input;
+  const { drainNodes } = spec.placement;
+  if (drainNodes.length === 0) return ABSENT;
+  const nodes = cluster.nodes.filter(({ name }) => matchesAnyGlob(drainNodes, name));
+  const names = nodes.map(({ name }) => name);
+  const all = cluster.nodes.map(({ name }) => name);
+  const missing = unmatched(drainNodes, all);
+  const remaining = remainingGuests(cluster, names, plan);
+  const unknowns = present([
+    ...nodes.map((node) => node.availability === 'Unknown' && `node ${node.name} (${node.detail})`),
+    ...cluster.unreadable.map(({ vmid, node, detail }) => !node && `where guest ${vmid} is (${detail})`),
+    !input.seesAllGuests && 'guests that the credentials may not see (VM.Audit on /vms is missing)',
+  ]);
+  const messages = present([
+    missing.length > 0 && `The cluster has no node ${abbreviateList(missing)}.`,
+    remaining.length > 0 && `${describeRemaining(remaining)} ${describeBlockers(remaining, input)}`.trimEnd(),
+    unknowns.length > 0 && `Not known: ${shorten(abbreviateList(unknowns), MAX_REASON_LENGTH)}.`,
+  ]);
+  const found = messages.length === 0 ? `No guest is left on ${abbreviateList(names)}.` : messages.join(' ');
+  const templates = cluster.guests
+    .filter(({ template, node }) => template && names.includes(node))
+    .map(({ vmid, node }) => `${vmid} on ${node}`);
+  const message =
+    templates.length === 0 ? found : `${found} Templates do not count: ${abbreviateList(templates)}.`;
+  if (missing.length > 0) return { type: 'Drained', status: 'False', reason: 'NodeNotFound', message };
+  if (remaining.length > 0) return { type: 'Drained', status: 'False', reason: 'GuestsLeft', message };
+  if (unknowns.length > 0) return { type: 'Drained', status: 'Unknown', reason: 'DataIncomplete', message };
+  return { type: 'Drained', status: 'True', reason: 'Drained', message };
+}
+
+/**
+ * Adds `Drained` to condition updates made between evaluations, with the same reason as `Balanced`. It is
+ * False if the last evaluation's finding still applies, and Unknown otherwise.
+ */
+export function withDrained(
+  updates: readonly ConditionUpdate[],
+  { spec, status, generation }: Policy,
+): readonly ConditionUpdate[] {
+  if (spec.placement.drainNodes.length === 0) return [...updates, ABSENT];
+  const balanced = updates.find(({ type }) => type === 'Balanced');
+  if (balanced === undefined || balanced.status === 'Absent') return updates;
+  const isCurrent = status.observedGeneration === generation && balanced.status !== 'Unknown';
+  const before = isCurrent ? status.evaluation?.notDrained : undefined;
+  return [
+    ...updates,
+    before === undefined
+      ? { ...balanced, type: 'Drained', status: 'Unknown' }
+      : {
+          ...balanced,
+          type: 'Drained',
+          status: 'False',
+          message: `${balanced.message} The last evaluation found: ${before}`,
+        },
+  ];
+}
+
+const ABSENT = { type: 'Drained', status: 'Absent' } as const;
+
+interface RemainingGuest {
+  readonly vmid: number;
+  readonly node: string;
+  /** Why the guest cannot leave the node. Undefined if it can. */
+  readonly reason: string | undefined;
+}
+
+function remainingGuests(
+  { guests, unreadable, incoming }: Cluster,
+  names: readonly string[],
+  { skipped }: Pick<Plan, 'skipped'>,
+): readonly RemainingGuest[] {
+  const reasons = new Map(skipped.map(({ vmid, reason }) => [vmid, reason]));
+  const remaining = [
+    ...incoming.map(({ vmid, node }) => ({ vmid, node, reason: 'a migration may bring it there' })),
+    ...unreadable.map(({ vmid, node, detail }) => ({ vmid, node, reason: `could not be read: ${detail}` })),
+    ...guests
+      .filter(({ template }) => !template)
+      .map(({ vmid, node }) => ({ vmid, node, reason: reasons.get(vmid) })),
+  ].filter(({ node }) => names.includes(node));
+  // A guest that has arrived replaces its `incoming` entry.
+  const byVmid = new Map(remaining.map((guest) => [guest.vmid, guest]));
+  return [...byVmid.values()].sort((one, other) => one.vmid - other.vmid);
+}
+
+function describeRemaining(remaining: readonly RemainingGuest[]): string {
+  const counts = [...Map.groupBy(remaining, ({ node }) => node)].map(
+    ([node, { length }]) => `${length} on ${node}`,
+  );
+  return `Guests left: ${abbreviateList(counts)}.`;
+}
+
+const MAX_LISTED_REASONS = 3;
+// Each reason is truncated so that all fit into one message.
+const MAX_REASON_LENGTH = 200;
+
+function describeBlockers(
+  remaining: readonly RemainingGuest[],
+  { spec, plan, activity }: DrainInput,
+): string {
+  if (spec.strategy === 'Cslb')
+    return 'The strategy Cslb does not drain nodes: set spec.strategy to Optimize.';
+  const idle = activity.kind === 'Acting' ? undefined : reportActivity(activity).message;
+  const why = describeReasons(remaining) ?? (plan.exhausted && `${plan.exhausted}.`);
+  return present([idle, why]).join(' ');
+}
+
+/** The most frequent reasons, each with its guests; undefined when every guest may leave. */
+function describeReasons(remaining: readonly RemainingGuest[]): string | undefined {
+  const byReason = Map.groupBy(remaining, ({ reason }) => reason);
+  byReason.delete(undefined);
+  if (byReason.size === 0) return undefined;
+  const reasons = [...byReason]
+    .sort(([, some], [, others]) => others.length - some.length)
+    .slice(0, MAX_LISTED_REASONS)
+    .map(
+      ([reason = '', guests]) =>
+        `${abbreviateList(guests.map(({ vmid }) => String(vmid)))} (${shorten(reason, MAX_REASON_LENGTH)})`,
+    );
+  const more = byReason.size > MAX_LISTED_REASONS ? '; and others, see status.plan.blocked' : '';
+  return `These cannot leave now: ${reasons.join('; ')}${more}.`;
+}

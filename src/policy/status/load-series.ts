@@ -1,0 +1,167 @@
+import type { NodeAssessment } from '../../balancing/model/plan.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { present } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+
+/** The loads of a cluster's nodes for one resource, in whole percent. */
+export interface LoadRange {
+  readonly lowest: number;
+  readonly mean: number;
+  readonly highest: number;
+}
+
+/** One line of `status.loadSeries` (docs/development/decisions/load-series.md). */
+export interface LoadSample {
+  readonly timeMs: number;
+  readonly memory: LoadRange;
+  readonly cpu: LoadRange;
+  /** The value of `status.totals.succeeded` at that time. */
+  readonly migrated: number;
+  /** Whether the ranges leave out a node whose load could not be read. */
+  readonly isPartial: boolean;
+  /** Whether the load is unknown between the previous sample and this one. */
+  readonly followsGap: boolean;
+}
+
+/** The result of one evaluation, from which a sample is taken. */
+export interface LoadReading extends Pick<LoadSample, 'timeMs' | 'migrated'> {
+  readonly nodes: readonly Pick<NodeAssessment, 'name' | 'role' | 'cpuUsedShare' | 'memoryUsedShare'>[];
+  readonly drainNodes: readonly string[];
+  /** The usual time between two evaluations. */
+  readonly intervalMs: number;
+}
+
+/** The CRD's bound. */
+const MAX_SAMPLES = 96;
+const RETENTION_MS = 48 * 3_600_000;
+/** A policy with a long interval keeps this many evaluations, even beyond the retention time. */
+const MIN_RETAINED_INTERVALS = 12;
+/** Evaluations pause while guests migrate. A short run should not count as a gap. */
+const GRACE_MS = 300_000;
+
+const RESOURCES = ['memory', 'cpu'] as const;
+const STATISTICS = ['lowest', 'mean', 'highest'] as const;
+const IGNORED_ROLES: ReadonlySet<NodeAssessment['role']> = new Set(['Excluded', 'Maintenance', 'Offline']);
+
+/** Returns the longest time between two samples that is not a gap. */
+export function maxSampleDistanceMs(intervalMs: number): number {
+  return 1.5 * intervalMs + GRACE_MS;
+}
+
+/** Appends an evaluation's sample to a stored series, and keeps the series within its age and size limits. */
+export function appendLoadSample(lines: readonly string[], reading: LoadReading): readonly string[] {
+  const { intervalMs, migrated, drainNodes } = reading;
+  const nodes = reading.nodes.filter(
+    ({ name, role }) => !IGNORED_ROLES.has(role) && !matchesAnyGlob(drainNodes, name),
+  );
+  const loads = nodes.flatMap(({ role, memoryUsedShare: memory, cpuUsedShare: cpu }) =>
+    role === 'Unknown' || memory === undefined || cpu === undefined ? [] : { memory, cpu },
+  );
+  if (loads.length === 0) return lines;
+  const timeMs = Date.parse(formatTime(reading.timeMs));
+  const oldestMs = timeMs - Math.max(RETENTION_MS, MIN_RETAINED_INTERVALS * intervalMs);
+  // Samples lie in the future if the clock was set back.
+  const kept = parseLoadSeries(lines).filter((each) => each.timeMs >= oldestMs && each.timeMs < timeMs);
+  const sample: LoadSample = {
+    timeMs,
+    memory: rangeOf(loads.map(({ memory }) => memory)),
+    cpu: rangeOf(loads.map(({ cpu }) => cpu)),
+    migrated,
+    isPartial: loads.length < nodes.length,
+    followsGap: timeMs - (kept.at(-1)?.timeMs ?? timeMs) > maxSampleDistanceMs(intervalMs),
+  };
+  return downsample([...kept, sample]).map(formatSample);
+}
+
+function rangeOf(fractions: readonly number[]): LoadRange {
+  const percent = (fraction: number) => Math.min(999, Math.max(0, Math.round(fraction * 100)));
+  return {
+    lowest: percent(Math.min(...fractions)),
+    mean: percent(fractions.reduce((sum, fraction) => sum + fraction, 0) / fractions.length),
+    highest: percent(Math.max(...fractions)),
+  };
+}
+
+/**
+ * Drops the samples that change the chart least. Nothing is averaged, so peaks and steps keep their height.
+ */
+function downsample(samples: readonly LoadSample[]): readonly LoadSample[] {
+  if (samples.length <= MAX_SAMPLES) return samples;
+  const costs = samples.map((sample, index) => removalCost(samples[index - 1], sample, samples[index + 1]));
+  const dropped = costs.indexOf(Math.min(...costs));
+  const inheritsGap = (index: number) => index === dropped && samples[dropped]?.followsGap;
+  return downsample(
+    samples
+      .toSpliced(dropped, 1)
+      .map((sample, index) => (inheritsGap(index) ? { ...sample, followsGap: true } : sample)),
+  );
+}
+
+/** The error, in percentage points, that is charged for moving the edge of a gap or of partial data. */
+const EDGE_ERROR = 100;
+
+/**
+ * Returns the area by which the chart would be wrong without a sample. The first and last are never dropped.
+ */
+function removalCost(before: LoadSample | undefined, sample: LoadSample, after: LoadSample | undefined) {
+  if (before === undefined || after === undefined) return Number.POSITIVE_INFINITY;
+  const spanMs = after.timeMs - before.timeMs;
+  const bordersPartial = before.isPartial !== sample.isPartial || after.isPartial !== sample.isPartial;
+  if (sample.followsGap || after.followsGap || bordersPartial) return spanMs * EDGE_ERROR;
+  const position = (sample.timeMs - before.timeMs) / spanMs;
+  const errors = RESOURCES.flatMap((resource) =>
+    STATISTICS.map((name) => {
+      const interpolated = before[resource][name] * (1 - position) + after[resource][name] * position;
+      return Math.abs(sample[resource][name] - interpolated);
+    }),
+  );
+  // The added point spreads the samples evenly while the load is flat.
+  return spanMs * (1 + Math.max(...errors));
+}
+
+function formatSample(sample: LoadSample): string {
+  return present([
+    formatTime(sample.timeMs),
+    ...RESOURCES.map((name) => `${name}=${STATISTICS.map((each) => sample[name][each]).join('/')}`),
+    `migrated=${sample.migrated}`,
+    sample.isPartial && 'partial',
+    sample.followsGap && 'gap',
+  ]).join(' ');
+}
+
+/** Parses a stored series. A line that is malformed or out of order becomes a gap. */
+export function parseLoadSeries(lines: readonly string[]): readonly LoadSample[] {
+  const samples: LoadSample[] = [];
+  let hasSkipped = false;
+  for (const sample of lines.map(parseSample)) {
+    if (sample === undefined || sample.timeMs <= (samples.at(-1)?.timeMs ?? Number.NEGATIVE_INFINITY)) {
+      hasSkipped = true;
+      continue;
+    }
+    samples.push(hasSkipped ? { ...sample, followsGap: true } : sample);
+    hasSkipped = false;
+  }
+  return samples;
+}
+
+/** Parses one line. Unknown words are ignored, so that a later version can add some. */
+function parseSample(line: string): LoadSample | undefined {
+  const [time = '', ...words] = line.split(' ');
+  const field = (key: string) => words.find((word) => word.startsWith(`${key}=`))?.slice(key.length + 1);
+  const [memory, cpu] = RESOURCES.map((name) => parseRange(field(name) ?? ''));
+  const [timeMs, migrated] = [Date.parse(time), Number(field('migrated'))];
+  if (!memory || !cpu || Number.isNaN(timeMs) || !Number.isSafeInteger(migrated)) return undefined;
+  return {
+    timeMs,
+    memory,
+    cpu,
+    migrated,
+    isPartial: words.includes('partial'),
+    followsGap: words.includes('gap'),
+  };
+}
+
+function parseRange(text: string): LoadRange | undefined {
+  const match = /^(\d{1,3})\/(\d{1,3})\/(\d{1,3})$/.exec(text);
+  return match ? { lowest: Number(match[1]), mean: Number(match[2]), highest: Number(match[3]) } : undefined;
+}

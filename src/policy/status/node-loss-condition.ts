@@ -1,0 +1,65 @@
+import type { ConditionUpdate } from '../../api/condition-updates.ts';
+import type { NodeEntry } from '../../api/generated/balance-policy.ts';
+import type { Reason } from '../../api/reasons.ts';
+import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
+import type { NodeLoss } from '../../balancing/model/plan.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import type { Policy } from '../policy.ts';
+
+/** Admins rely on `SurvivesNodeLoss` for failover capacity, so it is True only if that capacity is proven. */
+
+const TYPE = 'SurvivesNodeLoss';
+const ABSENT = { type: TYPE, status: 'Absent' } as const;
+
+const STATUSES = { Yes: 'True', No: 'False', Unknown: 'Unknown' } as const;
+const REASONS: Readonly<Record<NonNullable<NodeLoss['cause']>, Reason>> = {
+  Quorum: 'QuorumAtRisk',
+  Ceph: 'CephUnhealthy',
+  Placement: 'NoRoomForFailures',
+  NoRestart: 'GuestsStayDown',
+  Data: 'DataIncomplete',
+  Search: 'SearchCutShort',
+};
+
+/** Returns the `SurvivesNodeLoss` condition. `loss` is undefined unless `spec.placement.failures` is set. */
+export function nodeLossCondition(
+  { placement: { failures } }: Policy['spec'],
+  loss: NodeLoss | undefined,
+): ConditionUpdate {
+  if (failures === undefined || loss === undefined) return ABSENT;
+  const { survives, cause, message } = loss;
+  return {
+    type: TYPE,
+    status: STATUSES[survives],
+    reason: cause ? REASONS[cause] : 'RoomForFailures',
+    message,
+  };
+}
+
+/**
+ * Adds `SurvivesNodeLoss` as Unknown for a policy that could not be evaluated, with the same reason as
+ * `Balanced`.
+ */
+export function withUnknownNodeLoss(
+  updates: readonly ConditionUpdate[],
+  { spec }: Pick<Policy, 'spec'>,
+): readonly ConditionUpdate[] {
+  const balanced = updates.find(({ type }) => type === 'Balanced');
+  if (spec.placement.failures === undefined) return [...updates, ABSENT];
+  if (balanced === undefined || balanced.status === 'Absent') return updates;
+  return [...updates, { ...balanced, type: TYPE, status: 'Unknown' }];
+}
+
+/** The CRD's bound. */
+const MAX_NODE_MESSAGE_LENGTH = 384;
+
+/** Converts the verdict on one node to `status.nodes[].failover`. */
+export function nodeFailoverStatus(verdict: NodeVerdict): NonNullable<NodeEntry['failover']> {
+  const { answer, message, guests, restartedByHa, startedByHand } = verdict;
+  const guestsDown = guests - restartedByHa - startedByHand;
+  return {
+    survives: STATUSES[answer],
+    message: shorten(message, MAX_NODE_MESSAGE_LENGTH),
+    ...(answer === 'Yes' && guestsDown > 0 && { guestsDown }),
+  };
+}

@@ -1,0 +1,61 @@
+import type { PlacementProblem, Plan, Violation } from '../../balancing/model/plan.ts';
+import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+
+/** Messages about a policy's placement rules and drained nodes. */
+
+const MAX_LISTED_PROBLEMS = 3;
+// Each reason is truncated so that all fit into one condition message.
+const MAX_REASON_LENGTH = 240;
+
+/** Describes the rules and drains that cannot be satisfied. Returns undefined if there are none. */
+export function describeConflicts({ problems }: Pick<Plan, 'problems'>): string | undefined {
+  const conflicts = problems.filter(({ kind }) => kind === 'Conflict');
+  return conflicts.length === 0 ? undefined : `In spec.placement, ${listOf(conflicts)}.`;
+}
+
+/** Describes a plan's conflicts, unless the plan is undecided. */
+export function ruleConflictIn(plan: Pick<Plan, 'problems' | 'undecided'>): string | undefined {
+  return plan.undecided === undefined ? describeConflicts(plan) : undefined;
+}
+
+/**
+ * Returns warnings about ignored tags, nodes overloaded by a drain, exclusions and rules that match nothing,
+ * and thresholds for which nodes report no data.
+ */
+export function describeSpecWarnings(
+  { problems }: Pick<Plan, 'problems'>,
+  terms = SPEC_TERMS,
+): readonly string[] {
+  return (['Unhonoured', 'Overfill', 'Overload', 'Unmatched', 'NoGuests', 'Unreported'] as const).flatMap(
+    (wanted) => {
+      const found = problems.filter(({ kind }) => kind === wanted);
+      const field = wanted === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wanted)}`;
+      return found.length === 0 ? [] : [`In ${field}, ${listOf(found)}.`];
+    },
+  );
+}
+
+/** The part of the spec that a problem is about. */
+export function fieldOf(kind: PlacementProblem['kind']): 'exclusions' | 'placement' | 'relieveAbove' {
+  if (kind === 'Unreported') return 'relieveAbove';
+  return kind === 'Unmatched' ? 'exclusions' : 'placement';
+}
+
+/** Describes the requirements that are not met yet. Undefined when all are. */
+export function describeUnmet({
+  unmet,
+  violations = [],
+}: Pick<Plan, 'unmet' | 'violations'>): string | undefined {
+  if (violations.length > 0) return `Not as required: ${listOf(violations)}. Only Optimize repairs that.`;
+  if (unmet.before === 0) return undefined;
+  return `Required rules broken and guests on drained nodes: ${unmet.before} now, ${unmet.after} after the plan.`;
+}
+
+function listOf(problems: readonly Violation[]): string {
+  const named = problems
+    .slice(0, MAX_LISTED_PROBLEMS)
+    .map(({ subject, reason }) => `${subject} ${shorten(reason, MAX_REASON_LENGTH)}`);
+  const more = problems.length - MAX_LISTED_PROBLEMS;
+  return `${named.join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
+}

@@ -1,0 +1,142 @@
+import type {
+  BalancePolicyStatus,
+  BlockedEntry,
+  ImbalanceStatus,
+  NodeEntry,
+  PlanEntry,
+  PlanStatus,
+} from '../../api/generated/balance-policy.ts';
+import type {
+  NodeAssessment,
+  Plan,
+  PlannedLoad,
+  PlannedMigration,
+  SkippedGuest,
+} from '../../balancing/model/plan.ts';
+import { formatBytes } from '../../lib/bytes.ts';
+import { formatPercent, oneDecimal } from '../../lib/percent.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import {
+  companionsField,
+  MAX_PLANNED_COMPANIONS,
+  movedBytes,
+  withinCompanionLimit,
+} from '../../migrations/record/companions.ts';
+import { nodeFailoverStatus } from './node-loss-condition.ts';
+
+/**
+ * Converts a plan to status fields. Numbers become strings with one decimal, and lists are truncated to the
+ * CRD's limits.
+ */
+
+const MAX_NODES = 128;
+export const MAX_STORED_MIGRATIONS = 100;
+const MAX_NAME_LENGTH = 64;
+const MAX_REASON_LENGTH = 256;
+const MAX_REASONS = 52;
+const MAX_EXAMPLES = 5;
+const MAX_EXAMPLE_NAME_LENGTH = 48;
+
+export type PlanStatusFields = Pick<BalancePolicyStatus, 'imbalance' | 'nodes'> & {
+  readonly plan?: PlanStatus;
+};
+
+export function planStatusFields(plan: Plan, planId: string, time: string): PlanStatusFields {
+  const isEmpty = plan.migrations.length === 0 && plan.skipped.length === 0;
+  return {
+    imbalance: imbalanceStatus(plan),
+    nodes: plan.nodes.slice(0, MAX_NODES).map((node) => {
+      const verdict = plan.nodeLoss?.nodes.find(({ name }) => name === node.name);
+      return { ...nodeEntry(node), ...(verdict && { failover: nodeFailoverStatus(verdict) }) };
+    }),
+    ...(!isEmpty && { plan: planStatus(plan, planId, time) }),
+  };
+}
+
+function imbalanceStatus({ imbalance, strategy, unmet, undrained }: Plan): ImbalanceStatus {
+  const { value, tolerance, mean, deviation, resources } = imbalance;
+  return {
+    ...(value !== undefined && { value: formatPercent(value) }),
+    tolerance: formatPercent(tolerance),
+    ...(mean !== undefined && { mean: oneDecimal(mean) }),
+    ...(deviation !== undefined && { deviation: oneDecimal(deviation) }),
+    ...(strategy === 'Optimize' && { unmet: unmet.before }),
+    ...(undrained !== undefined && { undrained }),
+    ...(resources.length > 0 && {
+      resources: resources.map(({ name, spread }) => ({ name, spread: formatPercent(spread) })),
+    }),
+  };
+}
+
+function nodeEntry(node: NodeAssessment): NodeEntry {
+  const { name, weight, cpuUsedShare, memoryUsedShare, present, planned, pressure, guests, role } = node;
+  const [cpu, memory] = [formatPercent(cpuUsedShare), formatPercent(memoryUsedShare)];
+  const presentCpu = formatPercent(present?.cpuUsedShare);
+  const presentMemory = formatPercent(present?.memoryUsedShare);
+  return {
+    name,
+    ...(weight !== undefined && { weight }),
+    ...(cpuUsedShare !== undefined && { cpu }),
+    ...(memoryUsedShare !== undefined && { memory }),
+    ...(present && presentCpu !== cpu && { presentCpu }),
+    ...(present && presentMemory !== memory && { presentMemory }),
+    ...(planned && plannedLoadFields(planned)),
+    ...(pressure && {
+      memoryPressure: formatPercent(pressure.memory),
+      cpuPressure: formatPercent(pressure.cpu),
+    }),
+    guests,
+    role,
+  };
+}
+
+function plannedLoadFields({ weight, cpuUsedShare, memoryUsedShare }: PlannedLoad): Partial<NodeEntry> {
+  return {
+    ...(weight !== undefined && { plannedWeight: weight }),
+    ...(cpuUsedShare !== undefined && { plannedCpu: formatPercent(cpuUsedShare) }),
+    ...(memoryUsedShare !== undefined && { plannedMemory: formatPercent(memoryUsedShare) }),
+  };
+}
+
+function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
+  const { strategy, migrations, predicted } = plan;
+  const stored = withinCompanionLimit(migrations.slice(0, MAX_STORED_MIGRATIONS), MAX_PLANNED_COMPANIONS);
+  return {
+    id: planId,
+    time,
+    strategy,
+    ...(predicted.value !== undefined && { predictedImbalance: formatPercent(predicted.value) }),
+    migrationCount: migrations.length,
+    ...(plan.countsTowardsDailyLimit && { countsTowardsDailyLimit: true }),
+    migrations: stored.map(planEntry),
+    blocked: blockedEntries(plan.skipped),
+  };
+}
+
+function planEntry(migration: PlannedMigration): PlanEntry {
+  const { vmid, type, name, source, target, companions, reason } = migration;
+  return {
+    vmid,
+    type,
+    name: shorten(name, MAX_NAME_LENGTH),
+    source,
+    target,
+    memory: formatBytes(movedBytes(migration)),
+    ...companionsField(companions),
+    reason: shorten(reason, MAX_REASON_LENGTH),
+  };
+}
+
+/** Counts the blocked guests by reason. `skipped` must be sorted by VMID. */
+function blockedEntries(skipped: readonly SkippedGuest[]): BlockedEntry[] {
+  return [...Map.groupBy(skipped, ({ block }) => block)]
+    .sort(([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1))
+    .slice(0, MAX_REASONS)
+    .map(([reason, guests]) => ({
+      reason,
+      count: guests.length,
+      examples: guests
+        .slice(0, MAX_EXAMPLES)
+        .map(({ vmid, name }) => ({ vmid, name: shorten(name, MAX_EXAMPLE_NAME_LENGTH) })),
+    }));
+}

@@ -1,0 +1,273 @@
+import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
+import type { Reason } from '../../api/reasons.ts';
+import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import { formatPercent } from '../../lib/percent.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import { type Activity, nextStepAdvice, reportActivity } from './activity.ts';
+import { describeSpecWarnings, describeUnmet, ruleConflictIn } from './placement-messages.ts';
+
+/** The conditions of a policy in each situation. */
+
+/** The condition types of a policy in addition to `Ready`, `Reconciling` and `Stalled`. */
+export const POLICY_CONDITION_TYPES = ['Balanced', 'DataComplete'] as const;
+
+interface DataProblem {
+  readonly reason: 'DataIncomplete' | 'StaleData';
+  readonly message: string;
+}
+
+/** Describes the nodes and guests whose data is missing or stale. Returns undefined if there are none. */
+export function dataProblem(cluster: Cluster): DataProblem | undefined {
+  const nodes = cluster.nodes.flatMap((node) =>
+    node.availability === 'Unknown'
+      ? [{ doubt: node.statsProblem, text: `node ${node.name}: ${node.detail}` }]
+      : [],
+  );
+  const guests = cluster.unreadable.map(({ vmid, detail }) => `guest ${vmid}: ${detail}`);
+  const all = [...nodes.map(({ text }) => text), ...guests];
+  if (all.length === 0) return undefined;
+  const stale = guests.length === 0 && nodes.every(({ doubt }) => doubt === 'Stale');
+  return {
+    reason: stale ? 'StaleData' : 'DataIncomplete',
+    message: `Left out of the plan: ${abbreviateList(all, 5, '; ')}.`,
+  };
+}
+
+type ReadyCondition = Exclude<ConditionUpdate, { readonly status: 'Absent' }>;
+
+/** The parts of the `Ready` message other than the plan summary. */
+interface ReadyMessageParts {
+  /** Warnings that contain commands. They come first, so that they are never truncated. */
+  readonly warnings?: readonly string[];
+  /** Notes about nodes. */
+  readonly notes?: readonly string[];
+  readonly terms?: SettingTerms | undefined;
+}
+
+export function evaluatedConditions(
+  plan: Plan,
+  activity: Activity,
+  problem: DataProblem | undefined,
+  parts: ReadyMessageParts = {},
+): readonly ConditionUpdate[] {
+  const conflict = ruleConflictIn(plan);
+  const isReported = plan.exhausted !== undefined && conflict?.includes(plan.exhausted);
+  const found = readyCondition(isReported ? { ...plan, exhausted: undefined } : plan, activity, parts);
+  const ready = conflict === undefined ? found : conflicting(conflict, found);
+  return [
+    { ...ready, message: withAdvice([...(parts.warnings ?? []), ready.message].join(' '), activity) },
+    { type: 'Reconciling', status: 'Absent' },
+    conflict === undefined
+      ? { type: 'Stalled', status: 'Absent' }
+      : { type: 'Stalled', status: 'True', reason: 'RuleConflict', message: conflict },
+    balancedCondition(plan, activity, problem),
+    problem
+      ? { type: 'DataComplete', status: 'False', ...problem }
+      : {
+          type: 'DataComplete',
+          status: 'True',
+          reason: 'DataComplete',
+          message: 'The operator could read every node and guest.',
+        },
+  ];
+}
+
+/**
+ * Appends the command for the user's next step. The message is truncated so that the command stays complete.
+ */
+function withAdvice(message: string, activity: Activity): string {
+  const advice = nextStepAdvice(activity);
+  return advice === undefined
+    ? message
+    : `${shorten(message, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1)} ${advice}`;
+}
+
+/** Sets `Ready` to False for a rule conflict. The policy keeps running, but a user must fix the rules. */
+function conflicting(conflict: string, { message }: { readonly message: string }): ReadyCondition {
+  return { type: 'Ready', status: 'False', reason: 'RuleConflict', message: `${conflict} ${message}` };
+}
+
+function readyCondition(
+  plan: Plan,
+  activity: Activity,
+  { notes = [], terms }: ReadyMessageParts,
+): ReadyCondition {
+  if (plan.undecided !== undefined) {
+    return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: `${plan.undecided}.` };
+  }
+  const found = [summarize(plan), ...notes, ...describeSpecWarnings(plan, terms)].join(' ');
+  if (activity.kind === 'Acting') {
+    if (plan.balanced && plan.migrations.length === 0) return ready(balancedReason(plan), found);
+    return ready(plan.exhausted === undefined ? 'Migrating' : 'StrategyExhausted', found);
+  }
+  const { reason, ready: isReady, message: activityMessage } = reportActivity(activity, terms);
+  return {
+    type: 'Ready',
+    status: isReady ? 'True' : 'False',
+    reason,
+    message: `${activityMessage} ${found}`,
+  };
+}
+
+function balancedCondition(
+  plan: Plan,
+  activity: Activity,
+  problem: DataProblem | undefined,
+): ConditionUpdate {
+  if (problem) return { type: 'Balanced', status: 'Unknown', ...problem };
+  if (plan.undecided !== undefined) {
+    return { type: 'Balanced', status: 'Unknown', reason: 'DataIncomplete', message: `${plan.undecided}.` };
+  }
+  const message = summarize(plan);
+  if (plan.balanced) {
+    const status = awaitsCpuHistory(plan) ? 'Unknown' : 'True';
+    return { type: 'Balanced', status, reason: balancedReason(plan), message };
+  }
+  const outlook = activity.kind === 'Acting' ? 'Migrating' : 'Imbalanced';
+  const found = plan.exhausted === undefined ? outlook : 'StrategyExhausted';
+  const reason = activity.kind === 'CoolingDown' ? 'CoolingDown' : found;
+  return { type: 'Balanced', status: 'False', reason, message };
+}
+
+/** Whether only the CPU history could show if the cluster is balanced. */
+export function awaitsCpuHistory({ balanced, cpuSpread }: Plan): boolean {
+  return balanced === true && cpuSpread === 'Unknown';
+}
+
+const CPU_SPREADS = {
+  Burst: {
+    reason: 'Burst',
+    note: ', but counts as a CPU burst: it has not lasted long enough for a migration to pay off',
+  },
+  Unknown: { reason: 'Stabilizing', note: ', and the CPU history does not show yet whether it lasts' },
+} as const;
+
+function balancedReason({ cpuSpread }: Plan): Reason {
+  return cpuSpread === undefined ? 'Balanced' : CPU_SPREADS[cpuSpread].reason;
+}
+
+/** Returns the conditions while the policy has migrations in flight. */
+export function migratingConditions(work: {
+  readonly inFlight: number;
+  readonly pending: number;
+  readonly overdue: readonly string[];
+  /** Warnings about migrations that do not converge. */
+  readonly warnings?: readonly string[];
+  readonly specChanged: boolean;
+  /** A message fragment that names a waiting migration and the reason. */
+  readonly waitReason?: string | undefined;
+  /** The rule conflict from the last evaluation, as shown in `Stalled`. */
+  readonly conflict?: string | undefined;
+}): readonly ConditionUpdate[] {
+  const pending = work.pending > 0 ? `, ${work.pending} to come` : '';
+  const waiting = work.pending > 0 && work.waitReason !== undefined ? ` ${work.waitReason}.` : '';
+  const warnings = (work.warnings ?? []).map((warning) => ` ${warning}`).join('');
+  const message = `${countOf(work.inFlight, 'migration')} in flight${pending}.${warnings}${waiting}`;
+  const overdueMessage =
+    work.overdue.length === 0
+      ? undefined
+      : `Overdue: ${work.overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.`;
+  // The changed spec may have resolved the conflict.
+  const conflict = work.specChanged ? undefined : work.conflict;
+  return [
+    ...workingConditions('Migrating', message, conflict, overdueMessage),
+    work.specChanged
+      ? {
+          type: 'Reconciling',
+          status: 'True',
+          reason: 'Progressing',
+          message: 'The changed spec takes effect once the migrations in flight have ended.',
+        }
+      : { type: 'Reconciling', status: 'Absent' },
+  ];
+}
+
+/** Returns the conditions between the end of a run and the next evaluation. */
+export function settlingConditions(conflict?: string): readonly ConditionUpdate[] {
+  const message =
+    'All migrations have ended. The next evaluation starts once the cluster statistics reflect them.';
+  return workingConditions('Settling', message, conflict);
+}
+
+/** Returns the conditions after none of a plan's migrations could start. */
+export function nothingStartedConditions(conflict?: string): readonly ConditionUpdate[] {
+  const message =
+    'None of the planned migrations could start; the Events and `status.history` say why. The next evaluation makes a new plan.';
+  return workingConditions('Imbalanced', message, conflict);
+}
+
+/**
+ * Returns the conditions that apply until the next evaluation.
+ *
+ * @param overdueMessage If set, `Ready` is False with this message.
+ */
+function workingConditions(
+  reason: Reason,
+  message: string,
+  conflict: string | undefined,
+  overdueMessage?: string,
+): readonly ConditionUpdate[] {
+  const healthy = ready(reason, message);
+  const readyUpdate = conflict === undefined ? healthy : conflicting(conflict, healthy);
+  return [
+    overdueMessage === undefined
+      ? readyUpdate
+      : { type: 'Ready', status: 'False', reason: 'MigrationsOverdue', message: overdueMessage },
+    ...(conflict === undefined ? [{ type: 'Stalled', status: 'Absent' } as const] : []),
+    { type: 'Balanced', status: 'False', reason, message },
+  ];
+}
+
+function ready(reason: Reason, message: string): ReadyCondition {
+  return { type: 'Ready', status: 'True', reason, message };
+}
+
+/** Summarizes a plan. If the load needs no migration, other problems are listed first. */
+export function summarize(plan: Plan): string {
+  const load = describeLoad(plan);
+  const others = present([plan.exhausted && `${plan.exhausted}.`, describeUnmet(plan), plan.advice]);
+  const isLoadFine =
+    plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);
+  const found = isLoadFine ? [...others, load] : [load, ...others];
+  return [...found, ...describeUnrelieved(plan), ...describePlanningTimeout(plan)].join(' ');
+}
+
+function describeUnrelieved({ unrelievedNodes, exhausted }: Plan): readonly string[] {
+  if (unrelievedNodes === undefined || exhausted !== undefined) return [];
+  return [
+    `The CPUs of ${abbreviateList(unrelievedNodes)} are contended, but no possible migration would pay off yet.`,
+  ];
+}
+
+/** Reports that planning timed out. For a plan without migrations, `exhausted` already does. */
+export function describePlanningTimeout({ cutShort, migrations }: Plan): readonly string[] {
+  return cutShort && migrations.length > 0 ? ['Planning timed out, so there may be a better plan.'] : [];
+}
+
+function describeLoad(plan: Plan): string {
+  const { imbalance, migrations, exhausted, fullNodes, idleBelow } = plan;
+  const outlook = migrations.length === 0 ? '' : `: ${countOf(migrations.length, 'migration')} planned`;
+  if (imbalance.value === undefined) {
+    return `Fewer than two nodes take part, so there is nothing to balance${outlook}.`;
+  }
+  const isWithin = isWithinTolerance(plan);
+  const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
+  const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
+  // If `exhausted` is set, it already names the full nodes.
+  const isFull = fullNodes.length > 0 && exhausted === undefined;
+  const full = isFull ? `, ${isWithin ? 'but' : 'and'} ${describeFullNodes(fullNodes)}` : '';
+  const prediction = migrations.length === 0 ? '' : `${outlook}, to ${formatPercent(plan.predicted.value)}`;
+  const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
+  return `${comparison}${idle}${burst}${full}${prediction}.`;
+}
+
+function isWithinTolerance({ strategy, balanced, idleBelow, cpuSpread, imbalance }: Plan): boolean {
+  return (
+    (balanced === true && idleBelow === undefined && cpuSpread === undefined) ||
+    (strategy === 'Optimize' && (imbalance.value ?? 0) <= imbalance.tolerance)
+  );
+}

@@ -1,0 +1,77 @@
+import type { LoadSample } from '../../policy/status/load-series.ts';
+
+export type { LoadSample } from '../../policy/status/load-series.ts';
+
+/** A cluster's load over time. */
+export interface LoadSeriesView {
+  /** The samples, the oldest first. */
+  readonly samples: readonly LoadSample[];
+  /** How old the last sample may be before the time since then counts as a gap. */
+  readonly maxAgeMs: number;
+  /** Migrations that the history no longer lists, each group at the first sample that counted it. */
+  readonly unlisted: readonly { readonly timeMs: number; readonly count: number }[];
+  /** When the policy's successful migrations ended on the samples' clock, by history ID. */
+  readonly endTimesMs: Readonly<Record<string, number>>;
+}
+
+/** A period of the chart in which the data is of one quality. */
+export interface Period {
+  readonly kind: 'Measured' | 'Partial' | 'Gap';
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** The samples to connect with lines. A gap has none. */
+  readonly samples: readonly LoadSample[];
+}
+
+/** Splits a series into periods, so that no line is drawn across a gap. */
+export function periodsOf({ samples, maxAgeMs }: LoadSeriesView, nowMs: number): readonly Period[] {
+  const periods: Period[] = [];
+  const addGap = (fromMs: number, toMs: number) => periods.push({ kind: 'Gap', fromMs, toMs, samples: [] });
+  for (const [index, sample] of samples.entries()) {
+    const previous = samples[index - 1];
+    if (previous && sample.followsGap) addGap(previous.timeMs, sample.timeMs);
+    const start = previous && !sample.followsGap ? previous : sample;
+    const kind = sample.isPartial || start.isPartial ? 'Partial' : 'Measured';
+    const extended = periods.at(-1)?.kind === kind ? periods.pop() : undefined;
+    periods.push({
+      kind,
+      fromMs: extended?.fromMs ?? start.timeMs,
+      toMs: sample.timeMs,
+      samples: [...(extended?.samples ?? [start]), sample],
+    });
+  }
+  const last = samples.at(-1);
+  if (last && nowMs - last.timeMs > maxAgeMs) addGap(last.timeMs, nowMs);
+  return periods;
+}
+
+/**
+ * Picks two complete samples that show whether balancing helped: the last one before the first migration, or
+ * else the oldest, and the newest. Undefined if there are fewer than two.
+ */
+export function samplesToCompare(
+  samples: readonly LoadSample[],
+): readonly [LoadSample, LoadSample] | undefined {
+  const complete = samples.filter(({ isPartial }) => !isPartial);
+  const beforeMigration = complete.find(
+    ({ migrated }, index) => (complete[index + 1]?.migrated ?? 0) > migrated,
+  );
+  const [first, last] = [beforeMigration ?? complete[0], complete.at(-1)];
+  return first && last && first !== last ? [first, last] : undefined;
+}
+
+const TICK_STEPS_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440];
+const MAX_TICKS = 5;
+
+/** Returns round local times for the labels of a time axis. */
+export function timeTicks(fromMs: number, toMs: number): readonly number[] {
+  const minStep = (toMs - fromMs) / 60_000 / MAX_TICKS;
+  const step = TICK_STEPS_MINUTES.find((each) => each >= minStep) ?? Math.ceil(minStep / 1_440) * 1_440;
+  const ticks = new Set<number>();
+  // Counting wall-clock minutes from midnight keeps the ticks round when daylight saving time changes.
+  for (let minutes = 0; ; minutes += step) {
+    const timeMs = new Date(fromMs).setHours(0, minutes, 0, 0);
+    if (!(timeMs <= toMs)) return [...ticks];
+    if (timeMs >= fromMs) ticks.add(timeMs);
+  }
+}

@@ -1,0 +1,51 @@
+import type { HistoryEntry } from '../api/generated/balance-policy.ts';
+import type { ExplainedGuest } from '../balancing/diagnostics/explained-guests.ts';
+import type { StoredPolicy } from '../resources/kinds.ts';
+import type { ClusterView, StepView } from './cluster-view.ts';
+
+/** Returns a label such as `web-1 (104)`. */
+export function guestLabel({ vmid, name }: { readonly vmid: number; readonly name?: string }): string {
+  // A guest whose node has been offline for a while has its VMID as its name.
+  return name && name !== String(vmid) ? `${name} (${vmid})` : `guest ${vmid}`;
+}
+
+/** Whether a migration moves the guest, either directly or as an HA companion. */
+export function movesGuest(
+  vmid: number,
+  { vmid: moved, companions = [] }: Pick<HistoryEntry, 'vmid' | 'companions'>,
+): boolean {
+  return moved === vmid || companions.some((companion) => companion.vmid === vmid);
+}
+
+/**
+ * Returns the command that migrates a guest back. It must run as root on the guest's current node, because
+ * `qm` and `pct` only find local guests. Both tools delegate an HA guest to Proxmox HA, which also moves its
+ * companions.
+ */
+export function undoCommand(
+  { type, vmid, source }: HistoryEntry,
+  policy: Pick<StoredPolicy, 'spec'> | undefined,
+): string {
+  if (type === 'lxc') return `pct migrate ${vmid} ${source} --restart`;
+  const { localDisks, replicatedDisks } = policy?.spec.migration ?? {};
+  return `qm migrate ${vmid} ${source} --online${localDisks || replicatedDisks ? ' --with-local-disks' : ''}`;
+}
+
+/** Describes a migration that outdates the guest's report, which only an evaluation refreshes. */
+export function migrationSinceReport(
+  guest: ExplainedGuest,
+  { plan, history, evaluated = '' }: Pick<ClusterView, 'plan' | 'history' | 'evaluated'>,
+): string | undefined {
+  const label = guestLabel(guest);
+  const step = plan?.steps.find((each) => movesGuest(guest.vmid, each));
+  if (step && isInFlight(step)) return `${label} is migrating from ${step.source} to ${step.target}.`;
+  const last = history?.entries.find((each) => movesGuest(guest.vmid, each));
+  if (last?.source !== guest.node || Date.parse(last.endTime) < Date.parse(evaluated)) return undefined;
+  return last.outcome === 'Succeeded'
+    ? `${label} has migrated from ${last.source} to ${last.target} since the last evaluation.`
+    : `The migration of ${label} to ${last.target} did not succeed: ${last.message ?? last.outcome}`;
+}
+
+export function isInFlight({ state }: StepView): boolean {
+  return state === 'Pending' || state === 'Running' || state === 'Queued' || state === 'Overdue';
+}

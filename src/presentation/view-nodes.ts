@@ -1,0 +1,149 @@
+import type { BalancePolicyStatus, NodeEntry } from '../api/generated/balance-policy.ts';
+import { parseBytes } from '../lib/bytes.ts';
+import { matchesAnyGlob } from '../lib/text/glob.ts';
+import { belongsToPlan } from '../migrations/record/migration-record.ts';
+import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './charts/node-view.ts';
+import { type FailoverSources, viewNodeFailover } from './view-failover.ts';
+import { nodesInMaintenance } from './view-maintenance.ts';
+
+/** The title of each scale, and the status fields with a node's measured and planned load. */
+const LOADS = {
+  weight: { title: 'Load score', now: 'weight', after: 'plannedWeight' },
+  memory: { title: 'Memory', now: 'memory', after: 'plannedMemory' },
+  cpu: { title: 'CPU', now: 'cpu', after: 'plannedCpu' },
+} as const;
+
+/** The margin for comparing loads, because the status rounds percentages to one decimal. */
+const ROUNDING = 0.0006;
+
+/** A node with the progress of the planned migrations from and to it. */
+type NodeInPlan = NodeEntry & ReturnType<typeof planProgress> & { readonly state: NodeState };
+
+/** Returns a policy's nodes with their loads and failover verdicts, and the scales for drawing them. */
+export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
+  const { spec, status = {} } = sources.policy;
+  const maintained = nodesInMaintenance(sources.maintenances ?? []);
+  const nodes = (status.nodes ?? []).map((node) => ({
+    ...node,
+    ...planProgress(node.name, status),
+    state: stateOf(node, spec.placement.drainNodes, maintained),
+  }));
+  // Only Cslb computes weights, and only Cslb compares draining nodes with the others.
+  const hasWeights = nodes.some(({ weight }) => weight !== undefined);
+  const names: readonly ScaleName[] = hasWeights ? ['weight', 'memory', 'cpu'] : ['memory', 'cpu'];
+  const compared = nodes.filter(
+    ({ state }) => state === 'Active' || state === 'Overloaded' || (hasWeights && state === 'Draining'),
+  );
+  const scales = names.map((name) => scaleOf(name, compared, status));
+  return {
+    scales,
+    nodes: nodes.map((node) => {
+      const { name, guests, state, done } = node;
+      const isReadable = state !== 'Offline' && state !== 'Unknown';
+      const loads = scales.flatMap((scale) => {
+        const { now, after } = loadOf(node, scale.name);
+        if (now === undefined || !isReadable) return [];
+        const load: NodeLoadView = { now, after, isOut: compared.includes(node) && isOutside(now, scale) };
+        return [[scale.name, load] as const];
+      });
+      return {
+        name,
+        guests: isReadable ? guests : undefined,
+        state,
+        loads: Object.fromEntries(loads),
+        isEstimated: done > 0,
+        failover: viewNodeFailover(sources, node, nowMs),
+      };
+    }),
+  };
+}
+
+function stateOf(
+  { name, role }: NodeEntry,
+  drainNodes: readonly string[],
+  maintained: readonly string[],
+): NodeState {
+  if (role === 'Excluded' || role === 'Maintenance' || role === 'Offline' || role === 'Unknown') return role;
+  if (maintained.includes(name)) return 'Maintenance';
+  if (matchesAnyGlob(drainNodes, name)) return 'Draining';
+  return role === 'Overloaded' ? role : 'Active';
+}
+
+function scaleOf(name: ScaleName, compared: readonly NodeInPlan[], status: BalancePolicyStatus): Scale {
+  const loads = compared.map((node) => loadOf(node, name));
+  const largest = Math.max(
+    1,
+    ...loads.flatMap(({ measured = 0, now = 0, after = 0 }) => [measured, now, after]),
+  );
+  const end = name === 'weight' ? Math.ceil((largest * 1.05) / 100) * 100 : 1;
+  const current = loads.flatMap(({ now }) => now ?? []);
+  const width = toleratedWidth(name, status);
+  const band = width === undefined || current.length < 2 ? undefined : majorityBand(current, width, end);
+  return { name, title: LOADS[name].title, end, band };
+}
+
+/**
+ * Returns the width of a range such that the cluster is balanced if all nodes fit into it. Optimize limits
+ * the spread directly. Cslb limits the standard deviation, which is at most half the spread.
+ */
+function toleratedWidth(name: ScaleName, { imbalance }: BalancePolicyStatus): number | undefined {
+  const tolerance = parseLoad(imbalance?.tolerance);
+  if (tolerance === undefined) return undefined;
+  if (name !== 'weight')
+    return imbalance?.resources?.some((each) => each.name === name) ? tolerance : undefined;
+  const mean = Number(imbalance?.mean);
+  return Number.isFinite(mean) ? 2 * tolerance * mean : undefined;
+}
+
+/**
+ * Centres a band on the largest group of loads that fits. The lowest group wins a tie, so hot nodes stand
+ * out.
+ */
+function majorityBand(loads: readonly number[], width: number, end: number): readonly [number, number] {
+  const majority = loads
+    .toSorted((a, b) => a - b)
+    .map((lowest) => loads.filter((load) => load >= lowest && load <= lowest + width + 2 * ROUNDING))
+    .reduce((best, group) => (group.length > best.length ? group : best));
+  const [lowest, highest] = [Math.min(...majority), Math.max(...majority)];
+  const start = Math.max(0, Math.min(Math.max(end, highest) - width, (lowest + highest - width) / 2));
+  return [start, start + width];
+}
+
+function isOutside(load: number, { band }: Scale): boolean {
+  return band !== undefined && (load < band[0] - ROUNDING || load > band[1] + ROUNDING);
+}
+
+/**
+ * Returns a node's load at the last evaluation, its estimated load now, and the forecast if that still holds.
+ */
+function loadOf(node: NodeInPlan, name: ScaleName) {
+  const measured = parseLoad(node[LOADS[name].now]);
+  const after = parseLoad(node[LOADS[name].after]);
+  const now =
+    measured === undefined || after === undefined ? measured : measured + (after - measured) * node.done;
+  return { measured, now, after: node.done === 1 || node.hasFailure ? undefined : after };
+}
+
+/** Parses `34.5%` into 0.345. A weight is returned unchanged. */
+function parseLoad(load: string | number | undefined): number | undefined {
+  const number = typeof load === 'number' ? load : Number.parseFloat(load ?? '') / 100;
+  return Number.isFinite(number) ? number : undefined;
+}
+
+/**
+ * Returns which fraction of a node's planned migrations has succeeded, by memory, and whether any has failed.
+ */
+function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus) {
+  const migrations = (plan?.migrations ?? [])
+    .filter(({ source, target }) => source === node || target === node)
+    .map(({ vmid, memory }) => ({
+      bytes: Math.max(1, parseBytes(memory) ?? 0),
+      outcome: plan && history.find((entry) => entry.vmid === vmid && belongsToPlan(entry, plan.id))?.outcome,
+    }));
+  const bytesOf = (some: typeof migrations) => some.reduce((sum, { bytes }) => sum + bytes, 0);
+  return {
+    done:
+      bytesOf(migrations.filter(({ outcome }) => outcome === 'Succeeded')) / Math.max(1, bytesOf(migrations)),
+    hasFailure: migrations.some(({ outcome }) => outcome !== undefined && outcome !== 'Succeeded'),
+  };
+}

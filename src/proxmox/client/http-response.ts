@@ -1,0 +1,91 @@
+import type { X509Certificate } from 'node:crypto';
+import { OperatorError } from '../../lib/errors.ts';
+import { printableJson } from '../../lib/text/untrusted-text.ts';
+import type { ProxmoxResponse } from '../responses/reader.ts';
+import { ANYTHING, type Infer, integer, matches, object, record, text } from '../responses/schema.ts';
+
+/** The endpoint, method and path of a request. */
+export interface RequestLine {
+  readonly endpoint: string;
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  readonly path: string;
+}
+
+/** An HTTP response. It need not come from Proxmox VE. */
+export interface HttpResponse extends RequestLine {
+  readonly status: number;
+  readonly reason: string;
+  readonly server: string | undefined;
+  readonly contentType: string | undefined;
+  /** `Date` header in milliseconds since the epoch. */
+  readonly date: number | undefined;
+  /** The certificate that the endpoint presented. TLS proves that it holds the key, even if untrusted. */
+  readonly certificate?: X509Certificate | undefined;
+  readonly body: string;
+}
+
+const envelopeSchema = object(
+  { data: ANYTHING },
+  { total: integer(0), message: text(), errors: record(text()) },
+);
+
+export function isSuccess({ status }: HttpResponse): boolean {
+  return status >= 200 && status < 300;
+}
+
+/** Parses the JSON envelope that wraps every PVE response. Returns undefined for any other body. */
+export function envelopeOf(response: HttpResponse): Infer<typeof envelopeSchema> | undefined {
+  try {
+    const json: unknown = JSON.parse(printableJson(response.body));
+    return matches(envelopeSchema, json) ? json : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Whether Proxmox VE itself sent the response, and not a proxy in front of it. PVE names itself in `Server`.
+ * Its body is the JSON envelope, empty, or plain text without a content type for errors below the API layer
+ * (docs/development/proxmox-api.md §1.6, §2.7, §3.5). A proxy puts its own name into `Server` or sends HTML.
+ */
+export function isFromProxmox(response: HttpResponse): boolean {
+  if (response.server !== undefined && !hasProxmoxServerHeader(response)) return false;
+  if (envelopeOf(response)) return true;
+  return response.server !== undefined && (response.body === '' || response.contentType === undefined);
+}
+
+export function hasProxmoxServerHeader({ server }: HttpResponse): boolean {
+  return server?.startsWith('pve-api-daemon') ?? false;
+}
+
+/** The content of a 2xx response. Throws `UnexpectedAnswer` when it is not from PVE. */
+export function contentOf(response: HttpResponse): ProxmoxResponse {
+  const envelope = envelopeOf(response);
+  if (!envelope) throw notProxmoxError(response, describeBody(response));
+  if (response.date === undefined) {
+    // Tasks and statistics must be compared with Proxmox's clock, and ours may differ.
+    throw notProxmoxError(response, 'it has no valid `Date` header');
+  }
+  const { data, total } = envelope;
+  return {
+    data,
+    proxmoxTime: response.date,
+    ...(total === undefined ? {} : { total }),
+    ...(response.certificate && { certificate: response.certificate }),
+  };
+}
+
+export function notProxmoxError(response: HttpResponse, what: string): OperatorError {
+  const { method, path, endpoint, status } = response;
+  return new OperatorError(
+    'UnexpectedAnswer',
+    `The response of ${endpoint} to ${method} ${path} (status ${status}) is not from Proxmox VE: ${what}. ` +
+      'Check that the endpoint is a Proxmox VE host and that no proxy or login page is in between.',
+  );
+}
+
+export function describeBody(response: HttpResponse): string {
+  if (response.body === '') return 'it is empty';
+  if (/^\s*</.test(response.body)) return 'it is HTML';
+  return /^\s*[{[]/.test(response.body) ? 'its JSON is broken or has no `data`' : 'it is not JSON';
+}

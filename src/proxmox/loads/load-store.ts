@@ -1,0 +1,194 @@
+import { currentLoads } from '../../balancing/load/average-load.ts';
+import {
+  type GuestWithLoad,
+  type LoadKey,
+  type LoadSample,
+  type Loads,
+  packLoads,
+  splitLoads,
+} from '../../balancing/load/load-history.ts';
+import type { Cluster, Load } from '../../balancing/model/cluster.ts';
+import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
+import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
+import { guestResource, loadedNodeResource, type ResourceEntry } from '../responses/cluster-resources.ts';
+import { type OpenAccount, type Reservation, reserveMemory } from '../responses/memory-budget.ts';
+import { bind, type ProxmoxReader } from '../responses/reader.ts';
+import { matches } from '../responses/schema.ts';
+import { createCpuRecorder } from './cpu-recorder.ts';
+import { createHistoryRestorer } from './guest-history.ts';
+import {
+  type NodeHistories,
+  type NodeHistory,
+  type NodeMinute,
+  readNodeMinutes,
+  summarizeHistory,
+} from './node-history.ts';
+
+/** How often node history is read. It costs one call per node, and the ZFS cache grows slowly. */
+const HISTORY_INTERVAL_MS = 600_000;
+/** The minimum time between samples, because probes can run in quick succession. */
+const MIN_SAMPLE_INTERVAL_MS = 30_000;
+const MAX_SAMPLES = 60;
+
+export type LoadStore = ReturnType<typeof createLoadStore>;
+
+/** Stores a cluster's recent loads, so that evaluations need not request them. */
+export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount) {
+  const readTimes = new Map<string, number>();
+  const nodeHistories = new Map<string, NodeHistory>();
+  const stored: { readonly sample: LoadSample; readonly reservation: Reservation }[] = [];
+  let nodeByVmid = new Map<number, string>();
+  const samples = (): readonly LoadSample[] => stored.map(({ sample }) => sample);
+  const cpu = createCpuRecorder(openAccount);
+  const restoreCpu = createHistoryRestorer(cpu);
+  // CPU history is recorded only once a policy has asked for it.
+  let recordsCpu = false;
+
+  function store(time: number, loads: Loads): void {
+    const sample = packLoads(time, loads, stored.at(-1)?.sample);
+    const sharesParties = sample.keys === stored.at(-1)?.sample.keys;
+    const bytes = sample.values.byteLength + (sharesParties ? 0 : 8 * sample.keys.length);
+    const reservation = reserveMemory(openAccount, bytes);
+    if (!reservation) {
+      // If the memory budget is exhausted, evict the oldest sample so that averages stay current.
+      const oldest = stored.shift();
+      oldest?.reservation.close();
+      if (oldest) store(time, loads);
+      return;
+    }
+    stored.push({ sample, reservation });
+    if (stored.length > MAX_SAMPLES) stored.shift()?.reservation.close();
+  }
+
+  async function readHistories(nodes: readonly string[], now: number, signal: AbortSignal) {
+    const histories = new Map<string, readonly NodeMinute[]>();
+    // An admin may set the clock of the cluster back.
+    const due = nodes.filter(
+      (node) => Math.abs(now - (readTimes.get(node) ?? Number.NEGATIVE_INFINITY)) >= HISTORY_INTERVAL_MS,
+    );
+    for (const node of due) readTimes.set(node, now);
+    const read = async (node: string) => {
+      const minutes = await readNodeMinutes(bind(reader, signal), node);
+      nodeHistories.set(node, summarizeHistory(minutes));
+      histories.set(node, minutes);
+    };
+    // A failure here must not fail a successful probe.
+    await Promise.allSettled(due.map(read));
+    return histories;
+  }
+
+  return {
+    get nodeHistories(): NodeHistories {
+      return nodeHistories;
+    },
+    /** Returns the samples of about the last hour, oldest first. */
+    samples,
+    /** Returns the CPU use of the last day. `now` is Proxmox time, in milliseconds since the epoch. */
+    async readCpuHistory(cluster: Cluster, now: number, signal: AbortSignal): Promise<CpuHistory> {
+      // With a long `probeInterval`, the last sample may be too old to represent the current load.
+      const isStale = now - (stored.at(-1)?.sample.time ?? 0) >= INTERVAL_MS;
+      if (isStale) store(now, currentLoads(cluster));
+      if (isStale || !recordsCpu) cpu.record(samples());
+      recordsCpu = true;
+      const unread = await restoreCpu(cluster.guests, now, bind(reader, signal));
+      return { series: cpu.series(samples(), now), unread };
+    },
+    /**
+     * Stores the loads from a probe, and reads the history of the nodes that are due. Never throws.
+     *
+     * @param now Proxmox time, in milliseconds since the epoch.
+     */
+    async observe(observed: ObservedLoads, now: number, signal: AbortSignal): Promise<void> {
+      for (const known of [...readTimes.keys()].filter((name) => !observed.nodes.has(name))) {
+        readTimes.delete(known);
+        nodeHistories.delete(known);
+      }
+      const histories = await readHistories([...observed.nodes.keys()], now, signal);
+      while ((stored.at(-1)?.sample.time ?? now) > now) stored.pop()?.reservation.close();
+      const last = stored.at(-1)?.sample;
+      if (last !== undefined && now - last.time < MIN_SAMPLE_INTERVAL_MS) return;
+      if (last === undefined) {
+        for (const [time, loads] of estimatePastLoads(observed, histories, now)) store(time, loads);
+      }
+      store(now, splitObservedLoads(observed, nodeByVmid));
+      if (recordsCpu) cpu.record(samples());
+      nodeByVmid = new Map(observed.guests.map(({ vmid, node }) => [vmid, node]));
+    },
+  };
+}
+
+/**
+ * Estimates the last hour's node and guest loads from node history alone. It assumes that each guest's
+ * fraction of its node's load was constant. Returns pairs of Proxmox time and loads, oldest first.
+ */
+function estimatePastLoads(
+  { nodes, guests }: ObservedLoads,
+  histories: ReadonlyMap<string, readonly NodeMinute[]>,
+  now: number,
+): readonly (readonly [number, Loads])[] {
+  const byNode = Map.groupBy(guests, ({ node }) => node);
+  const past = new Map<number, Map<LoadKey, Load>>();
+  for (const [name, minutes] of histories) {
+    const node = nodes.get(name);
+    if (node === undefined) continue;
+    const bootTime = now - node.uptimeSeconds * 1_000;
+    for (const { time, cpu, memused } of minutes) {
+      const milliseconds = time * 1_000;
+      if (cpu === undefined || memused === undefined) continue;
+      if (milliseconds < bootTime || milliseconds >= now) continue;
+      const loads = past.get(milliseconds) ?? new Map<LoadKey, Load>();
+      past.set(milliseconds, loads);
+      const cpuRatio = ratio(cpu * node.cpus, node.load.busyCpus);
+      const memoryRatio = ratio(memused, node.load.memoryBytes);
+      const overhead = { busyCpus: cpu * node.cpus, memoryBytes: memused };
+      for (const { vmid, load } of byNode.get(name) ?? []) {
+        const then = { busyCpus: load.busyCpus * cpuRatio, memoryBytes: load.memoryBytes * memoryRatio };
+        loads.set(vmid, then);
+        overhead.busyCpus -= then.busyCpus;
+        overhead.memoryBytes -= then.memoryBytes;
+      }
+      loads.set(name, overhead);
+    }
+  }
+  return [...past].sort(([left], [right]) => left - right);
+}
+
+function ratio(then: number, now: number): number {
+  return now > 0 ? then / now : 0;
+}
+
+export type ObservedLoads = ReturnType<typeof observeLoads>;
+
+/** Extracts the loads of online nodes and active guests from /cluster/resources. Skips malformed entries. */
+export function observeLoads(resources: readonly ResourceEntry[]) {
+  const nodes = resources.flatMap((entry) => {
+    if (!matches(loadedNodeResource, entry)) return [];
+    const { node, uptime, cpu, maxcpu, mem } = entry;
+    const load = { busyCpus: Math.min(1, cpu) * maxcpu, memoryBytes: mem };
+    return [[node, { load, cpus: maxcpu, uptimeSeconds: uptime }] as const];
+  });
+  const guests = resources.flatMap((entry) => {
+    if (!matches(guestResource, entry)) return [];
+    const { vmid, node, status, cpu = 0, maxcpu = 0, mem = 0, memhost = 0, uptime = 0 } = entry;
+    if (status === 'stopped' || status === 'unknown') return [];
+    const load = { busyCpus: cpu * Number(maxcpu), memoryBytes: memhost > 0 ? memhost : mem };
+    return [{ vmid, node, load, settling: uptime < SETTLE_SECONDS }];
+  });
+  return { nodes: new Map(nodes), guests };
+}
+
+/**
+ * Splits the observed loads into guest loads and each node's own overhead. Statistics lag behind a migration,
+ * so a guest that has just moved is omitted, as are its source and target nodes.
+ *
+ * @param before Each guest's node at the previous sample, by VMID.
+ */
+function splitObservedLoads({ nodes, guests }: ObservedLoads, before: ReadonlyMap<number, string>): Loads {
+  const hasMoved = ({ vmid, node }: GuestWithLoad) => (before.get(vmid) ?? node) !== node;
+  const loads = splitLoads(
+    new Map([...nodes].map(([name, { load }]) => [name, load])),
+    guests.map((guest) => (hasMoved(guest) ? { ...guest, settling: true } : guest)),
+  );
+  for (const { vmid } of guests.filter(hasMoved)) loads.delete(before.get(vmid) ?? '');
+  return loads;
+}

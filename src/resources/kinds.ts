@@ -1,0 +1,68 @@
+import { CONDITION } from '../api/conditions.ts';
+import type { BalancePolicy } from '../api/generated/balance-policy.ts';
+import type { GuestReport } from '../api/generated/guest-report.ts';
+import type { NodeMaintenance } from '../api/generated/node-maintenance.ts';
+import type { PveCluster } from '../api/generated/pve-cluster.ts';
+import { API_VERSION, BALANCE_POLICY, GUEST_REPORT, NODE_MAINTENANCE, PVE_CLUSTER } from '../api/resource.ts';
+import { type Kind, kindSchema } from '../api/validation/crd-schema.ts';
+import { withDefaults } from '../api/validation/defaults.ts';
+import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
+import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
+import { isRecord } from '../lib/is-record.ts';
+import { type OwnerlessRule, ownerlessRules } from './ownerless-rules.ts';
+
+/** The kinds that the controllers read and write. */
+
+/** A kind in our own API group. */
+export type OwnKind = ResourceKind & { readonly apiVersion: typeof API_VERSION };
+
+export const BALANCE_POLICIES: OwnKind = kindOf(BALANCE_POLICY);
+export const PVE_CLUSTERS: OwnKind = kindOf(PVE_CLUSTER);
+export const NODE_MAINTENANCES: OwnKind = kindOf(NODE_MAINTENANCE);
+export const GUEST_REPORTS: OwnKind = { ...GUEST_REPORT, apiVersion: API_VERSION };
+export const SECRETS: ResourceKind = { apiVersion: 'v1', plural: 'secrets', kind: 'Secret' };
+export const CONFIG_MAPS: ResourceKind = { apiVersion: 'v1', plural: 'configmaps', kind: 'ConfigMap' };
+
+function kindOf(known: { readonly plural: string; readonly kind: Kind }): OwnKind {
+  return {
+    ...known,
+    apiVersion: API_VERSION,
+    conditionTypes: Object.keys(CONDITION),
+    read: readStored(known.kind),
+  };
+}
+
+/** The owner of every status field that we write. Older versions can remove only the fields of this owner. */
+export const FIELD_MANAGER = 'pve-cslb-operator';
+
+export type StoredPolicy = BalancePolicy &
+  KubernetesObject & {
+    /** Rules without a field manager, which were removed from `spec` when the object was read. */
+    readonly ownerlessRules?: readonly OwnerlessRule[];
+  };
+export type StoredCluster = PveCluster & KubernetesObject;
+export type StoredMaintenance = NodeMaintenance & KubernetesObject;
+export type StoredReport = GuestReport & KubernetesObject;
+
+/**
+ * Returns a function that normalizes objects from the API server. It fills in defaults that an older CRD
+ * lacks, and removes placement rules without a field manager.
+ */
+function readStored(kind: Kind): (object: Fields) => Fields {
+  return (object) => {
+    const schema = kindSchema(kind).properties?.spec;
+    if (schema === undefined || !isRecord(object.spec)) return object;
+    const complete = { ...object, spec: withDefaults(schema, object.spec) };
+    return kind === 'BalancePolicy' ? withoutOwnerlessRules(complete) : complete;
+  };
+}
+
+function withoutOwnerlessRules(policy: Fields): Fields {
+  const ownerless = ownerlessRules(policy);
+  if (ownerless.length === 0) return policy;
+  const spec = fieldsOf(policy.spec);
+  const placement = fieldsOf(spec.placement);
+  const rules = listOf(placement.rules).filter((_, index) => !ownerless.some((rule) => rule.index === index));
+  return { ...policy, spec: { ...spec, placement: { ...placement, rules } }, ownerlessRules: ownerless };
+}

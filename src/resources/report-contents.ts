@@ -1,0 +1,69 @@
+import type { GuestReport, ReportedGuest } from '../api/generated/guest-report.ts';
+import type {
+  ExplainedGuest,
+  ExplainedGuests,
+  ExplainedNode,
+  Obstacle,
+} from '../balancing/diagnostics/explained-guests.ts';
+
+/** The fields of a GuestReport, without its metadata. */
+export type ReportContents = Pick<GuestReport, 'policy' | 'count' | 'nodes' | 'obstacles' | 'guests'>;
+
+/** Builds a compact report, which stores each distinct obstacle once and omits empty lists. */
+export function reportContents(
+  policy: string,
+  nodes: readonly ExplainedNode[],
+  guests: readonly ExplainedGuest[],
+): ReportContents {
+  const obstacles: Obstacle[] = [];
+  const positions = new Map<string, number>();
+  const known = new WeakMap<readonly Obstacle[], readonly number[]>();
+
+  function positionOf(obstacle: Obstacle): number {
+    const key = [obstacle.detail, ...obstacle.nodes].join('\n');
+    const position = positions.get(key) ?? obstacles.push(obstacle) - 1;
+    positions.set(key, position);
+    return position;
+  }
+
+  function positionsOf(list: readonly Obstacle[]): readonly number[] {
+    const found = known.get(list) ?? list.map(positionOf);
+    known.set(list, found);
+    return found;
+  }
+
+  const reported = guests.map((guest): ReportedGuest => {
+    const { tags, rules, haRules, obstacles: own, ...others } = guest;
+    return {
+      ...others,
+      ...(tags.length > 0 && { tags }),
+      ...(rules.length > 0 && { rules }),
+      ...(haRules.length > 0 && { haRules }),
+      ...(own.length > 0 && { obstacles: positionsOf(own) }),
+    };
+  });
+  return {
+    policy,
+    count: guests.length,
+    nodes,
+    ...(obstacles.length > 0 && { obstacles }),
+    guests: reported,
+  };
+}
+
+/** Merges a policy's reports. Guests are deduplicated, because reports overlap briefly during a split. */
+export function readReports(reports: readonly ReportContents[]): ExplainedGuests {
+  const guests = new Map(
+    reports.flatMap(({ guests, obstacles = [] }) =>
+      guests.map((guest) => {
+        const { tags = [], rules = [], haRules = [], obstacles: positions = [] } = guest;
+        const own = positions.flatMap((position) => obstacles[position] ?? []);
+        return [guest.vmid, { ...guest, tags, rules, haRules, obstacles: own }] as const;
+      }),
+    ),
+  );
+  return {
+    nodes: reports[0]?.nodes ?? [],
+    guests: [...guests.values()].sort((left, right) => left.vmid - right.vmid),
+  };
+}

@@ -1,0 +1,55 @@
+import { OperatorError } from '../lib/errors.ts';
+import { unquoted } from '../lib/text/unquoted.ts';
+import type { Credentials } from '../proxmox/client/settings.ts';
+
+/** Values in base64, by key. */
+export type SecretData = Readonly<Record<string, string>>;
+
+const TOKEN_KEYS: readonly string[] = ['tokenId', 'tokenSecret'];
+const PASSWORD_KEYS: readonly string[] = ['username', 'password'];
+
+/**
+ * Reads an API token or a login from a Secret. Throws `CredentialsInvalid` when it is incomplete, or when the Secret has keys of
+ * both, so that it is always clear which one is used.
+ *
+ * @param shown Names the Secret in messages.
+ */
+export function credentialsIn(data: SecretData, shown: string): Credentials {
+  const given = [...TOKEN_KEYS, ...PASSWORD_KEYS].filter((key) => data[key] !== undefined);
+  const isLogin = PASSWORD_KEYS.some((key) => given.includes(key));
+  const wanted = isLogin ? PASSWORD_KEYS : TOKEN_KEYS;
+  if (!given.every((key) => wanted.includes(key))) {
+    throw invalid(
+      `${shown} holds ${quoted(given)}: it must hold either an API token (\`tokenId\` and \`tokenSecret\`) or a login (\`username\` and \`password\`), remove the other`,
+    );
+  }
+  // A password may start or end with a space, so strip only the trailing newline that a file adds.
+  const read = (key: string) =>
+    key === 'password' ? textOf(data[key]).replace(/\r?\n$/, '') : unquoted(textOf(data[key]).trim());
+  const [first = '', second = ''] = wanted.map(read);
+  const missing = wanted.filter((key) => !read(key));
+  if (missing.length > 0) {
+    throw invalid(
+      `${shown} lacks ${quoted(missing)}: it must hold an API token, such as \`tokenId\` 'balancer@pve!operator' and its \`tokenSecret\`, or a login, \`username\` 'balancer@pve' and its \`password\``,
+    );
+  }
+  return isLogin
+    ? { kind: 'Password', username: first, password: second }
+    : { kind: 'Token', id: first, secret: second };
+}
+
+export function invalid(message: string): OperatorError {
+  return new OperatorError('CredentialsInvalid', message);
+}
+
+function quoted(keys: readonly string[]): string {
+  return keys.map((key) => `\`${key}\``).join(' and ');
+}
+
+export function decode(base64: string | undefined): string | undefined {
+  return base64 === undefined ? undefined : textOf(base64).trim();
+}
+
+function textOf(base64 = ''): string {
+  return Buffer.from(base64, 'base64').toString('utf8');
+}

@@ -1,0 +1,71 @@
+import type { NodeView } from '../../presentation/charts/node-view.ts';
+import type { StepView } from '../../presentation/cluster-view.ts';
+
+/** The height of a row in the node table. It must match charts.css. */
+export const ROW_PX = 34;
+const LANE_PX = 8;
+const MAX_ARROWS = 5;
+
+export function isInFlight({ state }: StepView): boolean {
+  return state === 'Pending' || state === 'Running' || state === 'Queued' || state === 'Overdue';
+}
+
+interface MigrationCellProps {
+  readonly row: number;
+  readonly nodes: readonly NodeView[];
+  readonly steps: readonly StepView[];
+}
+
+/** A table cell that names the guests migrating to a node, with an arrow from each source node's row. */
+export function MigrationCell({ row, nodes, steps }: MigrationCellProps) {
+  const rowOf = (node: string) => nodes.findIndex(({ name }) => name === node);
+  const routes = [...new Map(steps.map((step) => [`${step.source} ${step.target}`, step])).values()]
+    .map((step) => ({ step, from: rowOf(step.source), to: rowOf(step.target) }))
+    .filter(({ from, to }) => from >= 0 && to >= 0)
+    .toSorted((a, b) => Math.abs(a.to - a.from) - Math.abs(b.to - b.from));
+  // Too many arrows cannot be followed, and a subset would mislead. The labels still name the routes.
+  const lanes = routes.length > MAX_ARROWS ? [] : routes;
+  const arriving = steps.filter(({ target }) => target === nodes[row]?.name);
+  const [first] = arriving;
+  const routeOf = ({ name, source }: StepView) => `${name} from ${source}`;
+  return (
+    <td class="arrows">
+      <svg width={lanes.length && 20 + lanes.length * LANE_PX} height={ROW_PX} aria-hidden="true">
+        {lanes.map(({ step, from, to }, lane) =>
+          to === row ? (
+            <Arrow key={step.source} rows={from - to} lane={lane} isPlanned={!isInFlight(step)} />
+          ) : null,
+        )}
+      </svg>
+      {first && (
+        <span title={arriving.map(routeOf).join('\n')}>
+          {lanes.some(({ to }) => to === row) ? first.name : routeOf(first)}
+          {arriving.length > 1 && ` +${arriving.length - 1}`}
+        </span>
+      )}
+    </td>
+  );
+}
+
+interface ArrowProps {
+  /** The source's row relative to the target's. Negative if the source is further up. */
+  readonly rows: number;
+  readonly lane: number;
+  readonly isPlanned: boolean;
+}
+
+function Arrow({ rows, lane, isPlanned }: ArrowProps) {
+  const [from, to] = [(rows + 0.5) * ROW_PX, ROW_PX / 2];
+  const x = 20 + lane * LANE_PX;
+  const bend = rows < 0 ? 8 : -8;
+  return (
+    <g fill="currentColor">
+      <circle cx="3" cy={from} r="2.5" />
+      <path
+        class={isPlanned ? 'shaft planned' : 'shaft'}
+        d={`M3 ${from}H${x - 8}q8 0 8 ${bend}V${to - bend}q0 ${bend} -8 ${bend}H7`}
+      />
+      <path class="head" d={`M0 ${to}l8 -4.5v9Z`} />
+    </g>
+  );
+}

@@ -1,0 +1,148 @@
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { countOf, present } from '../../lib/text/listing.ts';
+import type { NodeView } from '../../presentation/charts/node-view.ts';
+import { layOutTreemap } from '../../presentation/charts/treemap.ts';
+import type { ClusterView } from '../../presentation/cluster-view.ts';
+import { type ExplainedGuests, explainGuest } from '../../presentation/guest-reasons.ts';
+import { guestsOfNode, type Mobility, type NodeGuest } from '../../presentation/node-guests.ts';
+import type { Source } from '../data/source.ts';
+import { useGuests } from '../data/use-guests.ts';
+import { Answer } from '../sections/guest-search.tsx';
+import { percent } from './axis.tsx';
+import { StateBadge, Verdict } from './node-labels.tsx';
+
+interface NodeDetailsProps {
+  readonly node: NodeView;
+  readonly cluster: ClusterView;
+  readonly source: Source;
+  readonly close: () => void;
+}
+
+/** Shows what happens if a node is lost, and which guests are on it. */
+export function NodeDetails({ node: { name, state, failover }, cluster, source, close }: NodeDetailsProps) {
+  const { found, error } = useGuests(source, cluster);
+  const panel = useRef<HTMLElement>(null);
+  const isLoaded = found !== undefined;
+  useEffect(() => void panel.current?.scrollIntoView({ block: 'nearest' }), [isLoaded]);
+  return (
+    <section class="node-details" aria-label={`Node ${name}`} ref={panel}>
+      <div class="node-title">
+        <h3>{name}</h3>
+        <StateBadge state={state} />
+        <button type="button" class="more" onClick={close}>
+          Hide
+        </button>
+      </div>
+      {failover && (
+        <p class="finding">
+          <b>Can I lose it?</b> <Verdict {...failover} /> {failover.message}
+        </p>
+      )}
+      {error && <p class="finding tone-bad">The guests could not be refreshed: {error}</p>}
+      {found && <Guests node={name} reports={found} />}
+      {!found && !error && <p class="finding">Reading the guests …</p>}
+    </section>
+  );
+}
+
+/** The label of each mobility, in the order of the legend. */
+const LABELS: Readonly<Record<Mobility, string>> = {
+  Blocked: 'cannot move',
+  Held: 'held for now',
+  Unknown: 'not checked',
+  Planned: 'planned to move',
+  Movable: 'may move',
+  Stopped: 'stopped',
+};
+
+/** The treemap is laid out at this width and then stretched, which makes the tiles wide enough for names. */
+const LAYOUT_WIDTH_PX = 360;
+
+function Guests({ node, reports }: { readonly node: string; readonly reports: ExplainedGuests }) {
+  const [selected, setSelected] = useState<number>();
+  const guests = useMemo(() => guestsOfNode(node, reports), [node, reports]);
+  if (!reports.nodes.some(({ name }) => name === node)) {
+    return <p class="finding">Its guests are unknown, because no GuestReport covers this node yet.</p>;
+  }
+  if (guests.length === 0) return <p class="finding">The last evaluation found no guests on this node.</p>;
+  const { sized = [], others = [] } = Object.groupBy(guests, ({ bytes, mobility }) =>
+    bytes > 0 && mobility !== 'Stopped' ? 'sized' : 'others',
+  );
+  const area = { x: 0, y: 0, width: LAYOUT_WIDTH_PX, height: Math.min(420, 50 * Math.sqrt(sized.length)) };
+  const guest = guests.find(({ vmid }) => vmid === selected);
+  const tile = (each: NodeGuest) => <Tile guest={each} isSelected={each === guest} select={setSelected} />;
+  return (
+    <>
+      <p class="finding">
+        <b>{countOf(guests.length, 'guest')}</b> at the last evaluation
+        {sized.length > 0 && ', sized by configured memory'}. Select one to see where it can go.
+      </p>
+      {sized.length > 0 && (
+        <ul class="treemap" aria-label="By size" style={{ height: `${area.height}px` }}>
+          {layOutTreemap(sized, area).map(({ item, x, y, width, height }) => (
+            <li
+              key={item.vmid}
+              style={{
+                left: percent(x / area.width),
+                top: percent(y / area.height),
+                width: percent(width / area.width),
+                height: percent(height / area.height),
+              }}
+            >
+              {tile(item)}
+            </li>
+          ))}
+        </ul>
+      )}
+      {others.length > 0 && (
+        <ul class="unsized" aria-label="Stopped, or of unknown size">
+          {others.map((each) => (
+            <li key={each.vmid}>{tile(each)}</li>
+          ))}
+        </ul>
+      )}
+      <ul class="legend" aria-label="Legend of the tiles">
+        {Object.entries(LABELS).map(([mobility, label]) => {
+          const count = guests.filter((each) => each.mobility === mobility).length;
+          return count === 0 ? null : (
+            <li key={mobility}>
+              <i data-mobility={mobility} />
+              {count} {label}
+            </li>
+          );
+        })}
+      </ul>
+      {guest && <Answer {...explainGuest(guest, reports.nodes)} />}
+    </>
+  );
+}
+
+/** A longer reason would not fit on a tile, so it is shown only once the guest is selected. */
+const MAX_DETAIL_LENGTH = 30;
+
+interface TileProps {
+  readonly guest: NodeGuest;
+  readonly isSelected: boolean;
+  readonly select: (vmid: number) => void;
+}
+
+function Tile({ guest, isSelected, select }: TileProps) {
+  const { vmid, name = `Guest ${vmid}`, memory = 'size unknown', mobility, target, detail } = guest;
+  const label = target === undefined ? LABELS[mobility] : `planned for ${target}`;
+  const hasShortDetail = detail !== undefined && detail.length <= MAX_DETAIL_LENGTH;
+  const facts = present([memory, mobility !== 'Movable' && label, hasShortDetail && detail]).join(' · ');
+  // A small tile hides its text, so the tooltip and the accessible name repeat it.
+  const description = `${name} ${facts} (VMID ${vmid})`;
+  return (
+    <button
+      type="button"
+      data-mobility={mobility}
+      title={description}
+      aria-label={description}
+      aria-pressed={isSelected}
+      onClick={() => select(vmid)}
+    >
+      <b>{name}</b> <span>{facts}</span>
+    </button>
+  );
+}

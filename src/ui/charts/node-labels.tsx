@@ -1,0 +1,26 @@
+import { countOf } from '../../lib/text/listing.ts';
+import type { NodeFailoverView, NodeState } from '../../presentation/charts/node-view.ts';
+
+const STATES: Readonly<Record<Exclude<NodeState, 'Active'>, readonly [label: string, tone: string]>> = {
+  Overloaded: ['overloaded', 'tone-bad'],
+  Draining: ['set to drain', 'tone-warn'],
+  Excluded: ['excluded', ''],
+  Maintenance: ['maintenance', 'tone-warn'],
+  Offline: ['offline', 'tone-bad'],
+  Unknown: ['unreadable', 'tone-warn'],
+};
+
+/** A badge for a node that is not in normal service. */
+export function StateBadge({ state }: { readonly state: NodeState }) {
+  if (state === 'Active') return null;
+  const [label, tone] = STATES[state];
+  return <span class={`node-badge ${tone}`}>{label}</span>;
+}
+
+/** A node's failover verdict. It is green only if every guest of the node can run again. */
+export function Verdict({ answer, guestsDown }: NodeFailoverView) {
+  if (answer === 'Unknown') return <span class="node-badge">Unknown</span>;
+  if (answer === 'No') return <span class="node-badge tone-bad">No</span>;
+  if (guestsDown) return <span class="node-badge tone-warn">Yes, except {countOf(guestsDown, 'guest')}</span>;
+  return <span class="node-badge tone-good">Yes</span>;
+}

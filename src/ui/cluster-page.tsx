@@ -1,0 +1,84 @@
+import type { ClusterView } from '../presentation/cluster-view.ts';
+import { LoadHistory } from './charts/load-history.tsx';
+import { Nodes } from './charts/nodes.tsx';
+import { StatusIcon } from './components/sign-icon.tsx';
+import { Countdown } from './components/times.tsx';
+import type { Source } from './data/source.ts';
+import type { Actions } from './sections/actions.tsx';
+import { MaintenanceToggle, PolicyControls } from './sections/controls.tsx';
+import { GuestSearch } from './sections/guest-search.tsx';
+import { History } from './sections/history.tsx';
+import { Maintenances } from './sections/maintenances.tsx';
+import { Plan } from './sections/plan.tsx';
+import { Problems } from './sections/problems.tsx';
+
+interface ClusterPageProps {
+  readonly cluster: ClusterView;
+  readonly source: Source;
+  readonly actions: Actions | undefined;
+  readonly isStale: boolean;
+}
+
+/** Shows one cluster: first its state, then what happens next, then the details. */
+export function ClusterPage({ cluster, source, actions, isStale }: ClusterPageProps) {
+  const { indicator, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
+    cluster;
+  const showsFailover = !problems.some(
+    ({ kind, message }) => kind === 'NoFailover' || message === failover?.message,
+  );
+  return (
+    <>
+      <div class="headline">
+        <StatusIcon indicator={indicator} />
+        <h1>{headline}</h1>
+      </div>
+      <Problems problems={problems} />
+      <p class="why">
+        {why} {next && !isStale && <Countdown to={next} />}
+      </p>
+      {failover && showsFailover && (
+        <p class="why">
+          <strong>Survives a node loss: {failover.answer.toLowerCase()}.</strong> {failover.message}
+        </p>
+      )}
+      {notes?.map((note) => (
+        <p class="note" key={note}>
+          {note}
+        </p>
+      ))}
+      {actions && (
+        <div class="buttons">
+          {policy && <PolicyControls {...cluster} policy={policy} actions={actions} />}
+          {maintenances.map((maintenance) => (
+            <MaintenanceToggle key={maintenance.name} {...maintenance} actions={actions} />
+          ))}
+        </div>
+      )}
+      {cluster.nodes.length > 0 && (
+        <Nodes cluster={isStale ? { ...cluster, plan: undefined } : cluster} source={source} />
+      )}
+      {cluster.evaluated && cluster.loadSeries && (
+        <LoadHistory series={cluster.loadSeries} history={history} />
+      )}
+      <div class="columns">
+        <div>
+          {plan && <Plan {...plan} isStale={isStale} />}
+          {history && (actions || history.entries.length > 0) && <History {...history} />}
+        </div>
+        <div>
+          {policy && <GuestSearch {...cluster} source={source} />}
+          {maintenances.length > 0 && <Maintenances maintenances={maintenances} />}
+        </div>
+      </div>
+      {policy && (
+        <details class="settings">
+          <summary>
+            Policy {policy.name} <small>{policy.summary}</small>
+          </summary>
+          <p>Settings are changed where they come from: in Git, or with kubectl.</p>
+          <pre>{policy.yaml}</pre>
+        </details>
+      )}
+    </>
+  );
+}

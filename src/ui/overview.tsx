@@ -1,0 +1,90 @@
+import type { ClusterView, Indicator } from '../presentation/cluster-view.ts';
+import { StatusIcon } from './components/sign-icon.tsx';
+import { ProblemMessage } from './sections/problems.tsx';
+
+const URGENCY: readonly Indicator[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];
+
+/** Counts the clusters that need the user. It gives the all-clear only if every cluster's state is known. */
+export function overviewHeadline(clusters: readonly ClusterView[]): string {
+  const total = `of ${clusters.length} clusters`;
+  const urgent = clusters.filter(
+    ({ indicator, problems }) => problems.length > 0 || indicator === 'Asking',
+  ).length;
+  if (urgent > 0) return `${urgent} ${total} ${urgent === 1 ? 'needs' : 'need'} you.`;
+  const unknown = clusters.filter(({ indicator }) => indicator === 'Unknown').length;
+  return unknown > 0 ? `The state of ${unknown} ${total} is unknown.` : `None ${total} needs you.`;
+}
+
+function Details({ problems: [worst, ...others], why }: ClusterView) {
+  return (
+    <>
+      <small>{worst ? <ProblemMessage {...worst} /> : why}</small>
+      {others.length > 0 && (
+        <small class="also">Also: {others.map(({ title }) => `${title}.`).join(' ')}</small>
+      )}
+    </>
+  );
+}
+
+/** Lists the clusters with their headlines, the most urgent first. */
+export function Overview({ clusters }: { readonly clusters: readonly ClusterView[] }) {
+  if (clusters.length === 0) {
+    return (
+      <div class="empty">
+        <h1>There is no cluster yet.</h1>
+        <p>
+          You can see no PveCluster and no BalancePolicy here. Create both, and they appear. The manual says
+          how, in docs/guides/install.md.
+        </p>
+      </div>
+    );
+  }
+  const sorted = clusters.toSorted((a, b) => URGENCY.indexOf(a.indicator) - URGENCY.indexOf(b.indicator));
+  return (
+    <>
+      <h1>{overviewHeadline(clusters)}</h1>
+      <ol class="overview">
+        {sorted.map((cluster) => (
+          <li key={cluster.id}>
+            <a href={`#${encodeURIComponent(cluster.id)}`}>
+              <StatusIcon indicator={cluster.indicator} />
+              <span>
+                <b>{cluster.headline}</b>
+                <Details {...cluster} />
+              </span>
+              <Sparkline cluster={cluster} />
+            </a>
+          </li>
+        ))}
+      </ol>
+    </>
+  );
+}
+
+/** Draws node loads as bars in descending order. A balanced cluster has bars of equal height. */
+function Sparkline({ cluster: { nodes, scales } }: { readonly cluster: ClusterView }) {
+  const [scale] = scales;
+  if (scale === undefined) return null;
+  const loads = nodes
+    .flatMap(({ loads: { [scale.name]: load } }) => (load ? [load] : []))
+    .toSorted((a, b) => b.now - a.now);
+  const width = 100 / Math.max(1, loads.length);
+  return (
+    <svg class="sparkline" width={Math.min(120, 11 * loads.length)} height="28" aria-hidden="true">
+      {loads.map(({ now, isOut }, index) => {
+        const height = Math.max(4, (now / scale.end) * 100);
+        return (
+          <rect
+            key={`${index}`}
+            fill={isOut ? 'var(--out)' : 'var(--now)'}
+            opacity={isOut ? 1 : 0.7}
+            x={`${index * width + width * 0.15}%`}
+            width={`${width * 0.7}%`}
+            y={`${100 - height}%`}
+            height={`${height}%`}
+          />
+        );
+      })}
+    </svg>
+  );
+}

@@ -1,0 +1,132 @@
+import { useEffect, useState } from 'preact/hooks';
+import { type PageAction, type PageState, permissionKey } from '../../presentation/ui-data.ts';
+import { shortTime } from '../components/times.tsx';
+import type { Source } from '../data/source.ts';
+
+/** Runs the buttons' actions. Their state lives here, because a button may be gone when its action ends. */
+export interface Actions {
+  /** The Kubernetes context and namespaces that the actions apply to. */
+  readonly scope: string;
+  run(action: PageAction): Promise<void>;
+  isPending(action: PageAction): boolean;
+  /** Returns why the user may not run the action, or undefined if they may. */
+  denial(action: PageAction): string | undefined;
+}
+
+interface Notice {
+  readonly action: PageAction;
+  readonly state: 'pending' | 'done' | 'failed' | 'outcome unknown';
+  readonly lines: readonly string[];
+  /** When the action ended, in milliseconds since the epoch. A notice stays open after its text is outdated. */
+  readonly endedAt?: number;
+}
+
+const LABELS: Readonly<Record<PageAction['kind'], string>> = {
+  Approve: 'Approve the plan of',
+  Run: 'Run policy',
+  Suspend: 'Suspend policy',
+  Resume: 'Resume policy',
+  SuspendMaintenance: 'Suspend maintenance',
+  ResumeMaintenance: 'Resume maintenance',
+  StopEverything: 'Stop everything',
+};
+
+const CONNECTION_LOST =
+  'The connection to `kubectl cslb ui` failed. Use `kubectl cslb` in a terminal to check the state and try again.';
+
+/** Returns the actions, which are undefined if the UI is read-only, and the notices that show their state. */
+export function useActions(source: Source, page: PageState | undefined) {
+  const [notices, setNotices] = useState<readonly Notice[]>([]);
+  const permissions = page?.rights;
+  const isPending = (action: PageAction) =>
+    notices.some((each) => each.state === 'pending' && keyOf(each.action) === keyOf(action));
+  const denial = (action: PageAction) => denialOf(action, permissions ?? {});
+
+  async function execute(action: PageAction): Promise<Notice> {
+    const denied = denial(action);
+    if (denied) return { action, state: 'failed', lines: [denied] };
+    return source.act(action).then(
+      ({ isDone, lines }) => ({ action, state: isDone ? 'done' : 'failed', lines }),
+      () => ({ action, state: 'outcome unknown', lines: [CONNECTION_LOST] }),
+    );
+  }
+
+  async function run(action: PageAction): Promise<void> {
+    if (isPending(action)) return;
+    const pending: Notice = { action, state: 'pending', lines: [] };
+    setNotices((all) => [...all.filter(({ state }) => state === 'pending'), pending]);
+    const result = { ...(await execute(action)), endedAt: Date.now() };
+    setNotices((all) => all.map((each) => (each === pending ? result : each)));
+  }
+
+  const actions: Actions | undefined = permissions && { scope: page.source, run, isPending, denial };
+  return {
+    actions,
+    notices: (
+      <div class="notices" role="status">
+        {notices.map((notice) => (
+          <NoticeBox
+            key={keyOf(notice.action)}
+            {...notice}
+            close={() => setNotices((all) => all.filter((each) => each !== notice))}
+          />
+        ))}
+      </div>
+    ),
+  };
+}
+
+function keyOf(action: PageAction): string {
+  return JSON.stringify(action);
+}
+
+function denialOf(action: PageAction, permissions: NonNullable<PageState['rights']>): string | undefined {
+  if (action.kind === 'StopEverything') {
+    // One permission is enough, because the stop applies to whatever the user may change.
+    const denials = Object.values(permissions);
+    return denials.includes(null) ? undefined : (denials[0] ?? undefined);
+  }
+  const isMaintenance = action.kind === 'SuspendMaintenance' || action.kind === 'ResumeMaintenance';
+  return (
+    permissions[permissionKey(isMaintenance ? 'NodeMaintenance' : 'BalancePolicy', action.namespace)] ??
+    undefined
+  );
+}
+
+/** How long an action may be pending before the notice explains the delay. */
+const SLOW_ACTION_MS = 2_000;
+
+/** Commands write NOT in capitals to warn about what an action left running. */
+const WARNING = /\bNOT\b/;
+
+function NoticeBox({ action, state, lines, endedAt, close }: Notice & { readonly close: () => void }) {
+  const [isSlow, setSlow] = useState(false);
+  useEffect(() => {
+    setSlow(false);
+    if (state !== 'pending') return undefined;
+    const timer = setTimeout(() => setSlow(true), SLOW_ACTION_MS);
+    return () => clearTimeout(timer);
+  }, [state]);
+  const isStop = action.kind === 'StopEverything';
+  const delay = isStop ? 'Not stopped yet, trying again for up to five minutes.' : 'Waiting for a response.';
+  return (
+    <div class="notice" data-state={state}>
+      <b>{`${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${state}`}</b>
+      {endedAt !== undefined && ` at ${shortTime(endedAt)}`}
+      {state === 'pending' ? (
+        isSlow && <p>{delay}</p>
+      ) : (
+        <>
+          <pre>
+            {lines.map((line) =>
+              WARNING.test(line) ? <strong key={line}>{`${line}\n`}</strong> : `${line}\n`,
+            )}
+          </pre>
+          <button type="button" onClick={close}>
+            Close
+          </button>
+        </>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,68 @@
+import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
+import { FirstItems } from '../components/first-items.tsx';
+import { StatusIcon } from '../components/sign-icon.tsx';
+import { Ago } from '../components/times.tsx';
+
+const MAX_NODES = 8;
+
+/** Shows each maintenance with the progress of its nodes. */
+export function Maintenances({ maintenances }: { readonly maintenances: readonly MaintenanceView[] }) {
+  return (
+    <section aria-labelledby="maintenances">
+      <h2 id="maintenances">Maintenance</h2>
+      {maintenances.map(({ namespace, name, indicator, purpose, suspended, message, nodes }) => (
+        <div class="maintenance" key={`${namespace}/${name}`}>
+          <p class="said">
+            <StatusIcon indicator={indicator} /> <b>{name}</b>, {purpose}
+            {suspended && ', suspended'}
+          </p>
+          <p class="quiet">{message}</p>
+          <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
+            {(node) => (
+              <Node
+                key={node.name}
+                {...node}
+                message={message.includes(node.message ?? '') ? undefined : node.message}
+              />
+            )}
+          </FirstItems>
+        </div>
+      ))}
+    </section>
+  );
+}
+
+/** Sorts a list that will be cut off, so that finished nodes cannot hide a failed or active one. */
+function urgentFirst(nodes: readonly MaintainedNodeView[]): readonly MaintainedNodeView[] {
+  return nodes.length <= MAX_NODES ? nodes : nodes.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+function rankOf({ isFailed, isActive, done, steps }: MaintainedNodeView): number {
+  if (isFailed) return 0;
+  if (done === steps) return 3;
+  return isActive || done > 0 ? 1 : 2;
+}
+
+function Node({ name, state, done, steps, isActive, isFailed, since, message }: MaintainedNodeView) {
+  return (
+    <li>
+      <b>{name}</b>
+      <span class="bars" aria-hidden="true">
+        {Array.from({ length: steps }, (_, index) => (
+          <i key={`${index}`} class={index < done ? 'done' : index === done && isActive ? 'current' : ''} />
+        ))}
+      </span>
+      <span class={isFailed ? 'failed' : ''}>
+        {isFailed && '✕ '}
+        {state}
+        {since && (
+          <>
+            {isActive ? ', started ' : ', '}
+            <Ago time={since} />
+          </>
+        )}
+      </span>
+      {message && <p>{message}</p>}
+    </li>
+  );
+}

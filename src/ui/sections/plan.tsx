@@ -1,0 +1,75 @@
+import type { PlanView, StepView } from '../../presentation/cluster-view.ts';
+import { isInFlight } from '../../presentation/guest-migrations.ts';
+import { FirstItems } from '../components/first-items.tsx';
+import { Reason } from '../components/reason.tsx';
+
+interface Freshness {
+  /** Whether the status is outdated, so that an unfinished migration may be in any state by now. */
+  readonly isStale: boolean;
+}
+
+/** Lists the plan's migrations with their reasons, those in flight first. */
+export function Plan({ steps, count, summary, maintenance, isStale }: PlanView & Freshness) {
+  const sorted = steps.toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
+  return (
+    <section aria-labelledby="plan">
+      <h2 id="plan">
+        {maintenance === undefined ? 'Plan' : `Plan of maintenance ${maintenance}`} <small>{summary}</small>
+      </h2>
+      <FirstItems items={sorted} most={6} unknown={count - steps.length}>
+        {(step) => <Step key={step.vmid} {...step} isStale={isStale} />}
+      </FirstItems>
+    </section>
+  );
+}
+
+/** The label of each state. Migrations are listed in this order. */
+const STATE_LABELS: Readonly<Record<StepView['state'], string>> = {
+  Overdue: 'overdue',
+  Running: 'migrating',
+  Queued: 'with Proxmox HA',
+  Pending: 'starting',
+  Failed: '✕ failed',
+  Waiting: 'planned',
+  Superseded: 'superseded',
+  Succeeded: '✓ done',
+};
+const ORDER = Object.keys(STATE_LABELS);
+const CLASSES: Readonly<Partial<Record<StepView['state'], string>>> = {
+  Overdue: 'failed',
+  Failed: 'failed',
+  Succeeded: 'done',
+};
+
+function Step(step: StepView & Freshness) {
+  const { vmid, type, name, source, target, memory, reason, companions = [], state, progress = '' } = step;
+  // Only some states report progress.
+  const percentage = Number.parseInt(progress, 10);
+  const isUnknown = step.isStale && isInFlight(step);
+  const isMeasured = percentage >= 0 && !isUnknown;
+  const label = isMeasured && state !== 'Overdue' ? progress : STATE_LABELS[state];
+  return (
+    <li class="step">
+      <span>
+        <b>{name}</b> {vmid}
+        {type === 'lxc' && ', restarts'}
+      </span>
+      <span class="way">
+        {source} → <b>{target}</b>
+        {memory && `, ${memory}`}
+      </span>
+      <span class={`state ${CLASSES[state] ?? ''}`}>{isUnknown ? 'state unknown' : label}</span>
+      {isMeasured && (
+        <progress max="100" value={percentage} aria-label={`Migration of ${name}`}>
+          {progress}
+        </progress>
+      )}
+      {step.error && <p class="failed">{step.error}</p>}
+      {step.notConverging && <p>Not converging, pause allowed: {step.allowedDowntime ?? 'unknown'}</p>}
+      {reason && <Reason text={reason} />}
+      {companions.length > 0 && (
+        <p>Proxmox HA moves {companions.map((each) => each.name).join(', ')} along.</p>
+      )}
+    </li>
+  );
+}

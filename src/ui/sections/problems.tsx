@@ -1,0 +1,77 @@
+import { type ClusterView, type Problem, SEVERITY_INDICATORS } from '../../presentation/cluster-view.ts';
+import type { ConnectionProblem } from '../../presentation/ui-data.ts';
+import { StatusIcon } from '../components/sign-icon.tsx';
+import { shortTime } from '../components/times.tsx';
+
+/** Explains the first problem, whose title is the headline, and lists the others. */
+export function Problems({ problems: [worst, ...others] }: Pick<ClusterView, 'problems'>) {
+  if (!worst) return null;
+  return (
+    <>
+      <p class="why said">
+        <ProblemMessage {...worst} />
+      </p>
+      {others.length > 0 && (
+        <ul class="problems" aria-label="More problems">
+          {others.map((problem) => (
+            <li key={problem.title + problem.message}>
+              <StatusIcon indicator={SEVERITY_INDICATORS[problem.severity]} />
+              <span>
+                <b>{problem.title}.</b> <ProblemMessage {...problem} />
+              </span>
+            </li>
+          ))}
+        </ul>
+      )}
+    </>
+  );
+}
+
+/** Renders a problem's message, with text in backquotes as code. */
+export function ProblemMessage({ kind, message, since }: Problem) {
+  return (
+    <>
+      {since && `${kind === 'Stale' ? 'No update since' : 'Since'} ${shortTime(since)}. `}
+      {message
+        .split(/`([^`]+)`/)
+        .map((part, index) => (index % 2 === 0 ? part : <code key={`${index}`}>{part}</code>))}
+    </>
+  );
+}
+
+/** Warns that the web UI itself receives no updates. */
+export function StaleBanner({ since, message }: ConnectionProblem) {
+  return (
+    <p class="trouble" role="alert">
+      <StatusIcon indicator="Wrong" />
+      <span>
+        <b>Stale data since {shortTime(since)}.</b> {message}
+      </span>
+    </p>
+  );
+}
+
+/** Marks a view that can no longer be refreshed, so that it shows neither health nor progress. */
+export function asLastKnown(cluster: ClusterView): ClusterView {
+  const { problems, indicator, headline } = cluster;
+  return {
+    ...withoutPositiveVerdicts(cluster),
+    indicator: problems.length > 0 ? indicator : 'Unknown',
+    headline: `Last known: ${headline}`,
+    next: undefined,
+  };
+}
+
+/** Withdraws positive failover verdicts. Outdated data must never suggest that a node can be spared. */
+function withoutPositiveVerdicts(cluster: ClusterView): ClusterView {
+  const { nodes, failover } = cluster;
+  const unknown = {
+    answer: 'Unknown',
+    message: 'The cluster may have changed since the last check.',
+  } as const;
+  return {
+    ...cluster,
+    failover: failover?.answer === 'Yes' ? unknown : failover,
+    nodes: nodes.map((node) => (node.failover?.answer === 'Yes' ? { ...node, failover: unknown } : node)),
+  };
+}

@@ -1,0 +1,112 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import type { PlannerCase } from '../../../../bench/planner/case.ts';
+import { createAdditiveCluster } from '../../../../bench/planner/oracle/additive-cluster.ts';
+import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
+import { chooseNode } from '../../../../src/balancing/new-guest/choose-node.ts';
+import {
+  type ExpectedGuest,
+  expectGuest,
+  withGuestOn,
+} from '../../../../src/balancing/new-guest/new-guest.ts';
+import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
+import { createRandom, shuffled } from '../../../../src/lib/random.ts';
+import { gib } from '../../../support/balancing/cluster-model.ts';
+import { plannerCase, strangeCase } from '../../../support/balancing/planner-cases.ts';
+
+const size = fc.record({ gibs: fc.integer({ min: 1, max: 48 }), cpuCount: fc.integer({ min: 1, max: 8 }) });
+const tags = fc.subarray(['web', 'db']);
+/** The position of a guest that the new one is like. */
+const like = fc.option(fc.nat());
+
+const wish = fc.record({ size, tags, like });
+type Wish = typeof wish extends fc.Arbitrary<infer T> ? T : never;
+
+function expected({ cluster, settings }: PlannerCase, { size, tags, like }: Wish): ExpectedGuest {
+  const copied = like === null ? undefined : cluster.guests[like % cluster.guests.length];
+  const own =
+    copied === undefined ? { memoryBytes: gib(size.gibs), cpuCount: size.cpuCount, tags } : undefined;
+  const request = {
+    memoryBytes: own?.memoryBytes,
+    cpuCount: own?.cpuCount,
+    disk: undefined,
+    tags: own?.tags,
+    pool: undefined,
+    like: copied,
+  };
+  return expectGuest(cluster, request, settings);
+}
+
+function isMigrated(guest: ExpectedGuest, node: string, { settings }: PlannerCase): boolean {
+  const { migrations } = planOptimize(withGuestOn(guest, node), { ...settings, strategy: 'Optimize' });
+  return migrations.some(
+    ({ vmid, companions }) =>
+      vmid === guest.guest.vmid || companions.some((each) => each.vmid === guest.guest.vmid),
+  );
+}
+
+/** The cluster after its plan; undefined when that does not balance it. */
+function balanced({ cluster, settings }: PlannerCase): Cluster | undefined {
+  const after = createAdditiveCluster(cluster);
+  for (const { vmid, target } of planOptimize(cluster, settings).migrations) after.move(vmid, target);
+  return planOptimize(after.cluster(), settings).balanced ? after.cluster() : undefined;
+}
+
+describe('whatever the cluster, the node chosen for a new guest', () => {
+  for (const [kind, cases] of [
+    ['likely clusters', plannerCase],
+    ['strange clusters', strangeCase],
+  ] as const) {
+    it(`is one where Optimize leaves the guest, if there is any, on ${kind}`, () => {
+      fc.assert(
+        fc.property(cases, wish, (one, wanted) => {
+          const guest = expected(one, wanted);
+          const { best, stays, others } = chooseNode(guest, one.settings);
+          if (best === undefined) return;
+          expect(isMigrated(guest, best.name, one), best.name).to.equal(!stays);
+          if (stays) return;
+          for (const { name, whyNot } of others) {
+            if (whyNot.startsWith('possible')) expect(isMigrated(guest, name, one), name).to.equal(true);
+          }
+        }),
+        { numRuns: 12 },
+      );
+    });
+
+    it(`is the same in whatever order the lists are, on ${kind}`, () => {
+      fc.assert(
+        fc.property(cases, fc.nat(), (one, seed) => {
+          const random = createRandom(seed);
+          const cluster = {
+            ...one.cluster,
+            nodes: shuffled(one.cluster.nodes, random),
+            guests: shuffled(one.cluster.guests, random),
+          };
+          const wanted = { size: { gibs: 8, cpuCount: 2 }, tags: ['db'], like: null };
+          const choice = chooseNode(expected(one, wanted), one.settings);
+          expect(chooseNode(expected({ ...one, cluster }, wanted), one.settings)).to.deep.equal(choice);
+        }),
+        { numRuns: 6 },
+      );
+    });
+  }
+
+  it('is practically always such a node on a balanced cluster', () => {
+    let [staying, moved] = [0, 0];
+    fc.assert(
+      fc.property(plannerCase, wish, (one, wanted) => {
+        const cluster = balanced(one);
+        if (cluster === undefined) return;
+        const guest = expected({ ...one, cluster }, wanted);
+        const { best } = chooseNode(guest, one.settings);
+        if (best === undefined) return;
+        if (isMigrated(guest, best.name, one)) moved += 1;
+        else staying += 1;
+      }),
+      { numRuns: 20 },
+    );
+    expect(staying).to.be.above(10);
+    // Only a guest for which a single node has room may have to make way for others there.
+    expect(moved).to.be.at.most(2);
+  });
+});

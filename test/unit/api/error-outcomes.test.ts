@@ -1,0 +1,29 @@
+import { expect } from 'chai';
+import { outcomeOfError } from '../../../src/api/error-outcomes.ts';
+import { REASONS } from '../../../src/api/reasons.ts';
+import { ERROR_CODES, OperatorError } from '../../../src/lib/errors.ts';
+
+describe('what a controller does with an error', () => {
+  for (const code of ERROR_CODES) {
+    it(`of the code ${code} fits what the catalogue says of it, and has a documented reason`, () => {
+      const error = new OperatorError(code, 'any');
+      const { action } = error;
+      const outcome = outcomeOfError(error);
+      expect(outcome.stalled).to.equal(action === 'Stall' || action === 'User');
+      expect(REASONS).to.have.property(outcome.reason);
+      // Who stalls must tell somebody.
+      if (outcome.stalled) expect(outcome.event).to.equal(true);
+    });
+  }
+
+  it('that is unexpected is to retry, and to log it as an error', () => {
+    expect(outcomeOfError(new TypeError('x is not a function'))).to.deep.equal({
+      reason: 'ProgressingWithRetry',
+      stalled: false,
+      event: false,
+      level: 'error',
+      message: 'x is not a function',
+    });
+    expect(outcomeOfError('thrown text').message).to.equal('thrown text');
+  });
+});

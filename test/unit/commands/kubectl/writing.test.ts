@@ -1,0 +1,301 @@
+import { expect } from 'chai';
+import type {
+  BalancePolicySpec,
+  BalancePolicyStatus,
+  PlanStatus,
+} from '../../../../src/api/generated/balance-policy.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { planId } from '../../../../src/migrations/run/run.ts';
+import { movesOf } from '../../../../src/policy/evaluation/approval.ts';
+import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
+import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
+import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
+import {
+  demoMaintenance,
+  demoPolicy,
+  endedEntry,
+  runningEntry,
+} from '../../../support/policies/demo-policy.ts';
+
+const NOW = Date.parse('2026-01-08T00:00:00Z');
+const clock = { ...systemClock, now: () => NOW };
+
+describe('kubectl cslb, when it changes policies,', () => {
+  let server: PolicyServer;
+  beforeEach(async () => {
+    server = await startPolicyServer();
+  });
+  afterEach(() => server.close());
+
+  const run = (...args: readonly string[]) => runKubectlCslb(server, args, { clock });
+  const annotations = (key = 'proxmox/lab') => server.read(key)?.metadata.annotations;
+  const isSuspended = (key: string) => server.read(key)?.spec.suspend;
+
+  function put(
+    status: BalancePolicyStatus = {},
+    spec: Partial<BalancePolicySpec> = {},
+    metadata: Partial<StoredPolicy['metadata']> = {},
+  ): StoredPolicy {
+    const policy = demoPolicy(status);
+    const stored = {
+      ...policy,
+      spec: { ...policy.spec, ...spec },
+      metadata: { ...policy.metadata, ...metadata },
+    };
+    server.put(stored);
+    return stored;
+  }
+
+  describe('approve', () => {
+    const draft: PlanStatus = {
+      id: '',
+      time: '2026-01-07T23:57:00Z',
+      strategy: 'Optimize',
+      migrationCount: 1,
+      migrations: [
+        {
+          vmid: 104,
+          type: 'qemu',
+          name: 'db',
+          source: 'pve1',
+          target: 'pve2',
+          memory: '8Gi',
+          reason: 'Why.',
+        },
+      ],
+    };
+    const plan = { ...draft, id: planId('u', 1, draft.time, movesOf(draft)) };
+
+    it('approves the plan that waits, by its id', async () => {
+      put({ plan }, { mode: 'Approve' });
+      const { code, stdout } = await run('approve');
+
+      expect(code).to.equal(0);
+      expect(stdout).to.include(plan.id).and.to.include('kubectl cslb status lab --namespace proxmox');
+      expect(annotations()).to.deep.equal({ 'pve-cslb.io/approve': plan.id });
+    });
+
+    it('approves only the plan that was reviewed', async () => {
+      put({ plan }, { mode: 'Approve' });
+      expect((await run('approve', '--plan', '1-000000000000')).stderr).to.include(`now, ${plan.id}.`);
+      expect(await run('approve', '--plan', plan.id)).to.include({ code: 0 });
+      expect(server.changes).to.have.length(1);
+    });
+
+    for (const [what, status, spec] of [
+      ['has another mode', { plan }, { mode: 'Automatic' }],
+      ['is suspended', { plan }, { mode: 'Approve', suspend: true }],
+      ['has no plan', {}, { mode: 'Approve' }],
+      ['has a plan that was approved already', { plan, lastHandledApproval: plan.id }, { mode: 'Approve' }],
+      ['has a plan that is too old', { plan }, { mode: 'Approve', approvalTimeout: '1m' }],
+    ] as const) {
+      it(`fails if the policy ${what}`, async () => {
+        put(status, spec);
+        expect(await run('approve')).to.include({ code: 2, stdout: '' });
+        expect(server.changes).to.deep.equal([]);
+      });
+    }
+  });
+
+  it('asks for an evaluation, and for another try of nodes only when told to', async () => {
+    put({ failingTargets: [{ node: 'pve3', since: '2026-01-07T00:00:00Z', failures: 3 }] });
+    const { stdout } = await run('run');
+    const first = annotations();
+    await run('run', '--retry-nodes');
+
+    expect(stdout).to.include('Migrations to pve3 failed.').and.to.include('--retry-nodes');
+    expect(first).to.deep.equal({ 'pve-cslb.io/requested-at': '2026-01-08T00:00:00.000Z' });
+    expect(annotations()).to.have.keys('pve-cslb.io/requested-at', 'pve-cslb.io/retry-nodes');
+  });
+
+  it('reports when a run will migrate nothing', async () => {
+    put({}, { suspend: true });
+    expect((await run('run')).stdout).to.include('It is suspended, so it only makes a plan.');
+  });
+
+  it('suspends a policy, shows what still runs, and resumes it', async () => {
+    put({ migrations: [runningEntry(130, { progress: '40%' })] });
+    const suspended = await run('suspend');
+    expect(suspended.stdout).to.match(/qemu\/130 .*Running 40%\n/);
+    expect(suspended.stdout).to.include('kubectl cslb resume lab --namespace proxmox');
+    expect(isSuspended('proxmox/lab')).to.equal(true);
+
+    expect(await run('resume')).to.include({ code: 0 });
+    expect(isSuspended('proxmox/lab')).to.equal(false);
+  });
+
+  it('changes nothing while it is not clear which policy is meant', async () => {
+    put();
+    put({}, {}, { name: 'other' });
+    for (const command of ['approve', 'run', 'suspend', 'resume']) {
+      const { code, stderr } = await run(command);
+      expect(code).to.equal(2);
+      expect(stderr).to.include('name one of lab, other.');
+    }
+    expect(server.changes).to.deep.equal([]);
+  });
+
+  describe('stop', () => {
+    it('suspends the policies of all namespaces, whatever becomes of one of them', async () => {
+      put({ migrations: [runningEntry(130)] });
+      put({}, {}, { namespace: 'closed' });
+      put({}, {}, { namespace: 'flux', labels: { 'kustomize.toolkit.fluxcd.io/name': 'proxmox' } });
+      server.forbid(/^PATCH closed/);
+      const { code, stdout } = await run('stop', '--all');
+
+      expect(code).to.equal(1);
+      expect(['proxmox/lab', 'closed/lab', 'flux/lab'].map(isSuspended)).to.deep.equal([true, false, true]);
+      expect(stdout).to.include('BalancePolicy lab in namespace closed is NOT suspended');
+      expect(stdout).to.match(/Write this into Git too\. .*\n {2}flux\/lab: spec: \{suspend: true\}\n/);
+      expect(stdout).to.match(/proxmox\/lab +qemu\/130 /);
+    });
+
+    it('suspends those of one namespace on request, or if it may not list others', async () => {
+      put();
+      put({}, {}, { namespace: 'other' });
+      const { code } = await run('stop', '--all', '--namespace', 'other');
+      expect([code, isSuspended('proxmox/lab'), isSuspended('other/lab')]).to.deep.equal([0, false, true]);
+
+      server.forbid(/^GET all$/);
+      const { stdout } = await run('stop', '--all');
+      expect(stdout.replaceAll('\n', ' ')).to.include('there may be others that go on');
+      expect(isSuspended('proxmox/lab')).to.equal(true);
+    });
+
+    it('suspends NodeMaintenances too, and names the reboot in progress', async () => {
+      put();
+      const reboot = { node: 'pve3', identity: 'lab', intentTime: '2026-01-07T23:59:00Z', requests: 1 };
+      server.put(demoMaintenance({ reboot: { ...reboot, storages: [], guests: [105, 107] } }));
+      const { code, stdout } = await run('stop', '--all');
+
+      expect(code).to.equal(0);
+      expect(isSuspended('proxmox/lab')).to.equal(true);
+      expect(server.readMaintenance('proxmox/kernel')?.spec.suspend).to.equal(true);
+      expect(stdout).to.include('NodeMaintenance kernel in namespace proxmox is suspended.');
+      expect(stdout.replaceAll('\n', ' ')).to.include(
+        'pve3 is being rebooted for proxmox/kernel. The operator waits for it, and then starts the guests 105, 107 again.',
+      );
+      expect(stdout).to.match(
+        /Resume each of them later:\n {2}kubectl cslb resume lab --namespace proxmox .*\n {2}kubectl cslb resume --maintenance kernel --namespace proxmox --kubeconfig .*\n$/,
+      );
+      const report = JSON.parse((await run('stop', '--all', '-o', 'json')).stdout);
+      expect(report.policies).to.have.lengthOf(1);
+      expect(report.maintenances).to.deep.equal([
+        { namespace: 'proxmox', name: 'kernel', suspend: true, migrations: [], reboot: 'pve3' },
+      ]);
+    });
+
+    it('says how to resume each of them', async () => {
+      put();
+      put({}, {}, { name: 'test' });
+      const maintenance = demoMaintenance({});
+      server.put(maintenance, { ...maintenance, metadata: { ...maintenance.metadata, name: 'firmware' } });
+      const { stdout } = await run('stop', '--all');
+
+      const [, commands = ''] = stdout.split('Resume each of them later:\n');
+      expect(commands.match(/(?<=^ {2}kubectl )cslb resume(?: --maintenance)? \S+/gm)).to.deep.equal([
+        'cslb resume lab',
+        'cslb resume test',
+        'cslb resume --maintenance kernel',
+        'cslb resume --maintenance firmware',
+      ]);
+    });
+
+    it('gives one command for all policies if there are many', async () => {
+      for (let index = 0; index < 11; index += 1) put({}, {}, { name: `lab-${index}` });
+      expect((await run('stop', '--all')).stdout).to.match(
+        /later:\n {2}kubectl cslb resume --all --namespace proxmox .*\n$/,
+      );
+      put({}, {}, { namespace: 'other' });
+      expect((await run('stop', '--all')).stdout).to.include('kubectl cslb resume --all --kubeconfig ');
+    });
+
+    it('succeeds if the user may see no NodeMaintenances', async () => {
+      put();
+      server.forbid(/nodemaintenances/);
+      expect(await run('stop', '--all')).to.include({ code: 0 });
+      expect(isSuspended('proxmox/lab')).to.equal(true);
+    });
+
+    it('does not give up while the API server is overloaded', async () => {
+      put();
+      server.overload(/^GET all$/, 2, 'again at once');
+      server.overload(/^PATCH proxmox\/lab$/, 3, 'nothing');
+      const pauses: number[] = [];
+      const patient = { ...clock, sleep: async (milliseconds: number) => void pauses.push(milliseconds) };
+      const { code, stderr } = await runKubectlCslb(server, ['stop', '--all'], { clock: patient });
+
+      expect([code, isSuspended('proxmox/lab')]).to.deep.equal([0, true]);
+      expect(pauses).to.deep.equal([1_000, 2_000, 4_000]);
+      expect(stderr).to.match(/^cslb: PATCH [^\n]+ 503: too many requests\. Retrying for five minutes\.\n$/);
+    });
+
+    it('gives up after five minutes, with exit code 1', async () => {
+      put();
+      server.overload(/^PATCH/, 100, 'nothing');
+      let passed = 0;
+      const later = {
+        now: clock.now,
+        monotonic: () => passed,
+        sleep: async (milliseconds: number) => {
+          passed += milliseconds;
+        },
+      };
+      const { code, stdout } = await runKubectlCslb(server, ['stop', '--all'], { clock: later });
+
+      expect(code).to.equal(1);
+      expect(passed).to.be.within(280_000, 300_000);
+      expect(stdout).to.include('BalancePolicy lab in namespace proxmox is NOT suspended');
+    });
+
+    it('needs --all', async () => {
+      put();
+      expect(await run('stop')).to.include({ code: 2 });
+      expect(server.changes).to.deep.equal([]);
+    });
+  });
+
+  describe('undo', () => {
+    it('prints the way back of the last migration that succeeded, and changes nothing', async () => {
+      put({
+        history: [
+          endedEntry(104, {
+            source: 'pve2',
+            target: 'pve3',
+            outcome: 'Failed',
+            endTime: '2026-01-07T23:00:00Z',
+          }),
+          endedEntry(104, { endTime: '2026-01-07T22:00:00Z' }),
+          endedEntry(104, { source: 'pve4', target: 'pve1', endTime: '2026-01-06T22:00:00Z' }),
+        ],
+        nodes: [{ name: 'pve1', guests: 0, role: 'Maintenance' }],
+      });
+      const { stdout } = await run('undo', '104');
+
+      expect(stdout).to.include('run this as root on pve2:\n\n    qm migrate 104 pve1 --online\n');
+      expect(stdout).to.include('pve1 could take no guests (Maintenance)');
+      expect(stdout).to.include('    kubectl cslb suspend lab --namespace proxmox');
+      expect(server.changes).to.deep.equal([]);
+    });
+
+    it('moves the guests back that Proxmox HA keeps together', async () => {
+      put({ history: [endedEntry(104, { companions: [{ vmid: 105, type: 'lxc', name: 'log' }] })] });
+      const { stdout } = await run('undo', '105');
+
+      expect(stdout)
+        .to.include('Proxmox HA moved it together with 104,')
+        .and.to.include('qm migrate 104 pve1');
+    });
+
+    it('restarts containers, and copies local disks if the policy does', async () => {
+      const { migration } = demoPolicy({}).spec;
+      put(
+        { history: [endedEntry(104), endedEntry(105, { type: 'lxc' })] },
+        { migration: { ...migration, localDisks: true } },
+      );
+      expect((await run('undo', '104')).stdout).to.include('migrate 104 pve1 --online --with-local-disks\n');
+      expect((await run('undo', '105')).stdout).to.include('pct migrate 105 pve1 --restart\n');
+      expect(await run('undo', '106')).to.include({ code: 2, stdout: '' });
+    });
+  });
+});

@@ -1,0 +1,181 @@
+import { expect } from 'chai';
+import { RETRY_NODES } from '../../../../../src/api/resource.ts';
+import {
+  conditionOf,
+  expectSoundRecord,
+  history,
+  isBalanced,
+  messageOf,
+  outcomes,
+} from '../../../../support/policies/policy-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+
+/** Two hot nodes with containers, and four others; on `bad` no container starts. */
+function begin(bad: readonly string[], spec: object = {}): PolicyWorld {
+  const world = createPolicyWorld();
+  for (const guest of world.proxmox.guests.values())
+    world.proxmox.addGuest(guest.vmid, guest.node, { type: 'lxc' });
+  for (const node of bad) world.proxmox.badNodes.add(node);
+  world.apply('lab', {
+    spec: {
+      interval: '1m',
+      migration: { containers: 'Restart', concurrency: { total: 2, perNode: 1 } },
+      ...spec,
+    },
+  });
+  return world;
+}
+
+function downGuests({ proxmox }: PolicyWorld) {
+  return [...proxmox.guests.values()].filter(({ status }) => status === 'stopped');
+}
+
+function failingNodes(world: PolicyWorld): readonly string[] {
+  return (world.policy().status?.failingTargets ?? []).map(({ node }) => node);
+}
+
+/** Until the first container is down after its migration. */
+async function untilOneIsDown(world: PolicyWorld): Promise<void> {
+  expect(await world.run(HOUR_MS, () => failingNodes(world).length > 0)).to.equal(true);
+}
+
+describe('a node on which guests do not start', () => {
+  it('takes down one guest, gets no other, and the rest of the cluster is balanced', async () => {
+    const world = begin(['pve3']);
+    expect(await world.run(3 * HOUR_MS, () => isBalanced(world))).to.equal(true);
+    expect(downGuests(world)).to.have.lengthOf(1);
+    expect(outcomes(world).filter((each) => each.endsWith('Failed'))).to.have.lengthOf(1);
+    expect(world.proxmox.requests.filter(({ target }) => target === 'pve3')).to.have.lengthOf(1);
+    expect(world.events.map(({ reason }) => reason)).to.not.include('MigrationsFailing');
+    expectSoundRecord(world);
+  });
+
+  it('is named, with the guest and the command that starts it', async () => {
+    const world = begin(['pve3'], { mode: 'Automatic' });
+    await untilOneIsDown(world);
+    const [guest] = downGuests(world);
+    const told = world.events.find(({ reason }) => reason === 'MigrationFailed');
+    expect(told).to.include({ type: 'Warning' });
+    expect(told?.message).to.contain(
+      `Down on pve3: repair the cause, then run \`pct start ${guest?.vmid}\` there`,
+    );
+    const failed = history(world).find(({ outcome }) => outcome === 'Failed');
+    expect(failed?.message).to.contain(`pct start ${guest?.vmid}`);
+    expect(world.policy().status?.failingTargets).to.deep.include({
+      downGuest: guest?.vmid,
+      failures: 1,
+      node: 'pve3',
+      since: failed?.endTime,
+    });
+    await world.run(5 * MINUTE_MS);
+    expect(messageOf(world, 'Ready')).to.contain(`pve3 receives no guests until one starts there`);
+  });
+
+  it('gets guests again once one has started there', async () => {
+    const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
+    await world.run(HOUR_MS);
+    expect(downGuests(world)).to.have.lengthOf(4);
+    expect(isBalanced(world)).to.equal(false);
+    world.proxmox.badNodes.clear();
+    for (const guest of downGuests(world)) guest.status = 'running';
+    expect(await world.run(30 * HOUR_MS, () => isBalanced(world))).to.equal(true);
+    expect(failingNodes(world)).to.deep.equal([]);
+  });
+
+  it('gets guests again when a user says that it is fixed', async () => {
+    const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
+    await world.run(HOUR_MS);
+    const before = world.proxmox.requests.length;
+    world.proxmox.badNodes.clear();
+    world.apply('lab', { annotations: { [RETRY_NODES]: 'the bridge is there' } });
+    await world.run(30 * HOUR_MS, () => world.proxmox.requests.length > before);
+    expect(world.proxmox.requests.length).to.be.above(before);
+    expect(world.policy().status?.lastHandledRetry).to.equal('the bridge is there');
+  });
+
+  it('is remembered after a restart, and by other policies on the cluster', async () => {
+    const world = begin(['pve3']);
+    await untilOneIsDown(world);
+    world.restart();
+    world.apply('lab', { spec: { suspend: true } });
+    world.putCluster('twin');
+    world.setCluster('Ready', 'twin');
+    world.apply('twin', {
+      spec: { interval: '1m', clusterRef: { name: 'twin' }, migration: { containers: 'Restart' } },
+    });
+    await world.run(3 * HOUR_MS, () => isBalanced(world, 'twin'));
+    expect(world.proxmox.requests.length).to.be.above(1);
+    expect(downGuests(world)).to.have.lengthOf(1);
+  });
+});
+
+describe('a guest that is down after its migration', () => {
+  it('counts as migrated if a user has stopped it since', async () => {
+    const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
+    for (const { vmid } of world.proxmox.guests.values())
+      world.proxmox.downCauses.set(vmid, { kind: 'Intended', user: 'anna@pve' });
+    await world.run(10 * MINUTE_MS, () => history(world).length > 0);
+    expect(history(world)[0]).to.include({ outcome: 'Succeeded' });
+    expect(failingNodes(world)).to.deep.equal([]);
+  });
+
+  it('is evaluated once it has started, or has failed to', async () => {
+    const world = begin(['pve3', 'pve4', 'pve5', 'pve6'], {
+      migration: { containers: 'Restart', concurrency: { total: 1, perNode: 1 } },
+    });
+    for (const { vmid } of world.proxmox.guests.values())
+      world.proxmox.downCauses.set(vmid, { kind: 'Pending' });
+    await world.run(5 * MINUTE_MS);
+    expect(history(world)).to.deep.equal([]);
+    world.proxmox.downCauses.clear();
+    await world.run(MINUTE_MS);
+    expect(history(world)[0]).to.include({ outcome: 'Failed' });
+  });
+});
+
+describe('a VM that stays paused after its migration', () => {
+  it('is a failure, although its task succeeded', async () => {
+    const world = createPolicyWorld();
+    world.apply('lab', { spec: { interval: '1m' } });
+    await world.run(HOUR_MS, () => world.proxmox.requests.length > 0);
+    const [request] = world.proxmox.requests;
+    const vm = world.proxmox.guests.get(request?.vmid ?? 0);
+    if (vm) vm.status = 'paused';
+    await world.run(HOUR_MS, () => history(world).some(({ vmid }) => vmid === request?.vmid));
+    const entry = history(world).find(({ vmid }) => vmid === request?.vmid);
+    expect(entry).to.include({ outcome: 'Failed' });
+    expect(entry?.message).to.contain(`qm resume ${request?.vmid}`);
+    expect(conditionOf(world, 'Ready')).to.match(/^True/);
+  });
+});
+
+describe('a drain to one node on which guests do not start', () => {
+  const SPEC = {
+    strategy: 'Optimize',
+    exclusions: { nodes: ['pve2', 'pve4', 'pve5', 'pve6'] },
+    placement: { drainNodes: ['pve1'] },
+  };
+
+  it('takes down one guest, though statistics show it as running for a while', async () => {
+    const world = begin(['pve3'], SPEC);
+    await world.run(10 * MINUTE_MS);
+    expect(downGuests(world)).to.have.lengthOf(1);
+  });
+
+  it('does not trust the node again because a stopped guest arrived there', async () => {
+    const world = begin(['pve3'], {
+      ...SPEC,
+      migration: { containers: 'Restart', concurrency: { total: 2, perNode: 2 } },
+    });
+    const { proxmox } = world;
+    for (const vmid of [101, 102, 103, 104, 105]) proxmox.removeGuest(vmid);
+    proxmox.addGuest(106, 'pve1', { type: 'lxc', status: 'stopped' });
+    proxmox.course(106, { milliseconds: MINUTE_MS, exitStatus: 'OK' });
+    await world.run(10 * MINUTE_MS);
+    expect(outcomes(world)).to.deep.equal(['100 Failed', '106 Succeeded']);
+    expect(failingNodes(world)).to.deep.equal(['pve3']);
+  });
+});

@@ -1,0 +1,76 @@
+import { expect } from 'chai';
+import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
+import { NO_PLACEMENT, type PlacementRule } from '../../../../src/balancing/model/placement.ts';
+import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
+import { guestRelations } from '../../../../src/migrations/run/step-order.ts';
+import { cluster, guest, node, settings } from '../../../support/balancing/cluster-model.ts';
+
+const NOBODY = { vmids: [], tags: [], pools: [] };
+
+function rule(
+  type: PlacementRule['type'],
+  guests: Partial<PlacementRule['guests']>,
+  enforcement: PlacementRule['enforcement'] = 'Required',
+): PlacementRule {
+  return {
+    name: `${type.toLowerCase()}-${enforcement.toLowerCase()}`,
+    type,
+    guests: { ...NOBODY, ...guests },
+    nodes: ['pve1'],
+    enforcement,
+  };
+}
+
+describe('the bonds between guests', () => {
+  const model = cluster({
+    nodes: [node('pve1')],
+    guests: [101, 102, 103, 104, 105, 106].map((vmid) =>
+      guest(vmid, 'pve1', { tags: vmid < 103 ? ['db'] : [] }),
+    ),
+    ha: {
+      ...NO_HA,
+      rules: [
+        { kind: 'ResourceAffinity', name: 'apart', vmids: [103, 104], affinity: 'Negative' },
+        { kind: 'ResourceAffinity', name: 'together', vmids: [104, 105], affinity: 'Positive' },
+      ],
+    },
+  });
+  const placement = {
+    ...NO_PLACEMENT,
+    rules: [
+      rule('AntiAffinity', { tags: ['db'] }),
+      rule('Affinity', { vmids: [105, 106] }),
+      rule('Affinity', { vmids: [101, 105] }, 'Preferred'),
+      rule('Pin', { vmids: [101, 106] }),
+      rule('Spread', { vmids: [102, 106] }),
+    ],
+  };
+  const relations = guestRelations(indexCluster(model, settings({ placement })));
+
+  it('are those of the rules of the policy and of HA, whichever way they name the guests', () => {
+    const apart = ' of the same AntiAffinity or Spread rule';
+    const together = ' of the same Affinity rule';
+    const pairs: readonly (readonly [number, number, share: boolean, notAtOnce: string | undefined])[] = [
+      [101, 102, true, apart],
+      [103, 104, true, apart],
+      // HA moves them by one migration.
+      [104, 105, true, undefined],
+      [105, 106, true, together],
+      [101, 105, true, undefined],
+      // The second could set out for a node that the first has just filled.
+      [102, 106, true, apart],
+      // A Pin names many guests that have nothing to do with each other.
+      [101, 106, false, undefined],
+      [102, 103, false, undefined],
+    ];
+    for (const [left, right, share, notAtOnce] of pairs) {
+      expect(relations.shareRule(left, right), `${left} and ${right} share a rule`).to.equal(share);
+      expect(relations.concurrencyConflict(right, left), `${left} and ${right}`).to.equal(notAtOnce);
+    }
+  });
+
+  it('bind no guest to itself', () => {
+    expect(relations.shareRule(101, 101)).to.equal(false);
+    expect(relations.concurrencyConflict(101, 101)).to.equal(undefined);
+  });
+});

@@ -1,0 +1,128 @@
+import { expect } from 'chai';
+import type { ImbalanceStatus, NodeEntry } from '../../../src/api/generated/balance-policy.ts';
+import { summarizeScale } from '../../../src/presentation/charts/node-summaries.ts';
+import { viewNodes } from '../../../src/presentation/view-nodes.ts';
+import { clusterWith, drainingMaintenance, NOW, policyWith } from '../../support/policies/cluster-states.ts';
+import { demoMaintenance, demoPolicy } from '../../support/policies/demo-policy.ts';
+import { createPolicyWorld } from '../../support/policies/policy-world.ts';
+
+const MINUTE = 60_000;
+
+function summaryOf(loads: readonly number[], scale: 'memory' | 'weight' = 'memory') {
+  const entries = loads.map(
+    (load, index): NodeEntry => ({
+      ...{ name: `pve${index + 1}`, guests: 1, role: 'Neutral' },
+      ...(scale === 'memory' ? { memory: `${load}%` } : { weight: load }),
+    }),
+  );
+  const mean = String(loads.reduce((sum, load) => sum + load) / loads.length);
+  const imbalance: ImbalanceStatus = {
+    tolerance: '20.0%',
+    mean,
+    resources: [{ name: 'memory', spread: '' }],
+  };
+  const {
+    nodes,
+    scales: [first],
+  } = viewNodes({ policy: demoPolicy({ nodes: entries, imbalance }) }, 0);
+  return first && summarizeScale(first, nodes);
+}
+
+describe('the tolerance band', () => {
+  const cases: readonly (readonly [readonly number[], string])[] = [
+    [
+      [90, 92, 91, ...Array(97).fill(30)],
+      '3 of 100 nodes are well above the rest: pve2 (92%), pve3 (91%), pve1 (90%).',
+    ],
+    [[70, 72, 5], '1 of 3 nodes is well below the rest: pve3 (5%).'],
+    [[20, 80], '1 of 2 nodes is well above the rest: pve2 (80%).'],
+    [[30, 50, 40], '3 nodes from 30% to 50%.'],
+    [[95, 103], '2 nodes from 95% to 103%.'],
+    [[10, 35, 60, 85], '4 nodes from 10% to 85%, widely spread. The busiest is pve4 (85%).'],
+    [[40], '1 node at 40%.'],
+  ];
+  for (const [loads, summary] of cases) {
+    it(`yields "${summary}"`, () => expect(summaryOf(loads)).to.equal(summary));
+  }
+
+  it('surrounds the majority of weights, although hot nodes pull the mean away', () => {
+    expect(summaryOf([258, 260, 140, 140, 139, 139], 'weight')).to.equal(
+      '2 of 6 nodes are well above the rest: pve2 (260), pve1 (258).',
+    );
+  });
+});
+
+describe('the failover verdict of each node', () => {
+  const spec = { mode: 'DryRun', interval: '1m', placement: { failures: 1 } } as const;
+  const UNKNOWN = ['Unknown', 'Unknown', 'Unknown'];
+  let world: ReturnType<typeof createPolicyWorld>;
+  const verdicts = (laterMs = 0) =>
+    viewNodes({ policy: world.policy() }, world.clock.now() + laterMs).nodes.map(({ failover }) => failover);
+  const answers = (laterMs = 0) => verdicts(laterMs).map((verdict) => verdict?.answer);
+
+  beforeEach(async () => {
+    world = createPolicyWorld(3);
+    world.apply('lab', { spec });
+    await world.run(2 * MINUTE);
+    expect(answers()).to.deep.equal(['Yes', 'Yes', 'Yes']);
+  });
+
+  it('names the guest that has no place', async () => {
+    world.proxmox.addGuest(900, 'pve1', { name: 'huge', memoryBytes: 500 * 2 ** 30 });
+    await world.run(2 * MINUTE);
+    expect(answers()[0]).to.equal('No');
+    expect(verdicts()[0]?.message).to.match(/^If pve1 is lost, .* 900 huge/);
+  });
+
+  it('counts the guests that stay down although the cluster survives', async () => {
+    world.proxmox.addGuest(900, 'pve2');
+    world.proxmox.withLocalDisks.add(900);
+    await world.run(2 * MINUTE);
+    expect(verdicts()[1]).to.include({ answer: 'Yes', guestsDown: 1 });
+  });
+
+  it('is unknown only for the node with an unreadable guest', async () => {
+    world.proxmox.addGuest(900, 'pve3', { lock: 'backup' });
+    world.proxmox.uncached.add(900);
+    await world.run(2 * MINUTE);
+    expect(answers()).to.deep.equal(['Yes', 'Yes', 'Unknown']);
+  });
+
+  it('is unknown after a failed evaluation', async () => {
+    world.proxmox.quorate = false;
+    await world.run(2 * MINUTE);
+    expect(answers()).to.deep.equal(UNKNOWN);
+  });
+
+  it('is unknown if the evaluation is overdue, or predates the spec', () => {
+    expect(answers(60 * MINUTE)).to.deep.equal(UNKNOWN);
+    world.apply('lab', { spec: { ...spec, interval: '2m' } });
+    expect(answers()).to.deep.equal(UNKNOWN);
+  });
+
+  it('is unknown if a node has failed or started to reboot since the evaluation', () => {
+    const cluster = clusterWith({ nodes: { total: 3, online: 2 } });
+    const maintenances = [
+      demoMaintenance({ nodes: [{ name: 'pve2', state: 'Rebooting', since: '2026-01-01T00:00:00Z' }] }),
+    ];
+    for (const newer of [{ cluster }, { maintenances }]) {
+      const { nodes } = viewNodes({ policy: world.policy(), ...newer }, world.clock.now());
+      expect(nodes.map(({ failover }) => failover?.answer)).to.deep.equal(UNKNOWN);
+    }
+  });
+
+  it('is unknown if an older CRD dropped it', () => {
+    world.editStatus('lab', (status) => ({
+      ...status,
+      nodes: status.nodes?.map(({ failover: _, ...node }) => node),
+    }));
+    expect(answers()).to.deep.equal(UNKNOWN);
+  });
+});
+
+describe('the state of each node', () => {
+  it('marks the node that a maintenance is working on', () => {
+    const { nodes } = viewNodes({ policy: policyWith(), maintenances: [drainingMaintenance()] }, NOW);
+    expect(nodes.map(({ state }) => state)).to.deep.equal(['Maintenance', 'Active', 'Active']);
+  });
+});

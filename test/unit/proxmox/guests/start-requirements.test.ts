@@ -1,0 +1,205 @@
+import { expect } from 'chai';
+import { OperatorError } from '../../../../src/lib/errors.ts';
+import { ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
+import { createResponseCache } from '../../../../src/proxmox/guests/response-cache.ts';
+import {
+  createRequirementChecks,
+  type StartRequirements,
+} from '../../../../src/proxmox/guests/start-requirements.ts';
+import type { ProxmoxReader, ProxmoxResponse } from '../../../../src/proxmox/responses/reader.ts';
+import { countAccounts } from '../../../support/proxmox-api/counted-accounts.ts';
+import { fakeReader, fixtureError } from '../../../support/proxmox-api/fake-reader.ts';
+
+const signal = new AbortController().signal;
+const NOW = 1_000_000;
+const MISSING = new ProxmoxError('InvalidRequest', 'interface does not exist', {
+  status: 400,
+  text: 'Parameter verification failed.',
+  fields: { iface: 'interface does not exist' },
+  proxmoxTime: NOW,
+});
+
+const NEEDS: StartRequirements = { node: 'pve1', target: undefined, machine: undefined, networks: [] };
+
+type Answers = Readonly<Record<string, unknown>>;
+
+/** What a guest on pve1 finds missing on pve2. */
+function lacksOf(answers: Answers, needs: Partial<StartRequirements>) {
+  const lacks = createRequirementChecks(createResponseCache(fakeReader(answers)));
+  lacks.setNodes(['pve1', 'pve2']);
+  return lacks.find({ ...NEEDS, ...needs }, NOW, signal);
+}
+
+function versions(...found: readonly string[]): Answers {
+  return {
+    '/nodes/pve2/capabilities/qemu/machines': found.map((version) => ({
+      id: `pc-q35-${version}`,
+      type: 'q35',
+      version,
+    })),
+  };
+}
+
+describe('what a node lacks', () => {
+  const machines: readonly (readonly [string, readonly string[], string | undefined])[] = [
+    ['10.1', ['9.2', '10.1', '10.0'], undefined],
+    ['10.1', ['9.2', '10.0', '10.0+pve1'], '10.0+pve1'],
+    ['9.2', ['9.2+pve1', '9.2'], undefined],
+    ['9.2+pve1', ['9.2+pve1', '9.2'], undefined],
+    ['9.2+pve1', ['9.2'], '9.2'],
+    ['9.2+pve1', ['9.2', '10.0'], '10.0'],
+    ['4.1+pve2', ['4.1', '8.1'], undefined],
+    ['9.10', ['9.9'], '9.9'],
+    ['10.1', [], undefined],
+  ];
+  for (const [machine, known, newest] of machines) {
+    it(`machine ${machine} where QEMU knows ${known.join(', ') || 'none'}`, async () => {
+      const expected = newest === undefined ? [] : [{ node: 'pve2', kind: 'Machine', machine, newest }];
+      expect(await lacksOf(versions(...known), { machine })).to.deep.equal(expected);
+    });
+  }
+
+  const bridge = { type: 'bridge' };
+  const networks: readonly (readonly [string, Answers, boolean])[] = [
+    ['a bridge that it has', { '/nodes/pve2/network/net': bridge }, false],
+    [
+      'a bridge that it does not have',
+      {
+        '/nodes/pve1/network/net': bridge,
+        '/nodes/pve2/network/net': MISSING,
+        '/nodes/pve2/network': [],
+      },
+      true,
+    ],
+    [
+      'a VNet of both nodes',
+      {
+        '/nodes/pve1/network/net': MISSING,
+        '/nodes/pve2/network/net': MISSING,
+        '/nodes/pve2/network': [{ iface: 'net' }],
+      },
+      false,
+    ],
+    [
+      'a VNet of the other node',
+      {
+        '/nodes/pve1/network/net': MISSING,
+        '/nodes/pve2/network/net': MISSING,
+        '/nodes/pve1/network': [{ iface: 'net' }],
+        '/nodes/pve2/network': [{ iface: 'vmbr0' }],
+      },
+      true,
+    ],
+    [
+      'a VNet that this user may not see',
+      {
+        '/nodes/pve1/network/net': MISSING,
+        '/nodes/pve2/network/net': MISSING,
+        '/nodes/pve1/network': [],
+        '/nodes/pve2/network': [],
+      },
+      false,
+    ],
+    [
+      'a bridge that it does not tell about',
+      { '/nodes/pve2/network/net': fixtureError('596_node_hangs') },
+      false,
+    ],
+  ];
+  for (const [what, answers, missing] of networks) {
+    it(what, async () => {
+      const expected = missing ? [{ node: 'pve2', kind: 'Network', network: 'net' }] : [];
+      expect(await lacksOf(answers, { networks: ['net'] })).to.deep.equal(expected);
+    });
+  }
+
+  describe('is asked for again', () => {
+    const MINUTE = 60_000;
+    const hidden = fixtureError('596_node_hangs');
+
+    /** After how many minutes of asking every minute. */
+    async function minutesUntilAsked(answer: unknown, target?: string): Promise<number> {
+      const source = { '/nodes/pve1/network/net': bridge };
+      const reader = fakeReader({ ...source, '/nodes/pve2/network/net': answer, '/nodes/pve2/network': [] });
+      const lacks = createRequirementChecks(createResponseCache(reader));
+      lacks.setNodes(['pve1', 'pve2']);
+      const asked = () => reader.calls.filter(({ path }) => path === '/nodes/pve2/network/net').length;
+      for (let minutes = 0; ; minutes += 1) {
+        await lacks.find({ ...NEEDS, networks: ['net'], target }, NOW + minutes * MINUTE, signal);
+        if (asked() > 1) return minutes;
+      }
+    }
+
+    it('after an hour if the node has it', async () => {
+      expect(await minutesUntilAsked(bridge)).to.equal(60);
+    });
+
+    it('after five minutes if the node does not have it, or does not report', async () => {
+      expect(await minutesUntilAsked(MISSING)).to.equal(5);
+      expect(await minutesUntilAsked(hidden)).to.equal(5);
+    });
+
+    it('after five minutes if the guest is about to migrate there', async () => {
+      expect(await minutesUntilAsked(bridge, 'pve2')).to.equal(5);
+    });
+  });
+
+  it('throws what concerns the whole cluster, and does not remember it', async () => {
+    let answer: unknown = new OperatorError('Unreachable', 'nobody answers');
+    const lacks = createRequirementChecks(
+      createResponseCache(fakeReader({ '/nodes/pve2/network/net': () => answer })),
+    );
+    lacks.setNodes(['pve2']);
+    const needs = { ...NEEDS, networks: ['net'] };
+    const outcome = await lacks.find(needs, NOW, signal).catch((error: unknown) => error);
+    expect(outcome).to.equal(answer);
+    answer = bridge;
+    expect(await lacks.find(needs, NOW, signal)).to.deep.equal([]);
+  });
+
+  describe('with several who wait for the same response', () => {
+    /** Each request is answered by hand. */
+    function slow() {
+      const requests: PromiseWithResolvers<ProxmoxResponse>[] = [];
+      const { openAccount, open } = countAccounts();
+      const reader: ProxmoxReader = {
+        get() {
+          const request = Promise.withResolvers<ProxmoxResponse>();
+          requests.push(request);
+          return request.promise;
+        },
+      };
+      const lacks = createRequirementChecks(createResponseCache(reader, openAccount));
+      lacks.setNodes(['pve1', 'pve2']);
+      const find = (now: number, until = signal) => lacks.find({ ...NEEDS, networks: ['net'] }, now, until);
+      return { requests, open, find };
+    }
+    const answer = { data: bridge, proxmoxTime: NOW };
+
+    it('fails only the one that gives up', async () => {
+      const { requests, find } = slow();
+      const impatient = new AbortController();
+      const first = find(NOW, impatient.signal).catch((error: unknown) => error);
+      const second = find(NOW);
+      impatient.abort('enough');
+      expect(await first).to.equal('enough');
+      requests[0]?.resolve(answer);
+      expect(await second).to.deep.equal([]);
+      expect(requests).to.have.lengthOf(1);
+    });
+
+    it('keeps the newer response when an older request fails late', async () => {
+      const { requests, open, find } = slow();
+      const first = find(NOW).catch((error: unknown) => error);
+      const second = find(NOW + 300_000);
+      const fault = new OperatorError('Unreachable', 'nobody answers');
+      requests[0]?.reject(fault);
+      expect(await first).to.equal(fault);
+      expect(open()).to.equal(1);
+      requests[1]?.resolve(answer);
+      expect(await second).to.deep.equal([]);
+      await find(NOW + 300_001);
+      expect(requests).to.have.lengthOf(2);
+    });
+  });
+});

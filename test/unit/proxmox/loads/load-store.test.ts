@@ -1,0 +1,153 @@
+import { expect } from 'chai';
+import { averageLoads, type LoadSample } from '../../../../src/balancing/load/load-history.ts';
+import { createLoadStore, type LoadStore, observeLoads } from '../../../../src/proxmox/loads/load-store.ts';
+import type { ResourceEntry } from '../../../../src/proxmox/responses/cluster-resources.ts';
+import { createMemoryBudget, groupAccounts } from '../../../../src/proxmox/responses/memory-budget.ts';
+import { gib } from '../../../support/balancing/cluster-model.ts';
+import { fakeReader } from '../../../support/proxmox-api/fake-reader.ts';
+
+const signal = new AbortController().signal;
+const MINUTE = 60_000;
+const START = Date.UTC(2026, 0, 1);
+
+function node(name: string, cpu: number, usedGib: number): ResourceEntry {
+  return { type: 'node', node: name, status: 'online', uptime: 1_800, cpu, maxcpu: 10, mem: gib(usedGib) };
+}
+
+function guest(vmid: number, on: string, cpu: number, usedGib: number): ResourceEntry {
+  const sizes = { mem: gib(usedGib), maxmem: gib(64), cpu, maxcpu: 10 };
+  return { type: 'qemu', vmid, node: on, status: 'running', uptime: 10_000, ...sizes };
+}
+
+const RESOURCES = [
+  node('pve1', 0.5, 40),
+  node('pve2', 0, 8),
+  guest(101, 'pve1', 0.3, 10),
+  guest(102, 'pve1', 0.1, 20),
+];
+
+/** For each of the last 59 minutes before the start. */
+function history(cpu: number, memused: number, arcsize?: number) {
+  return Array.from({ length: 60 }, (_, index) => ({
+    time: START / 1_000 - (59 - index) * 60,
+    cpu,
+    memused,
+    ...(arcsize === undefined ? {} : { arcsize }),
+  }));
+}
+
+function answers(more: Readonly<Record<string, unknown>> = {}) {
+  return {
+    '/nodes/pve1/rrddata': history(0.25, gib(60), gib(16)),
+    '/nodes/pve2/rrddata': history(0.1, gib(8)),
+    ...more,
+  };
+}
+
+function loadOf(
+  samples: readonly LoadSample[],
+  party: number | string,
+): readonly [number, number] | undefined {
+  const load = averageLoads(samples).get(party);
+  return load && [Math.round(load.busyCpus * 100) / 100, Math.round(load.memoryBytes / gib(1))];
+}
+
+describe('the memory of loads', () => {
+  it('starts with the history of the nodes, each guest having its current part of it', async () => {
+    const loads = createLoadStore(fakeReader(answers()));
+    await loads.observe(observeLoads(RESOURCES), START + 1_000, signal);
+    const past = loads.samples().slice(0, -1);
+
+    // The nodes have been up for 30 minutes only.
+    expect(past).to.have.length(30);
+    expect(loadOf(past, 101)).to.deep.equal([1.5, 15]);
+    expect(loadOf(past, 102)).to.deep.equal([0.5, 30]);
+    expect(loadOf(past, 'pve1')).to.deep.equal([0.5, 15]);
+    expect(loadOf(past, 'pve2')).to.deep.equal([1, 8]);
+    expect(loadOf(loads.samples().slice(-1), 101)).to.deep.equal([3, 10]);
+  });
+
+  it('knows what ZFS caches if a node reports', async () => {
+    const loads = createLoadStore(fakeReader(answers()));
+    await loads.observe(observeLoads(RESOURCES), START, signal);
+
+    expect([...loads.nodeHistories].map(([name, { zfsCacheBytes }]) => [name, zfsCacheBytes])).to.deep.equal([
+      ['pve1', gib(16)],
+      ['pve2', undefined],
+    ]);
+  });
+
+  it("knows each node's pressure, and distinguishes unsupported from unknown", async () => {
+    const waiting = history(0.1, gib(8)).map((minute) => ({
+      ...minute,
+      pressurecpusome: 2.5,
+      pressurememorysome: 12,
+    }));
+    const unknown = history(0.1, gib(8)).map(({ time }) => ({ time }));
+    const given = answers({ '/nodes/pve1/rrddata': waiting, '/nodes/pve3/rrddata': unknown });
+    const loads = createLoadStore(fakeReader(given));
+    await loads.observe(observeLoads([...RESOURCES, node('pve3', 0, 8)]), START, signal);
+
+    expect(loads.nodeHistories.get('pve1')?.pressures).to.have.length(60);
+    expect(loads.nodeHistories.get('pve1')?.pressures?.at(-1)).to.deep.equal({
+      time: START,
+      cpu: 0.025,
+      memory: 0.12,
+    });
+    expect(loads.nodeHistories.get('pve2')?.pressures).to.deep.equal([]);
+    expect(loads.nodeHistories.get('pve3')).to.deep.equal({});
+  });
+
+  it('starts over if no history can be read', async () => {
+    const loads = createLoadStore(fakeReader({}));
+    await loads.observe(observeLoads(RESOURCES), START, signal);
+
+    expect(loads.samples().map(({ time }) => time)).to.deep.equal([START]);
+  });
+
+  describe('once it has started', () => {
+    let loads: LoadStore;
+    const observe = async (minutes: number, resources: readonly ResourceEntry[] = RESOURCES) => {
+      await loads.observe(observeLoads(resources), START + minutes * MINUTE, signal);
+    };
+    beforeEach(async () => {
+      loads = createLoadStore(fakeReader({}));
+      await observe(0);
+    });
+
+    it('keeps an hour, and no more of probes that follow each other closely', async () => {
+      for (let step = 1; step <= 140; step += 1) await observe(step / 2 - (step % 2) / 4);
+
+      expect(loads.samples()).to.have.length(60);
+      const [first, last] = [loads.samples()[0], loads.samples().at(-1)];
+      expect((last?.time ?? 0) - (first?.time ?? 0)).to.be.within(58 * MINUTE, 62 * MINUTE);
+    });
+
+    it('leaves out a guest that has just moved, and what both nodes use themselves', async () => {
+      const moved = RESOURCES.map((entry) => (entry.vmid === 102 ? { ...entry, node: 'pve2' } : entry));
+      await observe(1, moved);
+      expect(loads.samples().at(-1)?.keys).to.deep.equal([101]);
+      await observe(2, moved);
+      expect(loads.samples().at(-1)?.keys).to.have.members([101, 102, 'pve1', 'pve2']);
+    });
+
+    it('continues when the clock of the cluster is set back', async () => {
+      await observe(10);
+      await observe(5);
+
+      expect(loads.samples().map(({ time }) => (time - START) / MINUTE)).to.deep.equal([0, 5]);
+    });
+  });
+
+  it('keeps fewer samples if there is no memory for more, and gives all of it back', async () => {
+    const memory = createMemoryBudget(400);
+    const accounts = groupAccounts((bytes) => memory.open('lab', bytes));
+    const loads = createLoadStore(fakeReader(answers()), accounts.open);
+    await loads.observe(observeLoads(RESOURCES), START, signal);
+
+    expect(loads.samples()).to.have.length(6);
+    expect(loads.samples().at(-1)?.time).to.equal(START);
+    accounts.close();
+    expect(() => memory.open('lab', 400).charge(200)).not.to.throw();
+  });
+});
