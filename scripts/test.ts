@@ -38,6 +38,7 @@ const CONTROL_PLANE_HOOKS = ['test/support/control-plane/e2e-hooks.ts'];
 // The timeouts only catch tests that hang. They are generous because a busy machine can be many times slower.
 // Suites that wait a lot come before those that compute, so that the last parts end at about the same time.
 const MOCHA_SUITES: readonly Suite[] = [
+  { name: 'repo', parts: 1, timeoutSeconds: 120, require: SEED_HOOKS },
   { name: 'unit', parts: 3, timeoutSeconds: 120, require: SEED_HOOKS },
   { name: 'e2e', parts: 5, timeoutSeconds: 300, require: CONTROL_PLANE_HOOKS },
   { name: 'image', parts: 1, timeoutSeconds: 600, require: ['test/support/image/image-hooks.ts'] },

@@ -9,7 +9,7 @@ export interface ObjectMemory extends PolicyMemory {
   readonly reports: ReportCache;
 }
 
-export function createObjectMemory(): ObjectMemory {
+function createObjectMemory(): ObjectMemory {
   return {
     ...createMigrationMemory(),
     announcedFailure: undefined,

@@ -42,7 +42,7 @@ export interface VisibleObjects extends Pick<ClusterFacts, 'unreadableKinds' | '
 }
 
 /** Returns the object key of the PveCluster that a policy or maintenance refers to. */
-export function clusterKeyOf({ metadata, spec }: StoredPolicy | StoredMaintenance): string {
+function clusterKeyOf({ metadata, spec }: StoredPolicy | StoredMaintenance): string {
   return `${metadata.namespace}/${spec.clusterRef.name}`;
 }
 

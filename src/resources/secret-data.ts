@@ -2,6 +2,9 @@ import { OperatorError } from '../lib/errors.ts';
 import { unquoted } from '../lib/text/unquoted.ts';
 import type { Credentials } from '../proxmox/client/settings.ts';
 
+/** The type of Secret we accept. The content of any other Secret is never sent to an endpoint. */
+export const SECRET_TYPE = 'pve-cslb.io/credentials';
+
 /** Values in base64, by key. */
 export type SecretData = Readonly<Record<string, string>>;
 

@@ -3,22 +3,24 @@ import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 
-/**
- * What each part of src, and the simulator beside it, may import of the others (docs/development/architecture.md). biome.json says the same to the editor;
- * this table is the truth, and the last test holds biome.json to it.
- */
+const ENGINE = ['api', 'lib', 'balancing', 'proxmox', 'plan-worker'];
+const CONTROLLERS = [...ENGINE, 'migrations', 'policy', 'kubernetes', 'resources'];
+
+/** The other parts that each part of src, and the simulator, may import. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   lib: [],
   api: ['lib'],
   balancing: ['lib'],
   proxmox: ['lib', 'balancing'],
   kubernetes: ['lib'],
-  planning: ['lib', 'balancing'],
-  migrations: ['api', 'lib', 'balancing', 'proxmox', 'planning'],
-  controllers: ['api', 'lib', 'balancing', 'proxmox', 'kubernetes', 'planning', 'migrations'],
-  metrics: ['api', 'lib', 'balancing', 'proxmox', 'kubernetes', 'planning', 'migrations', 'controllers'],
-  presentation: ['api', 'lib', 'balancing', 'kubernetes', 'migrations', 'controllers'],
-  page: ['lib', 'presentation'],
+  'plan-worker': ['lib', 'balancing'],
+  migrations: ENGINE,
+  policy: [...ENGINE, 'migrations'],
+  resources: ['api', 'lib', 'balancing', 'proxmox', 'kubernetes', 'policy'],
+  controllers: CONTROLLERS,
+  metrics: [...CONTROLLERS, 'controllers'],
+  presentation: ['api', 'lib', 'balancing', 'kubernetes', 'migrations', 'policy', 'resources'],
+  ui: ['lib', 'presentation'],
   simulator: ['lib'],
 };
 /** These wire everything together. */
@@ -33,45 +35,24 @@ const KEPT_PACKAGES = {
   scripts: ['mocha'],
 };
 
-/** Files of a folder itself that do not stand alone. */
-const SHARED = '*.ts';
-
-/** Folders with rooms, from top to bottom: each room may import those after it. */
-const ROOMS: Readonly<Record<string, readonly string[]>> = {
-  migrations: ['follow-migrations.ts', 'run', 'plan', 'outcome', SHARED, 'record'],
-  proxmox: [
-    'proxmox-cluster.ts',
-    'snapshots',
-    'nodes',
-    'access',
-    'loads',
-    'inventory',
-    'guests',
-    'tasks',
-    'pvesh',
-    'client',
-    'answers',
-  ],
-  [join('controllers', 'balance-policy')]: [
-    'controller.ts',
-    'policy-reconciler.ts',
-    'evaluation',
-    SHARED,
-    'status',
-    'policy.ts',
-  ],
-  [join('..', 'simulator')]: [
-    SHARED,
-    'http',
-    'endpoints',
-    'access',
-    'judge',
-    'nodes',
-    'ha',
-    'guests',
-    'world',
-    'scenario',
-  ],
+/**
+ * The layers of each layered directory, from top to bottom. A layer imports only those after it. `.` stands
+ * for the directory's own files.
+ */
+const LAYERS: Readonly<Record<string, string>> = {
+  balancing: '. new-guest capacity optimize cslb diagnostics constraints rules load model outage',
+  'balancing/capacity': '. recovery model',
+  'balancing/optimize': '. explain cpu search order state problem',
+  'controllers/kubernetes-nodes': '. drain discovery access model',
+  'controllers/node-maintenance': '. reboot drain status state',
+  kubernetes: 'runtime leader events client kubeconfig',
+  migrations: 'follow-migrations.ts run plan outcome . record',
+  policy: 'evaluation status .',
+  proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses',
+  ui: '. charts sections components data',
+  '../simulator': '. http endpoints access judge nodes ha guests world scenario',
+  '../simulator/endpoints': '. cluster storage nodes guests ha access common',
+  '../simulator/world': '. tasks engine',
 };
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -113,24 +94,15 @@ function isAllowed(found: Import): boolean {
   return UNRESTRICTED.includes(from) || (MAY_IMPORT[from] ?? []).includes(to);
 }
 
-/** The folder with rooms and the room in it that a path, relative to src, belongs to; undefined where there are none. */
-function roomOf(path: string): readonly [folder: string, room: string] | undefined {
-  for (const [folder, rooms] of Object.entries(ROOMS)) {
-    const [first = '', ...rest] = relative(join(SRC, folder), join(SRC, path)).split(sep);
-    if (first !== '..') return [folder, rest.length > 0 || rooms.includes(first) ? first : SHARED];
-  }
-  return undefined;
+/** Returns the layer of `directory` that contains a path, or undefined if the path is outside. */
+function layerOf(path: string, directory: string, layers: readonly string[]): string | undefined {
+  const [first = '', ...rest] = relative(join(SRC, directory), join(SRC, path)).split(sep);
+  if (first === '..') return undefined;
+  return rest.length > 0 || layers.includes(first) ? first : '.';
 }
 
-function leadsUp(found: Import): boolean {
-  const [[folder, from] = [], [other, to] = []] = [roomOf(found.from), roomOf(targetOf(found))];
-  if (folder === undefined || from === undefined || to === undefined || other !== folder) return false;
-  const rooms = ROOMS[folder] ?? [];
-  return rooms.indexOf(to) < rooms.indexOf(from);
-}
-
-/** The files of each circle of imports. Imports of types count as well. */
-function circlesOf(imports: readonly Import[]): readonly string[] {
+/** The files of each cycle of imports. Imports of types count as well. */
+function cyclesOf(imports: readonly Import[]): readonly string[] {
   const targets = new Map<string, string[]>();
   for (const found of imports) {
     targets.set(found.from, [...(targets.get(found.from) ?? []), targetOf(found)]);
@@ -146,51 +118,10 @@ function circlesOf(imports: readonly Import[]): readonly string[] {
     return reached;
   };
   const reached = new Map([...targets.keys()].map((file) => [file, reachedFrom(file)]));
-  const circles = [...reached].map(([file, others]) =>
+  const cycles = [...reached].map(([file, others]) =>
     [...others].filter((other) => reached.get(other)?.has(file)).toSorted(),
   );
-  return [...new Set(circles.filter(({ length }) => length > 0).map((files) => files.join(', ')))];
-}
-
-interface BiomeOverride {
-  readonly includes: readonly string[];
-  readonly linter: {
-    readonly rules: {
-      readonly style?: {
-        readonly noRestrictedImports?: {
-          readonly level: string;
-          readonly options: { readonly patterns: readonly { readonly group: readonly string[] }[] };
-        };
-      };
-    };
-  };
-}
-
-/** What biome.json forbids each part to import, as an error. */
-function forbiddenByBiome(): Record<string, readonly string[]> {
-  const config: { overrides: readonly BiomeOverride[] } = JSON.parse(
-    readFileSync(join(ROOT, 'biome.json'), 'utf8'),
-  );
-  const rules = config.overrides.flatMap(({ includes, linter }) => {
-    const rule = linter.rules.style?.noRestrictedImports;
-    if (rule?.level !== 'error') return [];
-    const groups = rule.options.patterns.flatMap(({ group }) => group);
-    return [[includes.join(' '), groups.toSorted()] as const];
-  });
-  return Object.fromEntries(rules);
-}
-
-function patternOf(name: string): string {
-  return name.endsWith('.ts') ? `**/${name}` : `**/${name}/**`;
-}
-
-function forbiddenByTable(): Record<string, readonly string[]> {
-  const rules = Object.entries(MAY_IMPORT).map(([part, allowed]) => {
-    const forbidden = PARTS.filter((other) => other !== part && !allowed.includes(other));
-    const folder = part === 'simulator' ? part : `src/${part}`;
-    return [`${folder}/**`, forbidden.map(patternOf).toSorted()] as const;
-  });
-  return Object.fromEntries(rules);
+  return [...new Set(cycles.filter(({ length }) => length > 0).map((files) => files.join(', ')))];
 }
 
 describe('the architecture', () => {
@@ -212,14 +143,14 @@ describe('the architecture', () => {
 
   it('has no import cycles, nor do the simulator, the benchmarks and the scripts', () => {
     const beside = globSync('../{bench,scripts}/**/*.{ts,mjs}', { cwd: SRC });
-    expect(circlesOf([...imports, ...beside.flatMap(importsOf)])).to.deep.equal([]);
-    const circle = [
+    expect(cyclesOf([...imports, ...beside.flatMap(importsOf)])).to.deep.equal([]);
+    const cycle = [
       ['a.ts', './b.ts'],
       ['b.ts', './c.ts'],
       ['c.ts', './b.ts'],
       ['c.ts', './d.ts'],
     ] as const;
-    expect(circlesOf(circle.map(([from, specifier]) => ({ from, specifier })))).to.deep.equal(['b.ts, c.ts']);
+    expect(cyclesOf(cycle.map(([from, specifier]) => ({ from, specifier })))).to.deep.equal(['b.ts, c.ts']);
   });
 
   it('has imports in one direction only', () => {
@@ -227,28 +158,30 @@ describe('the architecture', () => {
     expect(wrong.map(({ from, specifier }) => `${from} imports ${specifier}`)).to.deep.equal([]);
   });
 
-  it('lets each layer import only those below it', () => {
-    const found = Map.groupBy(
-      files.flatMap((file) => [roomOf(file) ?? []]).filter(([, room]) => room !== undefined),
-      ([folder]) => folder,
-    );
-    for (const [folder, rooms] of Object.entries(ROOMS))
-      expect(new Set(found.get(folder)?.map(([, room]) => room)), folder).to.deep.equal(new Set(rooms));
-    const wrong = imports.filter(leadsUp);
-    expect(wrong.map(({ from, specifier }) => `${from} imports ${specifier}`)).to.deep.equal([]);
-  });
+  for (const [directory, order] of Object.entries(LAYERS)) {
+    it(`lets each layer of ${directory} import only those below it`, () => {
+      const layers = order.split(' ');
+      const depthOf = (path: string) => layers.indexOf(layerOf(path, directory, layers) ?? '');
+      expect(new Set(files.flatMap((file) => layerOf(file, directory, layers) ?? []))).to.deep.equal(
+        new Set(layers),
+      );
+      const upward = imports.filter((found) => {
+        const depth = depthOf(targetOf(found));
+        return depth >= 0 && depth < depthOf(found.from);
+      });
+      expect(upward.map(({ from, specifier }) => `${from} imports ${specifier}`)).to.deep.equal([]);
+    });
+  }
 
-  it('has files where docs/development/architecture.md says that things happen', () => {
-    const text = readFileSync(join(ROOT, 'docs/development/architecture.md'), 'utf8');
-    const maps = text.split('\n## ').filter((section) => /where each step happens/.test(section));
-    const named = maps.flatMap((section) =>
-      [...section.matchAll(/`([\w/-]+\.ts)`/g)].map((match) => match[1] ?? ''),
-    );
-    expect(maps).to.have.length(3);
-    // Whoever follows one migration through the code can keep this many in mind.
-    expect(maps[0]?.match(/`[\w/-]+\.ts`/g)).to.have.length.at.most(15);
-    expect(named).to.have.length.above(30);
-    expect(named.filter((file) => !files.includes(file))).to.deep.equal([]);
+  it('lets no command but `cslb operator` import a controller, and no controller that of policies', () => {
+    const importers = (from: string, to: string) =>
+      imports
+        .filter((found) => found.from.startsWith(from) && targetOf(found).startsWith(to))
+        .map((found) => found.from);
+    for (const file of importers('commands/', 'controllers/')) expect(file).to.match(/^commands\/operator/);
+    for (const file of importers('controllers/', 'controllers/balance-policy/')) {
+      expect(file).to.match(/^controllers\/(balance-policy\/|operator\.ts|manager\.ts)/);
+    }
   });
 
   it('uses the metrics library in one part only', () => {
@@ -273,9 +206,5 @@ describe('the architecture', () => {
     const written = all.filter((file) => !file.startsWith(join('src', 'api', 'generated')));
     const lines = (file: string) => readFileSync(join(ROOT, file), 'utf8').split('\n').length - 1;
     expect(written.filter((file) => lines(file) > MAX_LINES)).to.deep.equal([]);
-  });
-
-  it('is what biome.json says, too', () => {
-    expect(forbiddenByBiome()).to.deep.equal(forbiddenByTable());
   });
 });

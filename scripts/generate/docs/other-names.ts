@@ -1,5 +1,5 @@
 import { APPROVE, REQUESTED_AT, RETRY_NODES } from '../../../src/api/resource.ts';
-import { SECRET_TYPE } from '../../../src/controllers/pve-cluster/credentials.ts';
+import { SECRET_TYPE } from '../../../src/resources/secret-data.ts';
 
 export const ANNOTATIONS: Readonly<Record<string, string>> = {
   [REQUESTED_AT]:

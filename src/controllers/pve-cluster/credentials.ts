@@ -5,11 +5,8 @@ import type { ResourceKind } from '../../kubernetes/client/resource-kind.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Credentials } from '../../proxmox/client/settings.ts';
 import { CONFIG_MAPS, SECRETS, type StoredCluster } from '../../resources/kinds.ts';
-import { credentialsIn, decode, invalid, type SecretData } from '../../resources/secret-data.ts';
+import { credentialsIn, decode, invalid, SECRET_TYPE, type SecretData } from '../../resources/secret-data.ts';
 import { type BoundTrust, boundTrust } from './secret-binding.ts';
-
-/** The type of Secret we accept. The content of any other Secret is never sent to an endpoint. */
-export const SECRET_TYPE = 'pve-cslb.io/credentials';
 
 export interface Connection extends BoundTrust {
   readonly endpoints: readonly string[];

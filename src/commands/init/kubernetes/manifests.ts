@@ -1,9 +1,8 @@
 import { API_VERSION, GROUP } from '../../../api/resource.ts';
 import { validateManifest } from '../../../api/validation/validate-manifest.ts';
-import { SECRET_TYPE } from '../../../controllers/pve-cluster/credentials.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { fieldsOf, textOf } from '../../../lib/fields.ts';
-import { decode } from '../../../resources/secret-data.ts';
+import { decode, SECRET_TYPE } from '../../../resources/secret-data.ts';
 import type { ClusterAccess, ClusterName } from '../destination.ts';
 
 /** The annotation that identifies an object as created by init. Its value is the cluster's identity. */

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { targetBlock } from '../../../../src/balancing/constraints/target-block.ts';
-import type { BlockKind } from '../../../../src/balancing/model/block.ts';
-import { describeTargetBlock } from '../../../../src/balancing/model/block.ts';
+import { type BlockKind, describeTargetBlock } from '../../../../src/balancing/model/block.ts';
 import type { Cluster, ClusterNode, Guest } from '../../../../src/balancing/model/cluster.ts';
 import type {
   GuestCpu,
@@ -36,6 +35,7 @@ interface Situation {
 /** What is said of moving guest 101 from pve1 to pve2. */
 function blockIn(situation: Situation): readonly [BlockKind, string] | undefined {
   const { target = {} } = situation;
+  const fills = [{ node: 'pve2', totalBytes: gib(100), usedBytes: gib(82) }];
   const model = cluster({
     nodes: [
       node('pve1', situation.source ?? {}),
@@ -46,12 +46,7 @@ function blockIn(situation: Situation): readonly [BlockKind, string] | undefined
     storages: [
       { name: 'shared', shared: true, nodes: ['pve1', 'pve2', 'pve3'] },
       { name: 'half', shared: true, nodes: ['pve1', 'pve3'] },
-      {
-        name: 'local',
-        shared: false,
-        nodes: ['pve1', 'pve2'],
-        fills: [{ node: 'pve2', totalBytes: gib(100), usedBytes: gib(82) }],
-      },
+      { name: 'local', shared: false, nodes: ['pve1', 'pve2'], fills },
       { name: 'only1', shared: false, nodes: ['pve1'] },
     ],
     ...situation.cluster,
