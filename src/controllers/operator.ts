@@ -1,4 +1,4 @@
-import { type KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
+import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import { orAborted, resolvesBeforeAbort } from '../lib/abort.ts';
 import {
