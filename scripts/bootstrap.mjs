@@ -2,10 +2,11 @@
 //
 //   node scripts/bootstrap.mjs [--only-program] [--control-plane] [--chart-tools] COMMAND [ARGUMENT ...]
 //
-// 1. It installs the locked packages that COMMAND needs, when they are missing or stale. With --only-program these are the program's.
-// 2. With --control-plane it downloads etcd, kube-apiserver and kubectl when they are missing, or builds them where that fails,
-//    and puts their folder into KUBEBUILDER_ASSETS. With --chart-tools it does the same for helm and kubeconform, and CHART_TOOLS.
-//    Downloads go on while the packages are installed.
+// 1. It installs the locked packages that COMMAND needs, when they are missing or stale. With --only-program
+//    it installs only the program's packages.
+// 2. With --control-plane it downloads etcd, kube-apiserver and kubectl when they are missing, or builds them
+//    if that fails, and puts their folder into KUBEBUILDER_ASSETS. With --chart-tools it does the same for
+//    helm and kubeconform, and CHART_TOOLS. Downloads run while the packages are installed.
 // 3. It runs COMMAND with the packages' commands first on the PATH. One of them is Node 24.
 //
 // It runs before anything is installed, so it is plain JavaScript and imports only Node's own modules.
@@ -52,10 +53,10 @@ async function bootstrap(args) {
   const path = process.env.PATH ?? '';
   /** @type {NodeJS.ProcessEnv} */
   const machine = { ...process.env, PATH: withoutPackageCommands(path) };
-  // The demo builds its tools itself, to show something meanwhile.
+  // The demo builds its tools itself, so that it can show something during the build.
   const isDemo = rest[0] === 'scripts/demo.ts';
   const needed = isDemo ? DEMO_TOOLS : toolSets;
-  // Refuses a folder that lacks tools before it does any slow work.
+  // Reject a directory that lacks tools before any slow work starts.
   for (const set of needed) findTools(set, machine);
   await Promise.all([
     downloadTools(needed, machine),
@@ -67,7 +68,7 @@ async function bootstrap(args) {
   for (const set of toolSets) {
     project[set.variable] = findTools(set, machine) ?? (await buildTools(set, machine));
   }
-  // What can be downloaded is there by now.
+  // Every tool that can be downloaded is already in the cache.
   if (isDemo) project.TOOL_DOWNLOADS = 'off';
   return run(command, rest, project);
 }

@@ -2,8 +2,8 @@
 //
 //   node scripts/build.ts [--executable | --deb]
 //
-// --executable also builds `release/cslb-PLATFORM-ARCHITECTURE`, one file for this machine that needs no Node.
-// --deb builds that file and packages it as `release/cslb_VERSION_ARCHITECTURE.deb`.
+// --executable also builds `release/cslb-PLATFORM-ARCHITECTURE`, one file for this machine that needs no
+// Node. --deb builds that file and packages it as `release/cslb_VERSION_ARCHITECTURE.deb`.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -3,7 +3,7 @@
 //
 //   npm run cslb -- plan --help
 //
-// Like the installed program, it goes by its name: through a link called `kubectl-cslb` it is the plugin of kubectl.
+// Like the installed program, it acts as the kubectl plugin when called through a link named `kubectl-cslb`.
 import { fileURLToPath } from 'node:url';
 import { runsSources } from './build/node-version.mjs';
 import { packagesAreCurrent } from './setup/packages.mjs';
@@ -13,7 +13,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 if (runsSources() && packagesAreCurrent(ROOT, [''])) {
   await import('../src/main.ts');
 } else {
-  // Starts this file again, on the Node of the checkout.
+  // Restart this script with the checkout's own Node.
   process.argv.splice(2, 0, '--only-program', 'node', process.argv[1] ?? '');
   await import('./bootstrap.mjs');
 }

@@ -1,8 +1,9 @@
-// Shows the main job on a real Kubernetes API server and a simulated Proxmox VE cluster, in about a minute:
+// Demonstrates balancing on a real Kubernetes API server and a simulated Proxmox VE cluster, in about a
+// minute:
 //
 //   node scripts/demo.ts [--maintenance] [--keep]
 //
-// Exits with 0 when the cluster was balanced, 1 with what went wrong when it was not.
+// Exits with 0 if the cluster was balanced. Otherwise prints the error and exits with 1.
 import { parseArgs } from 'node:util';
 import { styleFor } from '../src/commands/terminal/style.ts';
 import { systemClock } from '../src/lib/clock.ts';
@@ -82,7 +83,10 @@ async function runDemo({ keep, maintenance }: Options): Promise<number> {
   }
 }
 
-/** One command for both kinds makes kubectl write the kind with each name, which needs a wider terminal. */
+/**
+ * Returns the kinds to list in each kubectl call. Listing both together prefixes each name with its kind,
+ * which needs a wider terminal.
+ */
 function listings(): readonly string[] {
   return output.isTTY && output.columns < WIDTH_OF_BOTH ? ['pve', 'bpol'] : ['pve,bpol'];
 }

@@ -1,6 +1,7 @@
 /**
  * Writes all generated files:
- * - from `crds/` and `src/api/`: the TypeScript types of our kinds, the API reference, and the CRDs and schema in the charts;
+ * - from `crds/` and `src/api/`: the TypeScript types of our kinds, the API reference, and the CRDs and
+ *   schema in the charts;
  * - from `src/commands/`: the tables of options in `docs/reference/cslb.md`;
  * - from the charts' values.yaml: their READMEs;
  * - from `package.json`: the versions in other files.

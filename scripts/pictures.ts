@@ -1,4 +1,4 @@
-// Makes the documentation's pictures, docs/images/, of the demo: of its page, its screen and what kubectl prints.
+// Generates the pictures in docs/images/ from the demo: the web UI, the dashboard and kubectl's output.
 //
 //   npm run pictures
 import { writeFileSync } from 'node:fs';

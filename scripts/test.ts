@@ -4,12 +4,13 @@
 //
 // `core` and `extended` select a tier (test/tiers.ts). By default both run.
 //
-// Each suite is split into parts that run concurrently, each in its own process. A part's output is printed when the
-// part ends. With a mocha option such as --grep, the suites run one after the other and print immediately.
+// Each suite is split into parts that run concurrently, each in its own process. A part's output is printed
+// when the part ends. With a mocha option such as --grep, the suites run one after the other and print
+// immediately.
 //
-// The summary lists the slowest files, repeats every failure and ends with "N passed, N failed, N skipped". The
-// time of every file is written to .cache/test-times-TIER.tsv. The exit code is 1 if a test failed or a suite
-// ran no test, so name the suite when you pass --grep.
+// The summary lists the slowest files, repeats every failure and ends with "N passed, N failed, N skipped".
+// The time of every file is written to .cache/test-times-TIER.tsv. The exit code is 1 if a test failed or a
+// suite ran no test, so name the suite when you pass --grep.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import {
   addCounts,

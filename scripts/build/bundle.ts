@@ -15,8 +15,8 @@ const KUBERNETES_CLIENT = '@kubernetes/client-node';
 const REQUIRE = `import{createRequire}from'node:module';const require=createRequire(import.meta.url);`;
 
 /**
- * Bundles `src/main.ts` with its packages into a folder: `cslb.mjs`, the chunks that each subcommand loads, and the licenses and the SBOM of the
- * packages. The program reads no other file of the project.
+ * Bundles `src/main.ts` with its packages into a folder: `cslb.mjs`, the chunks that each subcommand loads,
+ * and the licenses and the SBOM of the packages. The program reads no other file of the project.
  */
 export async function bundleProgram(folder: string): Promise<Metafile> {
   const page = await bundlePage();
@@ -30,14 +30,15 @@ export async function bundleProgram(folder: string): Promise<Metafile> {
     format: 'esm',
     platform: 'node',
     target: 'node20.19',
-    // Node keeps the source in memory. Names stay, so that a stack trace can be read.
+    // Minifying saves memory, because Node retains the source. Names are kept for readable stack traces.
     minifyWhitespace: true,
     minifySyntax: true,
     lineLimit: 200,
-    // They are in the file of licenses.
+    // The licenses are written to a separate file.
     legalComments: 'none',
     banner: { js: REQUIRE },
-    // A package of got makes two when it is loaded, for messages that we never see. They take 5 MB.
+    // A dependency of got creates two list formatters on load, for messages that are never shown. They take 5
+    // MB.
     define: { 'Intl.ListFormat': 'LateListFormat' },
     inject: ['scripts/build/polyfills.ts', 'scripts/build/late-list-format.ts'],
     plugins: [
@@ -68,7 +69,7 @@ const includeCrds: Plugin = {
   },
 };
 
-/** Only the commands that show the page load this chunk. */
+/** Embeds the web UI's assets. Only the commands that serve the web UI load this chunk. */
 const includePage = (assets: PageAssets): Plugin => ({
   name: 'include-page',
   setup({ onLoad }) {
@@ -78,12 +79,14 @@ const includePage = (assets: PageAssets): Plugin => ({
   },
 });
 
-/** `@kubernetes/client-node` needs them for logins and connections that the program makes itself. */
+/**
+ * Packages that `@kubernetes/client-node` uses for logins and connections, which the program handles itself.
+ */
 const UNUSED_PACKAGES = /^(hpagent|jsonpath-plus|openid-client|rfc4648|socks|socks-proxy-agent)$/;
 
 /**
- * `@kubernetes/client-node` does not declare that its modules have no side effects, so all 700 generated models would stay. Its one
- * side effect is a polyfill for Node 18.
+ * Marks the modules of `@kubernetes/client-node` as free of side effects. Otherwise all 700 generated models
+ * would be bundled. The package's only side effect is a polyfill for Node 18.
  */
 const dropUnusedKubernetesParts: Plugin = {
   name: 'drop-unused-kubernetes-parts',
@@ -93,14 +96,18 @@ const dropUnusedKubernetesParts: Plugin = {
     onResolve({ filter: /^@kubernetes\/client-node$/ }, () => ({ path: main, sideEffects: false }));
     onResolve({ filter: UNUSED_PACKAGES }, ({ path }) => ({ path, namespace: 'unused' }));
     onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: 'module.exports = {};' }));
-    // Its imports name whole files. To ask esbuild for each takes ten times as long as the rest of the build.
+    // The package imports by full file name. Resolving each import through esbuild takes ten times as long as
+    // the rest of the build.
     onResolve({ filter: /^\.\.?\/.*\.js$/ }, ({ path, resolveDir }) =>
       resolveDir.startsWith(folder) ? { path: join(resolveDir, path), sideEffects: false } : undefined,
     );
   },
 };
 
-/** `import` reads every export of a module of Node. One export of `node:http` is WebSocket, which loads a second HTTP client. */
+/**
+ * Loads Node's built-in modules without `import`, which evaluates every export. The WebSocket export of
+ * `node:http` would load a second HTTP client.
+ */
 const getBuiltinModules: Plugin = {
   name: 'get-builtin-modules',
   setup({ onResolve, onLoad }) {
@@ -119,7 +126,7 @@ const UNUSED_UNDICI_PARTS =
 /** The program never enables got's cache, prom-client's exemplars, or undici's experimental HTTP parser. */
 const UNUSED_FEATURES = /^(cacheable-request|@opentelemetry\/api|\.\.\/milo\/.*)$/;
 
-/** Leaves out code that packages load in any case, and that would only take memory. */
+/** Drops unused code that packages load unconditionally, to save memory. */
 const dropUnusedFeatures: Plugin = {
   name: 'drop-unused-features',
   setup({ onResolve, onLoad }) {

@@ -5,13 +5,13 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const MAIN = fileURLToPath(new URL('executable-main.cjs', import.meta.url));
-/** Node looks for this text in itself to see whether it brings a program along. */
+/** The marker in Node's binary that indicates whether a program is embedded. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
 /**
- * Makes a single executable application of the Node that runs us: a copy of Node with a built program inside.
+ * Builds a single executable application: a copy of the running Node with the built program embedded.
  *
- * @param program the folder that `bundleProgram` wrote
+ * @param program The directory that `bundleProgram` wrote.
  */
 export function buildExecutable(program: string, file: string): void {
   const scratch = mkdtempSync(join(tmpdir(), 'cslb-executable-'));

@@ -1,6 +1,6 @@
 const { ListFormat } = Intl;
 
-/** An `Intl.ListFormat` that loads Unicode's data when it is used. The bundle has it in the place of the real one. */
+/** Replaces `Intl.ListFormat` in the bundle, so that the Unicode data is only loaded on use. */
 export class LateListFormat {
   readonly #options: ConstructorParameters<typeof ListFormat>;
 

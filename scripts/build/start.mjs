@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The first file of the built program. It loads the others only on a Node that understands them.
+// The built program's entry point. It loads the other files only on a supported Node version.
 import { missingNode } from './node-version.mjs';
 
 const problem = missingNode();

@@ -10,7 +10,9 @@ import { contradictions } from './truth.ts';
 const CONNECT_MS = 30_000;
 const BALANCE_MS = 130_000;
 
-/** Installs the chart that declares the cluster, and waits until the operator reports the cluster as ready. */
+/**
+ * Installs the chart that declares the cluster, and waits until the operator reports the cluster as ready.
+ */
 export async function connect(lab: Lab, step: Step, signal: AbortSignal): Promise<void> {
   await step(
     'helm install pve-cslb-policies: Secret, ConfigMap, PveCluster, BalancePolicy',
@@ -65,7 +67,7 @@ export async function balance(
   }
 }
 
-/** Does `work` with a signal that aborts when it takes too long. `problem` then starts the error message. */
+/** Runs `work` with a signal that aborts on timeout. The error message then starts with `problem`. */
 export async function withDeadline<T>(
   milliseconds: number,
   problem: string,

@@ -1,7 +1,9 @@
-/** Undoes things in the reverse order of how they were added. */
+/** Clean-up steps that run in reverse order of registration. */
 export interface CleanUp {
   add(undo: () => unknown): void;
-  /** Runs every step even if one fails, and throws the first error at the end. Does nothing the second time. */
+  /**
+   * Runs every step even if one fails, and throws the first error at the end. Does nothing the second time.
+   */
   run(): Promise<void>;
 }
 

@@ -15,7 +15,7 @@ export function isTrue(object: Conditioned, type: ConditionType): boolean {
   return condition?.status === 'True' && condition.observedGeneration === object.metadata.generation;
 }
 
-/** @throws Error when the operator waits for a person to act, because nobody will in the demo */
+/** @throws Error if the object is stalled, because the demo has no user who would intervene. */
 export function refuseStalled(object: Conditioned): void {
   const stalled = findCondition(object.status?.conditions, 'Stalled');
   if (stalled?.status !== 'True') return;

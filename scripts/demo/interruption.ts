@@ -1,9 +1,9 @@
 import { constants } from 'node:os';
 
-/** The demo ends early because somebody stopped it, not because something failed. */
+/** Signals that the demo was stopped from outside and did not fail. */
 export class Interruption extends Error {
   override readonly name = 'Interruption';
-  /** 128 and the number of the signal, as shells report it. */
+  /** 128 plus the signal number, as shells report it. */
   readonly exitCode: number;
 
   constructor(message: string, exitCode: number) {
@@ -16,10 +16,10 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const PARENT_CHECK_MS = 1_000;
 
 /**
- * Aborts with an `Interruption` when a signal asks the demo to stop, when nobody reads its output any more, and when its
- * parent process is gone. The last is checked regularly, because an npm that was killed with SIGKILL passes no signal on.
+ * Returns a signal that aborts with an `Interruption` on a termination signal, when standard output is
+ * closed, or when the parent process exits. The parent is polled, because npm cannot forward SIGKILL.
  *
- * A second Ctrl-C exits at once. The reapers then finish the clean-up.
+ * A second Ctrl-C exits immediately. The reapers then finish the clean-up.
  */
 export function interruptionSignal(): AbortSignal {
   const interrupted = new AbortController();

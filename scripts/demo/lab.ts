@@ -33,7 +33,9 @@ import {
   policiesValues,
 } from './values.ts';
 
-/** A Kubernetes API server, a simulated Proxmox VE cluster, and an operator that is not connected to it yet. */
+/**
+ * A Kubernetes API server, a simulated Proxmox VE cluster, and an operator that is not connected to it yet.
+ */
 export interface Lab {
   readonly simulated: SimulatedCluster;
   readonly operator: RunningOperator;
@@ -68,7 +70,7 @@ async function startWith(cleanUp: CleanUp, step: Step, signal: AbortSignal): Pro
   };
   const controlPlane = await next('Starting etcd and kube-apiserver', () => startControlPlane({ signal }));
   cleanUp.add(() => controlPlane.stop());
-  // `kubectl cslb` for the people who watch. The control plane removes its folder when it stops.
+  // Provide `kubectl cslb` to the user. The control plane removes this directory when it stops.
   await symlink(PLUGIN, join(dirname(controlPlane.adminKubeconfig), 'kubectl-cslb'));
   const simulated = await next(
     'Simulating a Proxmox VE cluster',

@@ -11,7 +11,7 @@ const NODES = ['pve5', 'pve6'];
 const KERNEL = '6.17.4-1-pve';
 const MAINTENANCE_MS = 600_000;
 
-/** Installs a newer kernel on two nodes, and shows how they are emptied and rebooted one after the other. */
+/** Installs a newer kernel on two nodes, and shows how they are drained and rebooted one after the other. */
 export async function maintain(
   lab: Lab,
   output: NodeJS.WriteStream,
@@ -50,7 +50,7 @@ export async function maintain(
   if (wrong.length > 0) throw new Error(`the cluster is not as the maintenance says: ${wrong.join('; ')}.`);
 }
 
-/** What nodes have reached since the maintenance was seen last. */
+/** Describes the nodes' state changes since the previous observation. */
 function steps(before: StoredMaintenance | undefined, { status }: StoredMaintenance): readonly string[] {
   return (status?.nodes ?? []).flatMap(({ name, state, guestsLeft, kernelAfter }) => {
     const known = before?.status?.nodes?.find((node) => node.name === name);

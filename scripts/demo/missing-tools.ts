@@ -21,13 +21,13 @@ export interface Audience {
   readonly style: Style;
   readonly env: NodeJS.ProcessEnv;
   readonly clock: Clock;
-  /** Aborted when nobody watches any more. */
+  /** Aborted when the demo is interrupted. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Gets the tools that this machine lacks. Some machines have to build them, which takes minutes. Meanwhile this shows what
- * works without them.
+ * Downloads or builds the missing tools. A build takes minutes, so `cslb balance`, which needs none of them,
+ * is shown in the meantime.
  */
 export async function ensureDemoTools(audience: Audience): Promise<void> {
   const { output, style, env, signal } = audience;
@@ -44,7 +44,7 @@ Until then, cslb balances a simulated Proxmox VE cluster without Kubernetes:
 
 `);
   const building = buildAll(missing, env, { report: status.say, signal });
-  // If it fails, that is reported after the balance.
+  // A build failure is reported after `cslb balance` has finished.
   building.catch(() => undefined);
   try {
     const screenSize = () => screenSizeOf(output);
@@ -59,7 +59,7 @@ What follows: the same cluster, and an operator in Kubernetes that keeps it bala
   }
 }
 
-/** What has to happen before the demo can go on. */
+/** Describes what has to happen before the demo can continue. */
 function courseOf(sets: readonly ToolSet[], env: NodeJS.ProcessEnv): string {
   try {
     const tools = sets.flatMap((set) => requireBuild(set, env));

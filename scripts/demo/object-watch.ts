@@ -14,7 +14,10 @@ export interface ObjectWatch<T> {
   /** The last known state; undefined until the object is known. */
   current(): T | undefined;
   onChange(handler: (object: T) => void): void;
-  /** Resolves with the object as soon as it meets the condition. Rejects with the signal's reason when the signal aborts. */
+  /**
+   * Resolves with the object as soon as it meets the condition. Rejects with the signal's reason when the
+   * signal aborts.
+   */
   until(condition: (object: T) => boolean, signal: AbortSignal): Promise<T>;
 }
 

@@ -6,9 +6,9 @@ import type { Lab } from './lab.ts';
 import { NAMESPACE } from './values.ts';
 
 /**
- * Shows the lab in a browser, or says where one finds it. Resolves as soon as the page is there.
+ * Opens the lab's web UI in a browser, or prints its URL. Resolves as soon as the server listens.
  *
- * @returns what ends it
+ * @returns A function that stops the server.
  */
 export async function showPage(
   { adminKubeconfig }: Pick<Lab, 'adminKubeconfig'>,
@@ -34,7 +34,7 @@ export async function showPage(
     stopSignal: () => over.signal,
     beforeCrash: () => undefined,
   };
-  // Without a terminal nobody sits there, but a test.
+  // Without a terminal, the caller is a test and needs no browser.
   const args = output.isTTY ? [] : ['--no-browser'];
   const words = ['ui', `--kubeconfig=${adminKubeconfig}`, `--namespace=${NAMESPACE}`, ...args];
   const ended = runCommandLine(words, io, KUBECTL_COMMANDS, KUBECTL_CSLB);

@@ -11,9 +11,9 @@ import {
 import { createReaper, type Reaper } from '../../test/support/processes/reaper.ts';
 
 export interface RunningOperator {
-  /** Aborts with an error when the operator ends although nobody stopped it. */
+  /** Aborts with an error if the operator exits unexpectedly. */
   readonly ended: AbortSignal;
-  /** The last lines of its log. */
+  /** Returns the last lines of the operator's log. */
   logTail(): readonly string[];
   /** Ends the operator and removes its log. This also happens when this process ends in any way. */
   stop(): Promise<void>;
@@ -22,7 +22,10 @@ export interface RunningOperator {
 const CHECK_MS = 500;
 const LOG_LINES = 10;
 
-/** Starts the operator as a local process with the settings of its Deployment. Resolves when the operator is ready. */
+/**
+ * Starts the operator as a local process with the settings of its Deployment. Resolves when the operator is
+ * ready.
+ */
 export async function startOperator(
   controlPlane: ControlPlane,
   deployment: { readonly namespace: string; readonly name: string },

@@ -8,13 +8,13 @@ import type { LabConnection } from './values.ts';
 export interface SimulatedCluster {
   readonly simulator: Simulator;
   readonly connection: LabConnection;
-  /** For people: `6 nodes, 60 guests, 20 times faster`. */
+  /** A summary such as `6 nodes, 60 guests, 20 times faster`. */
   readonly description: string;
-  /** How many of its seconds pass in one. */
+  /** Simulated seconds per real second. */
   readonly speed: number;
 }
 
-/** @param clock Twenty seconds of the cluster pass in one of its seconds. */
+/** @param clock The base clock. The cluster's time runs twenty times faster. */
 export async function startSimulatedCluster(clock: Clock = systemClock): Promise<SimulatedCluster> {
   const scenario = parseScenario(readFileSync(new URL('scenario.yaml', import.meta.url), 'utf8'));
   const simulator = await startSimulator({ scenario, clock });

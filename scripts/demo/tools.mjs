@@ -1,5 +1,5 @@
 import { HELM_ALONE } from '../tools/chart-tools.mjs';
 import { CONTROL_PLANE } from '../tools/control-plane.mjs';
 
-/** What the demo starts and calls. The bootstrap downloads it while it installs the packages. */
+/** The tools that the demo needs. The bootstrap downloads them while it installs the packages. */
 export const DEMO_TOOLS = [CONTROL_PLANE, HELM_ALONE];

@@ -2,7 +2,8 @@ import type { ClusterView } from '../../simulator/cluster-view.ts';
 import type { HistoryEntry } from '../../src/api/generated/balance-policy.ts';
 
 /**
- * Compares the policy's history (newest first) with the real state of the cluster. Returns a sentence for each difference.
+ * Compares the policy's history (newest first) with the real state of the cluster. Returns a message for each
+ * difference.
  */
 export function contradictions(cluster: ClusterView, history: readonly HistoryEntry[]): string[] {
   const recorded = new Set(history.map(({ upid }) => upid));

@@ -28,7 +28,7 @@ export async function balanceWithoutKubernetes(stage: Stage): Promise<void> {
       stdout: output,
       stderr: output,
       env: {
-        // The person's own settings of cslb must not change what the demo shows.
+        // The user's own cslb settings must not affect the demo.
         ...Object.fromEntries(Object.entries(stage.env).filter(([name]) => !name.startsWith('CSLB_'))),
         CSLB_PROXMOX_NODE: connection.endpoint,
         CSLB_TOKEN_ID: connection.tokenId,

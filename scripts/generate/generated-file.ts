@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 export interface GeneratedFile {
-  /** From the root of the repository. */
+  /** The path relative to the repository root. */
   readonly path: string;
   readonly text: string;
 }

@@ -16,7 +16,7 @@ export interface Column {
   readonly name: string;
   readonly jsonPath: string;
   readonly description?: string;
-  /** kubectl shows columns above 0 only with `--output wide`. */
+  /** kubectl shows columns with a priority above 0 only with `--output wide`. */
   readonly priority?: number;
 }
 

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import type { GeneratedFile } from './generated-file.ts';
 
-/** A generated version in a file that people write by hand. */
+/** A generated version number in a handwritten file. */
 interface Stamp {
   /** Group 1 is the text before the version, group 2 the version. */
   readonly place: RegExp;
@@ -12,7 +12,10 @@ interface Package {
   readonly version: string;
 }
 
-/** The files that get their versions from `package.json`: the Dockerfile, the charts and commands that users copy. */
+/**
+ * The files that get their versions from `package.json`: the Dockerfile, the charts and commands that users
+ * copy.
+ */
 export function stampedFiles(root: URL): readonly GeneratedFile[] {
   const { version }: Package = JSON.parse(read(root, 'package.json'));
   const stamps: readonly (readonly [path: string, ...Stamp[]])[] = [
@@ -34,7 +37,7 @@ function chartStamps(path: string, version: string): readonly Stamp[] {
   ];
 }
 
-/** @throws Error when the text lacks one of the places */
+/** Replaces the versions in a text. Throws if a stamp's pattern does not match. */
 export function stamped(path: string, text: string, stamps: readonly Stamp[]): string {
   return stamps.reduce((current, { place, version }) => {
     if (!place.test(current)) throw new Error(`${path} has no version at ${place.source}.`);

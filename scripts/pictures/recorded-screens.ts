@@ -12,7 +12,7 @@ export interface RecordedScreen {
 }
 
 export interface RecordedScreens {
-  /** The screen that shows the most. Throws when no screen showed two migrations under way. */
+  /** Returns the most informative screen. Throws if no screen showed two migrations in flight. */
   best(): Promise<RecordedScreen>;
 }
 
@@ -48,7 +48,10 @@ export function recordScreens(
   };
 }
 
-/** Prefers two half-filled progress bars with as many finished migrations as fit below them. 0 means unsuitable. */
+/**
+ * Prefers two half-filled progress bars with as many finished migrations as fit below them. 0 means
+ * unsuitable.
+ */
 export function scoreOf({ status }: StoredPolicy): number {
   const { migrations = [], history = [] } = status ?? {};
   const shares = migrations.map(({ progress }) => Number.parseInt(progress ?? '0', 10));

@@ -1,4 +1,4 @@
-/** A piece of a line that looks the same throughout. */
+/** A part of a line with a single style. */
 export interface Run {
   readonly text: string;
   readonly color: Color | undefined;

@@ -17,7 +17,7 @@ const COLORS: Readonly<Record<Color, string>> = {
 };
 const FONT = "ui-monospace, 'SF Mono', Menlo, Consolas, 'DejaVu Sans Mono', monospace";
 
-/** The position of a character is the number of eighths that it fills, from the left. */
+/** Block characters, indexed by how many eighths of a cell they fill from the left. */
 const BLOCKS = ' ▏▎▍▌▋▊▉█';
 const BLOCK_RUNS = /([▏▎▍▌▋▊▉█]+)/;
 

@@ -1,4 +1,7 @@
-/** Records how an earlier release ends the borderline cases that were added after it (docs/development/releasing.md). */
+/**
+ * Records an earlier release's outcomes for the borderline cases that were added later
+ * (docs/development/releasing.md).
+ */
 import { readReleases } from '../../test/support/released/release-folder.ts';
 import { recordOutcomes } from './record/outcomes.ts';
 

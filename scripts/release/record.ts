@@ -1,6 +1,7 @@
 /**
- * Records what this checkout offers and stores in `test/fixtures/released/COMMIT/`. From then on, the tests compare every later version with it
- * (docs/development/releasing.md). What an earlier release has recorded in the same words is left out.
+ * Records this checkout's public interfaces and stored data in `test/fixtures/released/COMMIT/`. The tests
+ * compare every later version with the recording (docs/development/releasing.md). Entries identical to an
+ * earlier release's are omitted.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';

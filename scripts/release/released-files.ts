@@ -1,4 +1,7 @@
-/** Fails when somebody has changed what a release recorded. Needs no history, so it also works in the shallow clones of CI. */
+/**
+ * Fails if a release's recorded files have changed. It needs no git history, so it works in CI's shallow
+ * clones.
+ */
 import { RELEASES_FOLDER } from '../../test/support/released/release-folder.ts';
 import { changedReleases } from './record/digests.ts';
 

@@ -9,8 +9,9 @@ const POLL_MS = 200;
 /**
  * Runs `work` while this process alone holds the lock file, waiting for another holder first.
  *
- * The holder touches the file as long as it lives. A file that nobody touched for 30 s counts as abandoned, so a killed
- * process blocks nobody. This also works when the processes run in different containers or on different hosts.
+ * The holder touches the file as long as it lives. A file that nobody touched for 30 s counts as abandoned,
+ * so a killed process blocks nobody. This also works when the processes run in different containers or on
+ * different hosts.
  *
  * Two processes that find an abandoned lock at the same moment may both get it. `work` must tolerate that.
  *

@@ -11,14 +11,18 @@ import { PrerequisiteError } from './prerequisites.mjs';
 
 const NODE_MANIFEST = 'scripts/node';
 
-/** Where package.json files are, as package-lock.json names them. docs/development/decisions/npm-packages.md says what each is for. */
+/**
+ * The directories with a package.json, as package-lock.json names them. See
+ * docs/development/decisions/npm-packages.md.
+ */
 export const ALL_MANIFESTS = ['', NODE_MANIFEST, 'test'];
-/** For `cslb` and the demo. They run the sources of the program, and need Node 24 for that. */
+/** The manifests for `cslb` and the demo, which need Node 24 to run the TypeScript sources. */
 export const PROGRAM_MANIFESTS = isRecentNode() ? [''] : ['', NODE_MANIFEST];
 
 /**
- * Whether the packages that some manifests name are installed as locked. Compares package-lock.json with npm's own record of
- * what it installed. npm writes that record last, so an interrupted install does not match.
+ * Whether the packages that some manifests name are installed as locked. Compares package-lock.json with
+ * npm's own record of what it installed. npm writes that record last, so an interrupted install does not
+ * match.
  *
  * @param {LockFile} locked
  * @param {LockFile} installed
@@ -47,11 +51,11 @@ export function packagesAreCurrent(root, manifests) {
 }
 
 const INSTALL = [
-  // Unlike `npm ci` it keeps what is there, which another command may be using.
+  // Unlike `npm ci`, this keeps installed packages, which another command may be using.
   ...['install', '--no-save', '--no-global'],
   // NODE_ENV=production would leave out the development packages.
   '--include=dev',
-  // No package needs its scripts, and ours would come back here.
+  // No dependency needs its install scripts, and the project's own would run this code again.
   '--ignore-scripts',
   // npm would warn about packages that need a newer Node than its own, but Node 24 will run them.
   '--loglevel=error',
@@ -61,13 +65,13 @@ const INSTALL = [
  * @param {string} root
  * @param {readonly string[]} manifests
  * @param {NodeJS.ProcessEnv} environment
- * @throws {PrerequisiteError} where npm fails
+ * @throws {PrerequisiteError} if npm fails
  */
 export async function installPackages(root, manifests, environment) {
   console.error('Installing the locked packages ...');
   const startedAt = Date.now();
   const workspaces = manifests.filter((folder) => folder !== '').map((folder) => `--workspace=${folder}`);
-  // .npmrc leaves them out.
+  // .npmrc excludes the workspaces by default.
   const selection =
     workspaces.length === 0 ? [] : ['--workspaces', '--include-workspace-root', ...workspaces];
   await runToSuccess('npm', [...INSTALL, ...selection], root, environment);
@@ -90,8 +94,8 @@ export function withProjectCommands(root, path) {
 }
 
 /**
- * The PATH without the commands of any packages. npm must run on the machine's own Node, because an install replaces the
- * Node in `node_modules` while npm runs.
+ * The PATH without the commands of any packages. npm must run on the machine's own Node, because an install
+ * replaces the Node in `node_modules` while npm runs.
  *
  * @param {string} path
  */
@@ -103,7 +107,8 @@ export function withoutPackageCommands(path) {
 }
 
 /**
- * Some platforms have no package of Node 24. There the machine's own will do, if it is as new.
+ * Whether Node 24 is needed but missing. Some platforms have no npm package for it, so a system Node that is
+ * recent enough also counts.
  *
  * @param {string} root
  * @param {readonly string[]} manifests
@@ -132,7 +137,7 @@ function readLock(path) {
  * @param {NodeJS.ProcessEnv} environment
  */
 async function runToSuccess(command, args, directory, environment) {
-  // All output goes to standard error. Standard output belongs to the command that the person asked for.
+  // All output goes to standard error. Standard output belongs to the command that the user asked for.
   const child = spawn(command, args, { cwd: directory, env: environment, stdio: ['ignore', 2, 2] });
   const [code, signal] = await once(child, 'exit');
   if (code === 0) return;

@@ -1,7 +1,7 @@
-// npm runs this script of package.json after it installed the packages there, and before it makes a package:
+// The `prepare` script, which npm runs after an install and before packing:
 //
-// - in a checkout. We add the packages of the other manifests, then build the program.
-// - in its own copy of the project, when people install it from a git URL. We build the program with the packages that are there.
+// - In a checkout, it installs the other manifests' packages and builds the program.
+// - In npm's temporary copy (an install from a git URL), it builds the program with the installed packages.
 import { spawnSync } from 'node:child_process';
 import { lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import module from 'node:module';
@@ -19,7 +19,7 @@ const {
 
 const isCopy = cache !== undefined && ROOT.startsWith(realpathSync(cache) + sep);
 if (!isCopy) buildInCheckout();
-// npm first runs `npm install` in its copy, which comes here too.
+// npm first runs `npm install` in its copy, which also triggers this script.
 else if (installsCopy === undefined) await buildInCopy();
 
 function buildInCheckout() {
@@ -42,8 +42,9 @@ async function buildInCopy() {
 }
 
 /**
- * With `npm install --global`, the `npm install` in the copy is global too: it installs no packages, and puts a link to the copy
- * where npm then unpacks the program. So npm would unpack it into the copy, which it deletes.
+ * Removes the link that `npm install --global` leaves at the install location. The nested `npm install`
+ * inherits --global, so it links to npm's temporary copy instead of installing packages. npm would then
+ * unpack the program into that copy, which it deletes.
  *
  * @param {string} folder
  */

@@ -1,14 +1,14 @@
 import { spawnSync } from 'node:child_process';
 
 /**
- * Who waits for the tools.
+ * Progress reporting and cancellation for tool downloads and builds.
  *
  * @typedef {object} Watcher
- * @property {(line: string) => void} report shows a line about what is under way
- * @property {AbortSignal} [signal] aborted when nobody waits any more
+ * @property {(line: string) => void} report prints a progress line
+ * @property {AbortSignal} [signal] cancels the work
  */
 
-/** The machine lacks something. Show people only the message, because the stack does not help them. */
+/** A prerequisite is missing. Print only the message, because the stack does not help the user. */
 export class PrerequisiteError extends Error {}
 
 /**
@@ -35,7 +35,8 @@ export function requireNpm(environment) {
 
 /**
  * @param {{ needed: string, remedy: string }} reason what has to be built, and how to do without Go
- * @param {string} moduleDirectory where the build will run; `go` chooses its toolchain by the module around it
+ * @param {string} moduleDirectory where the build will run; `go` chooses its toolchain by the module around
+ *   it
  * @param {NodeJS.ProcessEnv} environment
  * @throws {PrerequisiteError} when Go is not on the PATH or older than 1.26
  */

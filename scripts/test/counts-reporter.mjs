@@ -3,8 +3,8 @@ import { relative } from 'node:path';
 import mocha from 'mocha';
 
 /**
- * Mocha's spec reporter, which at the end also writes the results as JSON to the file that the reporter option `file` names,
- * with the seconds that each test file took. A hook that fails counts as a failed test.
+ * Mocha's spec reporter, which at the end also writes the results as JSON to the file that the reporter
+ * option `file` names, with the seconds that each test file took. A hook that fails counts as a failed test.
  */
 // biome-ignore lint/style/noDefaultExport: mocha takes a reporter only as its module's default export.
 export default class CountsReporter extends mocha.reporters.Spec {

@@ -68,7 +68,10 @@ export function closingLine({ passed, failures, skipped }: Counts): string {
 
 const MAX_FAILURE_LENGTH = 500;
 
-/** Repeats the start of every failure for the end of a run, because many readers see only the end of a long log. */
+/**
+ * Repeats the start of every failure for the end of a run, because many readers see only the end of a long
+ * log.
+ */
 export function failureLines({ failures }: Counts): string[] {
   return failures.map((failure) => `FAILED: ${failure.slice(0, MAX_FAILURE_LENGTH)}`);
 }

@@ -10,7 +10,7 @@ import type { Tier } from './tiers.ts';
 /** The mocha tests in the files `*.test.ts` under `test/<name>`. */
 export interface MochaSuite {
   readonly name: string;
-  /** The limit for one test, unless the test sets its own. */
+  /** The timeout per test, unless the test sets its own. */
   readonly timeoutSeconds: number;
   /** Modules with root hooks. */
   readonly require: readonly string[];
@@ -44,7 +44,7 @@ export async function runMochaSuite(
       'mocha',
       [...mochaArguments(suite, countsFile), ...tierHooks, ...mochaOptions, ...files],
       {
-        // Halves the start of every Node process: mocha, and each `cslb` that a test starts from its sources.
+        // The compile cache halves the startup time of mocha and of each `cslb` that a test runs from source.
         env: { NODE_COMPILE_CACHE: resolve('.cache/compiled'), ...process.env, TEST_TIER: tier },
         stdio: ['inherit', output, output],
       },
@@ -71,8 +71,9 @@ function mochaArguments(suite: MochaSuite, countsFile: string): string[] {
 }
 
 /**
- * Kills mocha when it does not end after its last test, because a test left a timer, socket or server behind. That is a bug
- * of the test. Killing mocha makes the suite fail, while mocha's own `--exit` would hide the bug.
+ * Kills mocha when it does not end after its last test, because a test left a timer, socket or server behind.
+ * That is a bug of the test. Killing mocha makes the suite fail, while mocha's own `--exit` would hide the
+ * bug.
  */
 function killWhenItLingers(child: ChildProcess, countsFile: string, name: string): NodeJS.Timeout {
   return setInterval(() => {

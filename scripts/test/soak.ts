@@ -1,17 +1,19 @@
-// Looks for faults that `npm test` has no time for. It runs the operator against a simulated cluster with random loads and events, and
-// checks what must always hold:
+// Searches for bugs that `npm test` has no time for. It runs the operator against a simulated cluster with
+// random loads and events, and checks the invariants:
 //
 //   npm run soak -- [--hours 200] [--seed N] [--strategy Cslb|Optimize] [--release 8.4|9.1]
 //
-// The strategy is Cslb unless you choose Optimize. With Optimize the seed also chooses placement rules, a memory reserve, a
-// minimum gain and nodes to drain, which change over time. Memory is scarcer then, and HA keeps guests with loads together.
+// The strategy is Cslb unless you choose Optimize. With Optimize the seed also chooses placement rules, a
+// memory reserve, a minimum gain and nodes to drain, which change over time. Memory is scarcer then, and HA
+// keeps guests with loads together.
 //
-// Without --release, even seeds get Proxmox VE 8.4 and odd seeds 9.1. Only 9.1 has HA rules that keep guests together.
+// Without --release, even seeds get Proxmox VE 8.4 and odd seeds 9.1. Only 9.1 has HA rules that keep guests
+// together.
 //
 //   npm run soak -- --reboots [--rounds 10] [--seed N]       the same while a NodeMaintenance reboots the nodes
 //   npm run soak -- --properties [--rounds 10] [--seed N]    the property tests, each round with the next seed
 //
-// What it finds ends with a command that repeats it.
+// A failure report ends with the command that reproduces it.
 import { parseArgs } from 'node:util';
 import { soakLoads } from './soak/loads.ts';
 import { soakProperties } from './soak/properties.ts';
@@ -39,7 +41,7 @@ function oneOf<T extends string>(name: string, value: string, allowed: readonly 
   return found;
 }
 
-/** Returns the flags that repeat what went wrong; undefined when nothing did. */
+/** Runs the soak test. Returns the flags that reproduce a failure, or undefined on success. */
 function run(): Promise<string | undefined> {
   if (values.properties) return soakProperties(seed, rounds);
   if (values.reboots) return soakReboots(seed, rounds);

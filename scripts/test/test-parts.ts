@@ -18,12 +18,12 @@ export interface PartResult {
   readonly counts: Counts;
 }
 
-/** Many tests wait for servers most of their time, so three for each core keep the cores busy. */
+/** Many tests mostly wait for servers, so it takes three parts to keep a core busy. */
 const PARTS_PER_CORE = 3;
-/** A control plane with an operator and its tests needs about half of it. */
+/** The memory reserved per part. A control plane with an operator and its tests uses about half of this. */
 const MEMORY_OF_PART_BYTES = 2 * 2 ** 30;
 
-/** Deals files to parts like cards, because large tests of one subject are often neighbours. */
+/** Distributes files round-robin, because slow test files are often adjacent. */
 export function inParts(files: readonly string[], count: number): readonly (readonly string[])[] {
   return Array.from({ length: Math.min(count, files.length) }, (_, part) =>
     files.filter((_file, index) => index % count === part),

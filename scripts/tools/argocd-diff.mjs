@@ -4,7 +4,7 @@ import { ensureTools } from './tools.mjs';
 const ENGINE = 'github.com/argoproj/argo-cd/gitops-engine';
 
 /**
- * Argo CD's diff engine as a program. Nobody publishes one, so it is always built.
+ * Argo CD's diff engine as a program. No binary is published, so it is always built.
  *
  * @type {import('./tools.mjs').ToolSet}
  */

@@ -5,7 +5,7 @@ import { ensureTools } from './tools.mjs';
 const HELM = 'helm.sh/helm/v4';
 const KUBECONFORM = 'github.com/yannh/kubeconform';
 
-/** The releases with the versions of scripts/tools/chart-tools/go.mod. The sums are those that both projects publish beside them. */
+/** The releases match scripts/tools/chart-tools/go.mod. The checksums are the ones published upstream. */
 const HELM_RELEASE = 'v4.3.1';
 const KUBECONFORM_RELEASE = 'v0.8.0';
 const SHA256 = {
@@ -28,8 +28,8 @@ const SHA256 = {
 };
 
 /**
- * The tools that render, check and install the charts. They have a Go module of their own because helm needs other versions
- * of Kubernetes' modules than the control plane.
+ * The tools that render, check and install the charts. They have a Go module of their own because helm needs
+ * other versions of Kubernetes' modules than the control plane.
  *
  * @type {import('./tools.mjs').ToolSet}
  */
@@ -74,12 +74,12 @@ export const CHART_TOOLS = {
       ],
     ]),
   ),
-  // It has no kubeconform.
+  // conda-forge has no kubeconform.
   condaPackages: { helm: 'kubernetes-helm=4.2.0' },
 };
 
 /**
- * The same for those who need only helm.
+ * The chart tools without kubeconform.
  *
  * @type {import('./tools.mjs').ToolSet}
  */

@@ -17,12 +17,12 @@ export function findInstaller({ PATH = '' }) {
 }
 
 /**
- * Installs packages of conda-forge. Writes only into `directory`: the person's environments, their list of environments and
- * their package cache stay as they are. Their settings hold, for example that of a proxy.
+ * Installs packages of conda-forge. Writes only into `directory`: the user's environments, their list of
+ * environments and their package cache stay as they are. The user's settings, such as a proxy, still apply.
  *
  * @param {string} installer
  * @param {readonly string[]} packages in exact versions, such as `etcd=3.4.16`
- * @param {string} directory an empty one
+ * @param {string} directory an empty directory
  * @param {NodeJS.ProcessEnv} environment
  * @param {import('../setup/prerequisites.mjs').Watcher} watcher
  * @returns {Promise<string>} the folder with their binaries
@@ -30,7 +30,8 @@ export function findInstaller({ PATH = '' }) {
  */
 export async function installFromCondaForge(installer, packages, directory, environment, { report, signal }) {
   const prefix = join(directory, 'environment');
-  // This file makes the folder an environment. One that `create` makes would be added to the person's list.
+  // This file marks the directory as an environment. `create` would also add it to the user's environment
+  // list.
   mkdirSync(join(prefix, 'conda-meta'), { recursive: true });
   writeFileSync(join(prefix, 'conda-meta', 'history'), '');
   // The binaries need nothing but libc; their dependencies would double the download.

@@ -4,7 +4,7 @@ import { ensureTools } from './tools.mjs';
 const KUBERNETES = 'k8s.io/kubernetes';
 const ETCD = 'go.etcd.io/etcd/server/v3';
 
-/** The newest release that the Kubernetes project publishes for tests, with its sums: envtest-releases.yaml of controller-tools. */
+/** The newest envtest release. The checksums come from envtest-releases.yaml in controller-tools. */
 const ENVTEST = 'v1.36.2';
 const ENVTEST_SHA512 = {
   'darwin-amd64':
@@ -70,7 +70,8 @@ function envtestArchive(platform, sha512) {
 }
 
 /**
- * Returns the folder with etcd, kube-apiserver and kubectl. Downloads or builds them first when they are missing.
+ * Returns the folder with etcd, kube-apiserver and kubectl. Downloads or builds them first when they are
+ * missing.
  *
  * @param {NodeJS.ProcessEnv} environment
  */
@@ -79,8 +80,8 @@ export function ensureControlPlane(environment) {
 }
 
 /**
- * The flags omit the symbol tables, which would double the size. They set the version because a build from the module cache
- * cannot read it from git.
+ * The flags omit the symbol tables, which would double the size. They set the version because a build from
+ * the module cache cannot read it from git.
  *
  * @param {string} kubernetesVersion
  */

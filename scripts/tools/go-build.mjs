@@ -10,8 +10,8 @@ const PROGRESS_MS = 10_000;
  * One run of `go build`.
  *
  * @typedef {object} GoBuild
- * @property {string} label names it to the person who waits
- * @property {string} directory of the Go module
+ * @property {string} label the name in progress messages
+ * @property {string} directory the Go module's directory
  * @property {string} package
  * @property {string} target the path of the binary
  * @property {string} linkerFlags
@@ -49,7 +49,7 @@ export async function goBuild(
     stdio: ['ignore', 'ignore', 'pipe'],
     signal,
   });
-  // People go on working meanwhile, or watch the demo.
+  // Lower the priority, so that the build does not slow down the user's work or the demo.
   if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
   const stop = () => child.kill('SIGTERM');
   process.once('SIGTERM', stop);
@@ -69,7 +69,8 @@ export async function goBuild(
 }
 
 /**
- * Keeps the person's Go settings for proxy, caches and toolchain, and overrides those that would change the binaries.
+ * Keeps the user's Go settings for proxy, caches and toolchain, and overrides those that would change the
+ * binaries.
  *
  * @param {NodeJS.ProcessEnv} environment
  * @returns {NodeJS.ProcessEnv}
@@ -85,7 +86,7 @@ export function goEnvironment(environment) {
   };
 }
 
-/** As Go and most releases name it: `linux-amd64`. */
+/** Returns the platform as Go and most releases name it: `linux-amd64`. */
 export function platform() {
   return `${process.platform}-${goArchitecture(process.arch)}`;
 }

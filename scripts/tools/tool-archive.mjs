@@ -7,7 +7,10 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
 const PROGRESS_MS = 10_000;
-/** Some networks drop connections to other hosts in silence. Long enough for a busy machine, since to build takes minutes. */
+/**
+ * The response timeout, for networks that silently drop connections. It is generous because the fallback is a
+ * build that takes minutes.
+ */
 const ANSWER_MS = 10_000;
 const SILENCE_MS = 30_000;
 const MEBIBYTE = 1024 ** 2;
@@ -22,10 +25,11 @@ const MEBIBYTE = 1024 ** 2;
  */
 
 /**
- * Downloads an archive, checks its digest, and unpacks it. Nothing is unpacked before the digest is known to be right.
+ * Downloads an archive, checks its digest, and unpacks it. Nothing is unpacked before the digest is known to
+ * be right.
  *
  * @param {ToolArchive} archive
- * @param {string} directory an empty one that is on the disk where the binaries go
+ * @param {string} directory an empty directory on the same file system as the binaries' destination
  * @param {import('../setup/prerequisites.mjs').Watcher & { answerMs?: number }} watcher
  * @throws {Error} whose message says in a few words what went wrong
  */

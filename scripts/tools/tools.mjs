@@ -16,26 +16,28 @@ const SCRATCH = '.download-';
  * @typedef {object} Tool
  * @property {string} name of the binary
  * @property {string} package that is built
- * @property {string} module whose version the linker is told
+ * @property {string} module the module whose version is passed to the linker
  * @property {(version: string) => string} linkerFlags
  * @property {number} buildSeconds about how long a first build takes on two cores
  */
 
 /**
- * Binaries that belong together. This machine gets each from the first source that has it: the project that publishes it,
- * conda-forge, or a Go module of this repository.
+ * Binaries that belong together. This machine gets each from the first source that has it: the project that
+ * publishes it, conda-forge, or a Go module of this repository.
  *
  * @typedef {object} ToolSet
- * @property {string} title as a sentence names it, such as `the control plane`
+ * @property {string} title the name in messages, such as `the control plane`
  * @property {string} purpose what needs the tools
  * @property {string} directory of the Go module
- * @property {string} variable of the environment, for people who already have a folder with the binaries
+ * @property {string} variable the environment variable that points to existing binaries
  * @property {string} cache the folder in the project's cache
- * @property {readonly string[]} versions the modules whose versions decide about the folder in the cache
- * @property {readonly Tool[]} tools that are needed, in the order of their builds, quick ones first
- * @property {Readonly<Record<string, readonly import('./tool-archive.mjs').ToolArchive[]>>} archives by platform, such as `linux-amd64`
- * @property {Readonly<Record<string, string>>} condaPackages by tool, in exact versions: `{ etcd: 'etcd=3.4.16' }`
- * @property {string} [source] in `directory`, when a tool is a Go program of this repository
+ * @property {readonly string[]} versions the modules whose versions determine the cache directory
+ * @property {readonly Tool[]} tools the tools in build order, fastest first
+ * @property {Readonly<Record<string, readonly import('./tool-archive.mjs').ToolArchive[]>>} archives by
+ *   platform, such as `linux-amd64`
+ * @property {Readonly<Record<string, string>>} condaPackages by tool, in exact versions: `{ etcd:
+ *   'etcd=3.4.16' }`
+ * @property {string} [source] the source file in `directory`, if a tool is a Go program of this repository
  */
 
 /** @typedef {import('../setup/prerequisites.mjs').Watcher} Watcher */
@@ -44,9 +46,9 @@ const SCRATCH = '.download-';
 const TERMINAL = { report: (line) => console.error(line) };
 
 /**
- * Returns the folder that holds the tools of a set. When the set's variable names a folder, it is that one. Otherwise it is
- * a cache outside the checkout. Missing tools are downloaded into it, or built where that fails. Several processes may call
- * this at the same time.
+ * Returns the folder that holds the tools of a set. When the set's variable names a folder, it is that one.
+ * Otherwise it is a cache outside the checkout. Missing tools are downloaded into it, or built if that fails.
+ * Several processes may call this at the same time.
  *
  * @param {ToolSet} set
  * @param {NodeJS.ProcessEnv} environment
@@ -62,7 +64,7 @@ export async function ensureTools(set, environment) {
  * @param {ToolSet} set
  * @param {NodeJS.ProcessEnv} environment
  * @returns {string | undefined} the folder that holds the tools; undefined when one is missing in the cache
- * @throws {PrerequisiteError} when one is missing in the folder that the person has named
+ * @throws {PrerequisiteError} when one is missing in the folder that the user has named
  */
 export function findTools(set, environment) {
   const given = environment[set.variable];
@@ -78,12 +80,13 @@ export function findTools(set, environment) {
 }
 
 /**
- * Downloads what is missing and published. The rest has to be built. Does nothing when TOOL_DOWNLOADS is `off`.
+ * Downloads the missing tools that have published binaries. The rest has to be built. Does nothing when
+ * TOOL_DOWNLOADS is `off`.
  *
  * @param {readonly ToolSet[]} sets
  * @param {NodeJS.ProcessEnv} environment
  * @param {Watcher} [watcher]
- * @throws {PrerequisiteError} when a tool is missing in a folder that the person has named
+ * @throws {PrerequisiteError} when a tool is missing in a folder that the user has named
  */
 export async function downloadTools(sets, environment, watcher = TERMINAL) {
   const incomplete = () => sets.filter((set) => findTools(set, environment) === undefined);
@@ -123,7 +126,7 @@ export async function buildTools(set, environment, watcher = TERMINAL) {
 /**
  * @param {ToolSet} set
  * @param {NodeJS.ProcessEnv} environment
- * @returns {readonly Tool[]} those that are missing
+ * @returns {readonly Tool[]} the missing tools
  * @throws {PrerequisiteError} when this machine cannot build them
  */
 export function requireBuild(set, environment) {
@@ -148,7 +151,7 @@ function cacheDirectory(environment) {
 }
 
 /**
- * A folder of its own for each choice of versions.
+ * Returns the set's cache directory, which differs for each combination of versions.
  *
  * @param {ToolSet} set
  * @param {NodeJS.ProcessEnv} environment
@@ -161,7 +164,7 @@ function toolDirectory(set, environment) {
 }
 
 /**
- * What downloads left that were killed.
+ * Removes the scratch directories of killed downloads.
  *
  * @param {string} cache
  */
@@ -171,7 +174,8 @@ function removeLeftovers(cache) {
 }
 
 /**
- * Gives `work` an empty folder that is on the disk of the tools, so that a rename puts a complete file in its place.
+ * Runs `work` with an empty directory on the cache's file system, so that files can be renamed into place
+ * atomically.
  *
  * @param {NodeJS.ProcessEnv} environment
  * @param {(scratch: string) => Promise<void>} work
@@ -212,7 +216,7 @@ async function downloadReleases(set, environment, watcher) {
 }
 
 /**
- * Takes all of them at once, because the list of packages is large.
+ * Installs all missing tools in one call, because conda-forge's package index is large.
  *
  * @param {readonly ToolSet[]} sets
  * @param {NodeJS.ProcessEnv} environment
@@ -239,7 +243,7 @@ async function downloadCondaPackages(sets, environment, watcher) {
 }
 
 /**
- * @param {string} folder has them at any depth
+ * @param {string} folder contains the tools at any depth
  * @param {readonly string[]} names
  * @param {string} target
  */

@@ -7,7 +7,10 @@ import { LAB, NAMESPACE } from '../values.ts';
 
 type Invited = Pick<Lab, 'adminKubeconfig'>;
 
-/** Lines to paste into a shell. They add `kubectl cslb` to the PATH, and the demo's own kubectl when the person has none. */
+/**
+ * Returns lines to paste into a shell. They add `kubectl cslb` to the PATH, and also the demo's kubectl if
+ * the user has none.
+ */
 export function invite({ adminKubeconfig }: Invited, command: string, env = process.env): string {
   const { PATH: path = '' } = env;
   const hasKubectl = path.split(delimiter).some((folder) => existsSync(join(folder, 'kubectl')));
@@ -21,7 +24,7 @@ export function invite({ adminKubeconfig }: Invited, command: string, env = proc
     .join('');
 }
 
-/** What people can do while everything goes on running, and what may surprise them. */
+/** Returns the commands to try and the caveats to know while the demo keeps running. */
 export function inviteToStay(lab: Invited, speed: number): string {
   return `To see what the policy does, from another terminal:
 ${invite(lab, 'cslb status')}To change the policy:

@@ -38,7 +38,7 @@ function evaluation(before: Observation | undefined, after: Observation): string
 function begun(old: BalancePolicyStatus, { migrations = [] }: BalancePolicyStatus): string[] {
   return migrations.flatMap((entry) => {
     const known = old.migrations?.find(({ id }) => id === entry.id);
-    // Every migration is Pending for a moment, so that is no news.
+    // Every migration is briefly Pending, so that state is not reported.
     return entry.state === 'Pending' || known?.state === entry.state
       ? []
       : [`${nameOf(entry)}: ${entry.state}`];

@@ -21,8 +21,9 @@ const MIN_COLUMNS = 76;
 const MIN_ROWS = 18;
 
 /**
- * Redraws in place on a terminal that is large enough. Elsewhere it writes a line for each change.
- * @param clock Of the simulated cluster.
+ * Creates a screen that redraws in place if the terminal is large enough, and otherwise prints a line per
+ * change.
+ * @param clock The simulated cluster's clock.
  */
 export function createScreen(output: NodeJS.WriteStream, style: Style, clock: Clock): Screen {
   const canRedraw = output.isTTY && process.env.TERM !== 'dumb';
@@ -46,9 +47,9 @@ function createDashboardScreen(output: NodeJS.WriteStream, style: Style, clock: 
 }
 
 export interface Moment {
-  /** Since the screen was created. */
+  /** The time since the screen was created. */
   readonly elapsedMs: number;
-  /** In the cluster's time. */
+  /** The current time on the cluster's clock. */
   readonly now: number;
 }
 

@@ -2,11 +2,11 @@ import type { TextSink } from '../../../src/commands/command.ts';
 import type { Style } from '../../../src/commands/terminal/style.ts';
 
 /**
- * One line at the end of a terminal that says what goes on beside the rest of the output. Without a terminal, each text is a
- * line of its own.
+ * A line at the bottom of the terminal that shows background progress. Without a terminal, each status is
+ * printed on a new line.
  */
 export interface StatusLine extends TextSink {
-  /** Writes above the status. Takes whole lines, and pages that are redrawn in place. */
+  /** Writes above the status line. Accepts whole lines, and screens that redraw in place. */
   write(text: string): void;
   say(status: string): void;
   /** Removes the status. */
@@ -14,7 +14,7 @@ export interface StatusLine extends TextSink {
 }
 
 export interface StatusOutput extends TextSink {
-  /** Of the terminal. */
+  /** The terminal's width. */
   readonly columns?: number;
 }
 

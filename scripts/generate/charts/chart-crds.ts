@@ -6,8 +6,8 @@ import type { GeneratedFile } from '../generated-file.ts';
 const FOLDER = 'helm/pve-cslb-operator/files/crds';
 
 /**
- * Copies the CRDs into the chart. A link would not do, because helm does not follow links out of the chart's folder when it
- * packages the chart.
+ * Copies the CRDs into the chart. A link would not do, because helm does not follow links out of the chart's
+ * folder when it packages the chart.
  */
 export function chartCrds(root: URL): readonly GeneratedFile[] {
   return globSync('crds/*.yaml', { cwd: fileURLToPath(root) })

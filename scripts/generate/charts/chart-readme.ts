@@ -9,11 +9,11 @@ import { type ValuesSchema, valueType } from './value-type.ts';
 const TEMPLATE = 'README.template.md';
 
 /**
- * Makes the README of each chart from its README.template.md. `{{ values }}` becomes the tables of all values. Other
- * placeholders, such as `{{ kubeVersion }}`, become the value of that field in Chart.yaml.
+ * Makes the README of each chart from its README.template.md. `{{ values }}` becomes the tables of all
+ * values. Other placeholders, such as `{{ kubeVersion }}`, become the value of that field in Chart.yaml.
  */
 export function chartReadmes(root: URL): readonly GeneratedFile[] {
-  // Chart.yaml gets its version from here too, but may still have the old one.
+  // Read the version from package.json, because Chart.yaml may not have been updated yet.
   const { version } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'));
   return globSync(`helm/*/${TEMPLATE}`, { cwd: fileURLToPath(root) })
     .sort()

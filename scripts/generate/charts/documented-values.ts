@@ -1,8 +1,8 @@
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from 'yaml';
 
-/** A key of a chart's values.yaml that a person may set. */
+/** A key of a chart's values.yaml that a user may set. */
 export interface DocumentedValue {
-  /** In the form that helm's `--set` takes: `metrics.port`. */
+  /** The key as helm's `--set` takes it: `metrics.port`. */
   readonly key: string;
   readonly description: string;
   readonly default: unknown;
@@ -19,8 +19,8 @@ const DESCRIPTION = '-- ';
 
 /**
  * Reads the comments of a values.yaml:
- * - `# -- ` begins the description of the key below it;
- * - `# @section ` begins a section, which lasts until the next one;
+ * - `# -- ` starts the description of the key below it;
+ * - `# @section ` starts a section, which lasts until the next one;
  * - `# @ignored` hides the key below it.
  *
  * @throws Error when a key has no description or is in no section

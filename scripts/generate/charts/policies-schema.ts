@@ -7,12 +7,12 @@ import { type JsonSchema, valuesSchema, withoutField } from './values-schema.ts'
 const PATH = 'helm/pve-cslb-policies/values.schema.json';
 
 /**
- * Names of Secrets and ConfigMaps. The names of clusters and policies are keys, and the chart checks those itself: helm
- * reports violations of `propertyNames` at the wrong place.
+ * Names of Secrets and ConfigMaps. The names of clusters and policies are keys, and the chart checks those
+ * itself: helm reports violations of `propertyNames` at the wrong place.
  */
 const NAME = { pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$', maxLength: 253 };
 
-/** The schema of the values of the chart that declares clusters and policies. Their specs come from the CRDs. */
+/** Generates the values schema of the policies chart. The cluster and policy specs come from the CRDs. */
 export function generatePoliciesSchema(root: URL): GeneratedFile {
   const schema = {
     $schema: 'http://json-schema.org/draft-07/schema#',

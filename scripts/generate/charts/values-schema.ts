@@ -21,8 +21,8 @@ const KEPT = [
 ] as const;
 
 /**
- * Turns a CRD's schema into one for a chart's values. It leaves out the CEL rules, because the API server checks those. It
- * refuses unknown keys, while the API server would silently drop them.
+ * Turns a CRD's schema into one for a chart's values. It leaves out the CEL rules, because the API server
+ * checks those. It rejects unknown keys, while the API server would silently drop them.
  */
 export function valuesSchema(schema: StructuralSchema): JsonSchema {
   const { properties, items, additionalProperties } = schema;

@@ -12,8 +12,9 @@ const PATH = 'docs/reference/cslb.md';
 const CONNECTION = 'connection';
 
 /**
- * Fills in the tables of options in the page of `cslb`. `<!-- options: plan -->` to `<!-- end -->` has those of `cslb plan`, without
- * the ones of the connection, which have a table of their own. All of `kubectl cslb` share the table `kubectl`.
+ * Fills in the option tables of the `cslb` reference. For example, the options of `cslb plan` go between
+ * `<!-- options: plan -->` and `<!-- end -->`. Connection options have their own table, and all `kubectl
+ * cslb` commands share the table `kubectl`.
  */
 export async function generateCslbPage(root: URL): Promise<GeneratedFile> {
   const tables = new Map([

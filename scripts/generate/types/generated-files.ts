@@ -117,7 +117,7 @@ export async function generateTypes(root: URL): Promise<readonly GeneratedFile[]
   return files;
 }
 
-/** What the API server fills in when somebody sets nothing, for those who need the settings of a policy and have none. */
+/** Generates the defaults that the API server applies to a policy, for code that runs without a policy. */
 function policyDefaults(root: URL): string {
   const { spec } = readDefinition(root, BALANCE_POLICY).schema.properties ?? {};
   if (!spec) throw new Error('The CRD of BalancePolicy has no spec.');
@@ -136,7 +136,10 @@ function entriesOf(schema: StructuralSchema, path: string): StructuralSchema | u
   return list?.items;
 }
 
-/** The schema with the entries of a list typed as those of BalancePolicy; both CRDs must have the same there. */
+/**
+ * Returns the schema with a list's entries replaced by BalancePolicy's type. Both CRDs must define the list
+ * identically.
+ */
 function withSharedList(
   schema: TypeSchema,
   [key = '', ...rest]: readonly string[],
@@ -149,7 +152,7 @@ function withSharedList(
   return { ...schema, properties: { ...schema.properties, [key]: typed } };
 }
 
-/** Undefined for a kind that has no status. */
+/** Returns the schema of a condition, or undefined if the kind has no status. */
 function conditionSchema({ properties }: StructuralSchema): StructuralSchema | undefined {
   return properties?.status?.properties?.conditions?.items;
 }
@@ -185,7 +188,8 @@ async function toTypeScript(schema: TypeSchema, name: string, imports: readonly 
   return readonlyThroughout(text);
 }
 
-// json-schema-to-typescript has no option for `readonly`. Its output is regular enough to edit it line by line.
+// json-schema-to-typescript has no option for `readonly`. Its output is regular enough to edit it line by
+// line.
 function readonlyThroughout(text: string): string {
   return text
     .replaceAll(/^( +)([\w$]+\??: )/gm, '$1readonly $2')

@@ -1,7 +1,8 @@
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 
 /**
- * JSON Schema for json-schema-to-typescript. `title` names the type to make, `tsType` is ready TypeScript in place of one.
+ * JSON Schema for json-schema-to-typescript. `title` names the generated type, and `tsType` replaces it with
+ * literal TypeScript.
  */
 export interface TypeSchema {
   readonly title?: string;
@@ -17,8 +18,9 @@ export interface TypeSchema {
 /**
  * Keeps the parts of a schema that matter for a type: names, descriptions and shapes.
  *
- * Fields with a default become required, because the API server fills them in before anyone reads them. Fields that a rule
- * requires become required too. The status stays optional, because objects from files have none.
+ * Fields with a default become required, because the API server fills them in before anyone reads them.
+ * Fields that a rule requires become required too. The status stays optional, because objects from files have
+ * none.
  *
  * @param names type names by path (`status.nodes[]`); the path of the schema itself is ''
  */
@@ -52,8 +54,8 @@ function isAlwaysPresent(schema: StructuralSchema, key: string): boolean {
 }
 
 /**
- * `[cpu, memory]` for `has(self.cpu) && has(self.memory)`. Our CRDs use such rules in place of `required` for a better
- * message.
+ * Returns the fields that a CEL rule requires: `[cpu, memory]` for `has(self.cpu) && has(self.memory)`. The
+ * CRDs use such rules instead of `required` for a better error message.
  */
 function requiredByRule(rule: string): readonly string[] {
   const keys = rule.split('&&').map((term) => /^\s*has\(self\.(\w+)\)\s*$/.exec(term)?.[1]);

@@ -8,7 +8,7 @@ export const CHARTS = ['pve-cslb-operator', 'pve-cslb-policies'];
 
 /** Values that a chart accepts, by title: its defaults, its examples, and those of the docs. */
 export function chartValues(chart: string): ReadonlyMap<string, object> {
-  // As helm reads it, to which a bare `no` is false.
+  // Parse as YAML 1.1 like helm, so that an unquoted `no` is false.
   const read = (path: string) => parse(readFileSync(path, 'utf8'), { version: '1.1' }) ?? {};
   const documented = DOCUMENTED_VALUES.filter((values) => values.chart === chart);
   return new Map([

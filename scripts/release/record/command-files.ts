@@ -12,7 +12,7 @@ const policy = (spec: object) =>
     spec: { clusterRef: { name: 'lab' }, mode: 'DryRun', ...spec },
   });
 
-/** What the recorded command lines name, by file. */
+/** Returns the input files of the recorded command lines, by file name. */
 export function commandFiles(): Readonly<Record<string, string>> {
   return {
     'cluster.yaml': stringify(labScenario()),

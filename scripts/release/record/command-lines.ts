@@ -6,7 +6,7 @@ const HELP = [
   ...['', ...KUBECTL_COMMANDS.map(({ name }) => `${name} `)].map((words) => `kubectl cslb ${words}--help`),
 ];
 
-/** Command lines whose exit code, text or fields somebody may rely on. */
+/** Command lines whose exit code, text or fields users may rely on. */
 export const COMMAND_LINES: readonly string[] = [
   ...HELP,
   'cslb',
@@ -46,7 +46,7 @@ export const COMMAND_LINES: readonly string[] = [
   'kubectl cslb stop',
 ];
 
-/** On the live cluster of `cluster.yaml`. */
+/** Command lines that run against a simulator started from `cluster.yaml`. */
 export const LIVE_COMMAND_LINES: readonly string[] = [
   'cslb plan --policy minimal.yaml --exit-code',
   'cslb check --output json',

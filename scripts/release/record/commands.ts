@@ -30,7 +30,7 @@ export async function recordCommands(
   return records;
 }
 
-/** What programs and people rely on: fields, and what a help text names. */
+/** Returns the output that users rely on: help text, or parsed JSON and YAML. */
 function outputOf(line: string, stdout: string): unknown {
   if (line.endsWith('--help')) return stdout;
   return / (-o|--output) (json|yaml)\b/.test(line) ? parse(stdout) : undefined;

@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 import { isRecord } from '../../../src/lib/is-record.ts';
 import { CRD_FILES } from '../../../test/support/crds/crd-files.ts';
 
-/** Our CRDs. Descriptions are no promise and would be most of the file. */
+/** Returns the CRDs without descriptions, which are free to change and would fill most of the file. */
 export function crds(): readonly unknown[] {
   return CRD_FILES.map(({ path }) => withoutDescriptions(parse(readFileSync(path, 'utf8'))));
 }

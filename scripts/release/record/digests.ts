@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
-/** In the folder of all releases: the digest of each one's folder. */
+/** The file in the releases directory that holds each release's digest. */
 const DIGESTS = 'digests.json';
 
-/** Changes with every name and every byte in the folder. */
+/** Hashes the names and contents of all files in a directory. */
 function digestOf(folder: string): string {
   const hash = createHash('sha256');
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
@@ -19,13 +19,13 @@ function digestOf(folder: string): string {
   return hash.digest('hex');
 }
 
-/** Makes the folder of a release final. */
+/** Stores a release's digest, so that later changes are detected. */
 export function seal(releases: string, name: string): void {
   const digests = { ...readDigests(releases), [name]: digestOf(join(releases, name)) };
   writeFileSync(join(releases, DIGESTS), `${JSON.stringify(digests, undefined, 2)}\n`);
 }
 
-/** The releases that are not as they were recorded, or have no digest. */
+/** Returns the releases whose digest is missing or does not match. */
 export function changedReleases(releases: string): readonly string[] {
   const digests = readDigests(releases);
   const folders = readdirSync(releases, { withFileTypes: true }).filter((entry) => entry.isDirectory());

@@ -1,4 +1,4 @@
-/** JSON with a line for each entry of the two outer levels: short, and still good to compare. */
+/** Formats JSON with one line per entry of the two outer levels, which is compact but still diffs well. */
 export function jsonText(value: object, depth = 2): string {
   return `${textOf(value, depth)}\n`;
 }

@@ -17,7 +17,7 @@ export async function manifests(): Promise<ReadonlyMap<string, string>> {
   return found;
 }
 
-/** Those of the docs, those of the tests, and the largest ones. */
+/** Returns the manifests from the docs and the tests, and the largest manifest of each kind. */
 function candidates(): ReadonlyMap<string, string> {
   const documented = DOCUMENTED_MANIFESTS.map(({ place, objects }): [string, string] => {
     const ours = objects.filter((object) => isRecord(object) && object.apiVersion === API_VERSION);

@@ -5,7 +5,7 @@ import { nodeMaintenance } from '../../../test/support/lab/lab-objects.ts';
 import { waitFor } from '../../../test/support/processes/wait-for.ts';
 import { seriesIn } from '../../../test/support/released/series.ts';
 
-/** The series of an operator that has migrated a guest, and drains a node. */
+/** Returns the metric series of an operator that has migrated a guest and is draining a node. */
 export async function metrics(): Promise<readonly string[]> {
   const lab = await openLab('metrics');
   try {

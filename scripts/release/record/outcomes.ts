@@ -8,7 +8,9 @@ import {
   type Version,
 } from '../../../test/support/released/borderline-outcome.ts';
 
-/** Runs the borderline cases with the code in a release's checkout. Outcomes that are recorded already stay. */
+/**
+ * Runs the borderline cases with the code in a release's checkout. Outcomes that are recorded already stay.
+ */
 export async function recordOutcomes(release: string, checkout: string): Promise<void> {
   const load = (path: string) => import(pathToFileURL(resolve(checkout, 'test/support', path)).href);
   const version: Version = {

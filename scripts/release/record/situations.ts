@@ -1,9 +1,9 @@
 import type { ScenarioScript } from '../../../test/support/scenarios/document.ts';
 
-/** Lasts for minutes, so that the recording is made on the way. */
+/** Makes a migration take minutes, so that it is still in flight when the state is recorded. */
 const SLOW = { migrationBandwidth: '32Mi' };
 
-/** What users may have stored at the moment when they upgrade. */
+/** The stored states from which users may upgrade. */
 export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {
   migrating: {
     title: 'One migration has ended, another one runs',

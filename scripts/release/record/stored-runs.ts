@@ -8,7 +8,7 @@ import type { Situation } from '../../../test/support/released/release-folder.ts
 import { labScenario } from '../../../test/support/simulator/scenarios.ts';
 import { createVirtualClock } from '../../../test/support/virtual-time/virtual-clock.ts';
 
-/** What `cslb balance` stores about a migration that outlives it. */
+/** Returns the state that `cslb balance` stores when it exits with a migration in flight. */
 export async function storedRuns(): Promise<Situation> {
   const folder = mkdtempSync(join(tmpdir(), 'cslb-runs-'));
   const clock = createVirtualClock();

@@ -17,7 +17,7 @@ import { openScenarioWorld } from '../../../test/support/scenarios/scenario-worl
 
 const KINDS = 'secrets,configmaps,pveclusters,balancepolicies,nodemaintenances';
 
-/** Runs the operator into each situation, and takes what it has stored by then. */
+/** Drives the operator into each situation, and returns the objects that it has stored. */
 export async function storedSituations(
   files: Readonly<Record<string, ScenarioScript>>,
 ): Promise<Readonly<Record<string, Situation>>> {
@@ -30,7 +30,7 @@ export async function storedSituations(
     const world = await openScenarioWorld(file, { controlPlane, client, namespace });
     try {
       const { url, caCertificate } = world.simulator();
-      // As the chart makes it.
+      // Give the Secret the same keys as the chart does.
       await world.patch(SECRETS, 'lab-pve', { stringData: { endpoints: url, 'ca.crt': caCertificate } });
       await runScript(file, world);
       situations[name] = {
@@ -49,7 +49,10 @@ export async function storedSituations(
   return situations;
 }
 
-/** As the API server has them, so that the next operator owns the fields that this one wrote. */
+/**
+ * Returns the objects as the API server stores them, so that the next operator version inherits field
+ * ownership.
+ */
 async function objectsIn(
   namespace: string,
   controlPlane: ControlPlane,
@@ -60,7 +63,7 @@ async function objectsIn(
   return JSON.parse(stdout).items;
 }
 
-/** The scenario of a cluster that begins as the simulated one is now. */
+/** Returns a scenario that starts in the simulated cluster's current state. */
 function presentDocument(document: ScenarioDocument, { cluster }: Simulator): ScenarioDocument {
   const guests = new Map(cluster.guests().map((guest) => [guest.vmid, guest]));
   const nodes = new Map(cluster.nodes().map((node) => [node.name, node]));

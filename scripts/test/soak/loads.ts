@@ -1,6 +1,6 @@
 import { type SoakOptions, soak } from '../../../test/support/soak/soak.ts';
 
-/** Lets loads change and things go wrong for some simulated hours. */
+/** Varies loads and injects failures for some simulated hours. */
 export async function soakLoads(options: Omit<SoakOptions, 'onRound'>): Promise<string | undefined> {
   const { hours, seed, strategy, release } = options;
   const flags = `--hours ${hours} --seed ${seed} --strategy ${strategy} --release ${release}`;

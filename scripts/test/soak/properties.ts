@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 
-/** Runs the property tests again and again, each time with other random inputs. */
+/** Runs the property tests repeatedly, with a new seed each time. */
 export async function soakProperties(firstSeed: number, rounds: number): Promise<string | undefined> {
   for (let seed = firstSeed; seed < firstSeed + rounds; seed += 1) {
     console.log(`Seed ${seed}`);

@@ -1,6 +1,9 @@
 import { soakReboots as soak } from '../../../test/support/maintenance/reboot-soak.ts';
 
-/** Lets a NodeMaintenance reboot nodes in storms of three simulated hours, each with a seed of its own. */
+/**
+ * Runs a rebooting NodeMaintenance under random failures. Each round lasts three simulated hours and has its
+ * own seed.
+ */
 export async function soakReboots(firstSeed: number, rounds: number): Promise<string | undefined> {
   for (let seed = firstSeed; seed < firstSeed + rounds; seed += 1) {
     const { broken, reboots, migrations } = await soak(seed, 1);
