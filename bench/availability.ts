@@ -1,4 +1,5 @@
-// How much of the time PveCluster and policy are Ready while reads of Proxmox go wrong at random. In simulated time.
+// Measures the fraction of simulated time in which the PveCluster and the policy are Ready while Proxmox
+// reads fail at random.
 //
 //   npm run bench:availability -- [--hours 6] [--spoiled 9]
 import { parseArgs } from 'node:util';

@@ -10,7 +10,7 @@ import { readInventory } from '../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../src/proxmox/snapshots/snapshot.ts';
 import { largeClusterResponses } from './large-cluster.ts';
 
-/** Compares the CPU time that a plan takes with that of a look at the loss of each node: `node bench/capacity.ts`. */
+/** Compares the CPU time of a plan with that of an N+1 failover check: `node bench/capacity.ts`. */
 const SIZES = [
   [10, 1_000],
   [100, 10_000],

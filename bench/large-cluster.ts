@@ -1,6 +1,6 @@
 /**
- * The GET answers of an invented cluster: `data` by path. The same size always gives the same answers. A fifth of the nodes is
- * heavily loaded.
+ * Returns the GET responses of a synthetic cluster, as `data` by path. They depend only on the size. A fifth
+ * of the nodes is heavily loaded.
  */
 export function largeClusterResponses(nodes: number, guests: number): Record<string, unknown> {
   const random = seededRandom(nodes * 1_000_003 + guests);
@@ -69,7 +69,7 @@ function guestEntry(index: number, nodes: readonly string[], random: () => numbe
   };
 }
 
-/** A fifth of the guests. */
+/** HA manages every fifth guest. */
 function isHaManaged(index: number): boolean {
   return index % 5 === 0;
 }

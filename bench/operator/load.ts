@@ -12,7 +12,7 @@ export interface LoadResult {
   readonly memoryMiB: number;
   readonly peakMemoryMiB: number;
   readonly metricsBytes: number;
-  /** Everything that the operator did in the time, over the number of its evaluations. */
+  /** The operator's total CPU time during the measurement, divided by the number of evaluations. */
   readonly cpuMsPerEvaluation: number;
   readonly evaluations: number;
 }
@@ -21,8 +21,8 @@ const WINDOW_MS = 60_000;
 const CLUSTERS_AT_ONCE = 10;
 
 /**
- * Lets the operator watch simulated clusters, each with one policy that migrates nothing. Their time is ours: otherwise
- * the operator would forget remembered answers too early.
+ * Measures the operator while it watches simulated clusters, each with one policy that migrates nothing. The
+ * clusters run in real time, because cached responses would otherwise expire too early.
  */
 export async function measureLoad(
   program: CslbProgramFor,
@@ -46,7 +46,7 @@ export async function measureLoad(
     const operator = lab.startOperator([
       ...['--log-level', 'info', '--health-address', '127.0.0.1:0', '--metrics-address', '127.0.0.1:0'],
     ]);
-    // The operator takes the objects in the order of their names, so none of these waits is long.
+    // The operator reconciles objects in name order, so each wait is short.
     for (const name of names.toSorted()) {
       await lab.policyWhen(name, 'is evaluated', ({ status }) => status?.lastEvaluationTime !== undefined);
     }
@@ -84,7 +84,7 @@ function ordinaryCluster(name: string): ScenarioDocument {
   return { ...skewedCluster(name), guests };
 }
 
-/** Each reconcile of a policy that has nothing to migrate evaluates it. */
+/** Counts evaluations. A policy with nothing to migrate is evaluated once per reconcile. */
 function evaluationsIn(metrics: string): number {
   let sum = 0;
   for (const [name, value] of parseSamples(metrics)) {

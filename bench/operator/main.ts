@@ -1,11 +1,11 @@
-// Measures the start, the memory and the CPU time of the built operator (docs/benchmarks.md):
+// Measures the startup time, the memory and the CPU time of the built operator (docs/benchmarks.md):
 //
 //   npm run bench:operator [-- --clusters 200] [--source | --program FILE] [--only start|load|optimize]
 //                          [--semi-space MIB]
 //
-// It builds the program into a temporary folder first, and runs it with Node's flags of the image. --source measures `src/main.ts` instead,
-// and --program the `dist/cslb.mjs` of another checkout. --semi-space sets the size of Node's young generation,
-// which trades memory for CPU time.
+// It builds the program into a temporary folder first, and runs it with the image's Node flags. --source
+// measures `src/main.ts` instead, and --program the `dist/cslb.mjs` of another checkout. --semi-space sets
+// the size of Node's young generation, which trades memory for CPU time.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

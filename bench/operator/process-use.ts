@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** What Linux tells of a running process, from /proc. */
+/** Reads a running process's resource usage from /proc. */
 
 const TICKS_PER_SECOND = 100;
 
@@ -12,7 +12,7 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
-/** Resident memory, now and at most. */
+/** Returns the current and the peak resident memory. */
 export function memoryMiB(pid: number): { readonly now: number; readonly peak: number } {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   const read = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]) / 1024;
@@ -20,8 +20,8 @@ export function memoryMiB(pid: number): { readonly now: number; readonly peak: n
 }
 
 /**
- * Gives a process this share of one core until the signal is aborted: it is stopped (SIGSTOP) whenever it has used more. That is
- * what a CPU quota does, and it needs no rights over cgroups.
+ * Limits a process to a fraction of one core until the signal aborts, by sending SIGSTOP whenever it has used
+ * more. This imitates a CPU quota without cgroup privileges.
  */
 export async function limitCpu(pid: number, share: number, signal: AbortSignal): Promise<void> {
   const startedAt = performance.now();

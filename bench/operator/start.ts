@@ -10,7 +10,7 @@ type Operator = ChildProcessByStdio<null, Readable, null>;
 
 const PROBE_EVERY_MS = 100;
 
-/** @param args come before `operator` */
+/** @param args The arguments before `operator`. */
 function startOperator(args: readonly string[], kubeconfig: string, healthPort: number): Operator {
   const flags = [
     ...['--kubeconfig', kubeconfig, '--watch-namespaces', 'default'],
@@ -32,7 +32,9 @@ export async function cpuUntilListening(args: readonly string[], kubeconfig: str
   }
 }
 
-/** Seconds from the start of the process until `/healthz` answers 200, when the process has this share of one core. */
+/**
+ * Returns the seconds until `/healthz` responds with 200, with the process limited to a fraction of one core.
+ */
 export async function secondsUntilHealthy(
   args: readonly string[],
   kubeconfig: string,

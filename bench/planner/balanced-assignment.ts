@@ -1,13 +1,13 @@
 import { type Assignment, type Draft, loadsOf, spreadOf } from './draft.ts';
 
-/** How far within the tolerance the state is that a case is made from. */
+/** The maximum spread of a case's balanced state, as a fraction of the tolerance. */
 const MARGIN = 0.8;
 const ATTEMPTS_PER_GUEST = 200;
 const CHECK_EVERY = 50;
 
 /**
- * An assignment of guests to the open nodes with both spreads well within the tolerance; undefined when none was found.
- * Largest first to where the sum of squares stays least, then exchanges at random as long as they help.
+ * Assigns guests to the open nodes with both spreads well within the tolerance, or returns undefined on
+ * failure. It places the largest guests first, minimizing the sum of squared loads, then tries random swaps.
  */
 export function balancedAssignment(
   draft: Draft,
@@ -84,7 +84,10 @@ export function balancedAssignment(
     return squaresOf(node, loads.memory[node] ?? 0, loads.cpu[node] ?? 0);
   }
 
-  /** Weighed by size: only so are the shares of unequal nodes alike where the sum is least. */
+  /**
+   * Returns a node's squared loads, weighted by its size so that unequal nodes have equal loads at the
+   * minimum.
+   */
   function squaresOf(node: number, memory: number, cpu: number): number {
     const { memoryBytes = 0, cpus = 0 } = nodes[node] ?? {};
     return (

@@ -11,7 +11,7 @@ import { optimaTable, sharedTable, speedTable, summaryTable, type Table } from '
 
 export type Extent = 'Short' | 'Full';
 
-/** Seeds from 1. */
+/** A cluster size to benchmark, with the seeds 1 to `seeds`. */
 interface Round extends Size {
   readonly seeds: number;
   readonly planners: readonly PlannerName[];
@@ -19,7 +19,7 @@ interface Round extends Size {
 
 const ALL: readonly PlannerName[] = ['Optimize', 'greedy', 'Cslb'];
 
-/** The small size is the one with known optima. The greedy takes minutes for the largest. */
+/** Only the small size has known optima. The greedy planner takes minutes for the largest size. */
 const ROUNDS: Readonly<Record<Extent, readonly Round[]>> = {
   Short: [
     { nodes: 6, guests: 40, seeds: 2, planners: ALL },
@@ -40,7 +40,7 @@ export interface RoundResult extends Round {
 
 export interface BenchmarkResults {
   readonly rounds: readonly RoundResult[];
-  /** Optimize on the cases that were solved exactly. */
+  /** Optimize's scores on the cases that were solved exactly. */
   readonly solved: readonly Score[];
   readonly optima: ReadonlyMap<string, Optimum>;
   readonly shared: readonly SharedResult[];
@@ -80,7 +80,7 @@ function scoresOf({ seeds, planners, ...size }: Round): readonly Score[] {
   );
 }
 
-/** A known optimum must be of the very case that is planned. */
+/** Scores Optimize, after checking that the stored optimum belongs to this exact case. */
 function checked(plannerCase: PlannerCase, optima: ReadonlyMap<string, Optimum>): Score {
   optimumOf(plannerCase, optima);
   return score(plannerCase, 'Optimize');

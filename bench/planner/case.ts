@@ -2,15 +2,15 @@ import type { Cluster } from '../../src/balancing/model/cluster.ts';
 import type { Placement } from '../../src/balancing/model/placement.ts';
 import type { BalanceSettings } from '../../src/balancing/model/plan.ts';
 
-/** A cluster and what is wanted of it, for any planner. */
+/** A cluster and its balancing goals, as input for any planner. */
 export interface PlannerCase {
   readonly name: string;
   readonly family: string;
   readonly cluster: Cluster;
   readonly settings: BalanceSettings;
   /**
-   * A placement within tolerance, with all rules satisfied and drained nodes empty, is known to exist: the case was made
-   * from one. That moves lead there one by one is not said by it.
+   * Whether the case was derived from a placement that is within tolerance, satisfies all rules and leaves
+   * drained nodes empty. A valid sequence of migrations to that placement may still not exist.
    */
   readonly reachable: boolean;
 }
@@ -22,7 +22,7 @@ export interface Size {
 
 export const TOLERANCE = 0.1;
 
-/** Both resources count alike, and as many migrations as a planner likes. */
+/** Returns settings with equal weights for CPU and memory, and no migration limit. */
 export function benchmarkSettings(placement: Placement, excludedVmids: readonly number[]): BalanceSettings {
   return {
     strategy: 'Optimize',

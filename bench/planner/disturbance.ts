@@ -6,20 +6,21 @@ import { type Assignment, type Draft, type DraftRule, isAllowed, loadsOf } from 
  * - `Hot`: guests gather on a quarter of the nodes;
  * - `Sorted`: guests with much CPU gather on one half of the nodes, those with much memory on the other;
  * - `Emptied`: the last node gives all its guests away;
- * - `Swapped`: guests change places with others of nearly the same memory, so that CPU gathers on a quarter of the nodes;
+ * - `Swapped`: guests change places with others of nearly the same memory, so that CPU gathers on a quarter
+ *   of the nodes;
  * - `Filled`: the last node takes guests until it is as full as the others.
  */
 export type Disturbance = 'Hot' | 'Sorted' | 'Emptied' | 'Swapped' | 'Filled';
 
-/** Nothing is put where a node would be fuller than this. */
+/** The disturbance never fills a node beyond this fraction. */
 const FULL_MEMORY_SHARE = 0.95;
 const FULL_CPU_SHARE = 1;
 
 export interface DisturbanceTraits {
   readonly kind: Disturbance;
-  /** Of the guests, how many are touched. */
+  /** The fraction of guests to move. */
   readonly share: number;
-  /** Kept on the way. */
+  /** The rules that every move must respect. */
   readonly rules: readonly DraftRule[];
   readonly mayMove: (guest: number) => boolean;
 }
@@ -89,7 +90,10 @@ function createPlaces(draft: Draft, balanced: Assignment, rules: readonly DraftR
   return {
     assignment,
     memory,
-    /** Whether the guest is there now: not where it is forbidden or the node would be full. */
+    /**
+     * Moves the guest unless a rule or the node's capacity forbids it. Returns whether the guest is on the
+     * node.
+     */
     put(guest: number, node: number): boolean {
       const from = assignment[guest] ?? 0;
       if (from === node || !isAllowed(rules, guest, node, assignment)) return from === node;
@@ -113,7 +117,10 @@ function leansToCpu({ guests, nodes: [node] }: Draft, guest: number): boolean {
   return busyCpus / (node?.cpus ?? 1) > memoryBytes / (node?.memoryBytes ?? 1);
 }
 
-/** A quieter guest of a hot node with within a tenth as much memory as this one, which is on none. */
+/**
+ * Finds a swap partner for a guest outside the hot nodes: a less busy guest on a hot node whose memory
+ * differs by at most 10 %.
+ */
 function similarPartner(
   { guests }: Draft,
   assignment: Assignment,

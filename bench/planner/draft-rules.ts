@@ -1,7 +1,10 @@
 import { shuffled } from '../../src/lib/random.ts';
 import type { Assignment, Draft, DraftRule } from './draft.ts';
 
-/** Rules that an assignment satisfies: guests to be kept apart, together, and on some nodes. A guest is in one at most. */
+/**
+ * Generates AntiAffinity, Affinity and Pin rules that the assignment satisfies. Each guest is in at most one
+ * rule.
+ */
 export function rulesOf(draft: Draft, assignment: Assignment, random: () => number): readonly DraftRule[] {
   const nodeCount = draft.nodes.length;
   const free = new Map<number, number[]>();
@@ -23,7 +26,7 @@ export function rulesOf(draft: Draft, assignment: Assignment, random: () => numb
         type: 'AntiAffinity',
         members: [first, ...others].slice(0, Math.min(4, nodeCount)).flatMap(takeFrom),
         nodes: [],
-        // HA and the policy in turn.
+        // Every third group belongs to HA, the others to the policy.
         ha: group % 3 === 2,
       },
       {
@@ -50,7 +53,10 @@ export function rulesOf(draft: Draft, assignment: Assignment, random: () => numb
   }
 }
 
-/** Puts one member of each rule of the policy where it violates it, where there is room. HA repairs its own rules. */
+/**
+ * Violates each policy rule by moving one member, if capacity allows. HA rules are skipped, because HA
+ * repairs them itself.
+ */
 export function violated(
   draft: Draft,
   assignment: Assignment,

@@ -1,7 +1,7 @@
 import type { GuestType } from '../../src/balancing/model/cluster.ts';
 import type { PlacementRule } from '../../src/balancing/model/placement.ts';
 
-/** A made-up cluster while it is being made: guests and nodes by their index. */
+/** A synthetic cluster under construction. Guests and nodes are identified by index. */
 export interface Draft {
   readonly nodes: readonly DraftNode[];
   readonly guests: readonly DraftGuest[];
@@ -11,7 +11,7 @@ export interface DraftNode {
   readonly name: string;
   readonly memoryBytes: number;
   readonly cpus: number;
-  /** What the host itself takes. */
+  /** The host's own usage. */
   readonly ownMemoryBytes: number;
   readonly ownCpus: number;
 }
@@ -22,25 +22,25 @@ export interface DraftGuest {
   readonly memoryBytes: number;
   readonly busyCpus: number;
   readonly cpuCount: number;
-  /** Of disks on its node alone. */
+  /** The size of the guest's local disks. */
   readonly localBytes: number;
 }
 
-/** Node of each guest. */
+/** The node index of each guest. */
 export type Assignment = readonly number[];
 
 export interface DraftRule {
   readonly name: string;
   readonly type: Exclude<PlacementRule['type'], 'Spread'>;
-  /** Of guests. */
+  /** Guest indexes. */
   readonly members: readonly number[];
-  /** Of nodes, of a `Pin`. */
+  /** The node indexes of a `Pin`. */
   readonly nodes: readonly number[];
-  /** Kept by Proxmox HA instead of the policy. */
+  /** Whether Proxmox HA enforces the rule instead of the policy. */
   readonly ha: boolean;
 }
 
-/** Used shares of each node. */
+/** The utilization of each node, as fractions. */
 export interface DraftLoads {
   readonly memory: number[];
   readonly cpu: number[];
@@ -69,7 +69,7 @@ export function spreadOf({ memory, cpu }: DraftLoads, open: readonly boolean[]):
   );
 }
 
-/** Whether a guest may be put on a node as far as the rules go, the others being where they are. */
+/** Whether the rules allow a guest on a node, given the current placement of the other guests. */
 export function isAllowed(
   rules: readonly DraftRule[],
   guest: number,

@@ -4,20 +4,23 @@ import type { LoadTraits } from './guest-sizes.ts';
 /** What the cases of one family have in common. */
 export interface Family {
   readonly name: string;
-  /** For the table's reader. */
+  /** The description in the results table. */
   readonly about: string;
   readonly loads: LoadTraits;
   readonly disturbance: Disturbance;
-  /** Between which the share of touched guests lies. */
+  /** The range for the fraction of disturbed guests. */
   readonly shares: readonly [number, number];
   readonly reserveShare: number;
-  /** The free room of a node, reserve excepted, in guests of average size: overrides the share of memory of `loads`. */
+  /**
+   * A node's free memory beyond the reserve, in average-sized guests. It overrides the memory fraction in
+   * `loads`.
+   */
   readonly roomInGuests?: number;
-  /** Rules the balanced state satisfies, and whether the disturbed one does as well. */
+  /** Adds rules that the balanced state satisfies, and specifies whether the disturbed state does too. */
   readonly rules?: 'Satisfied' | 'Violated';
-  /** The last node is to be emptied. */
+  /** Whether the last node must be drained. */
   readonly drained?: boolean;
-  /** Most guests of the first node are not to be moved. */
+  /** Whether most guests on the first node are excluded from migration. */
   readonly ignored?: boolean;
 }
 

@@ -11,13 +11,13 @@ import type { Family } from './families.ts';
 import { draftCluster, type LoadTraits } from './guest-sizes.ts';
 
 const FULL_MEMORY_SHARE = 0.95;
-/** Of tight cases, so that the disturbance finds room. */
+/** The maximum memory load of tight cases, which leaves capacity for the disturbance. */
 const MAX_MEMORY_FRACTION = 0.925;
-/** Of the guests of the first node in the family of ignored guests. */
+/** The fraction of the first node's guests that are excluded if the family sets `ignored`. */
 const IGNORED_SHARE = 0.6;
 const BEFORE_GIVING_UP = 20;
 
-/** The same case for the same family, size and seed. */
+/** Generates a case deterministically from its family, size and seed. */
 export function generateCase(family: Family, size: Size, seed: number): PlannerCase {
   const random = createRandom(hashOf(`${family.name}/${size.nodes}/${size.guests}/${seed}`));
   const open = Array.from({ length: size.nodes }, (_, node) => !(family.drained && node === size.nodes - 1));
@@ -70,7 +70,7 @@ function draftBalanced(
   }
 }
 
-/** Guests for the nodes that stay where one is to be emptied. */
+/** Returns the family's loads. If a node is drained, they are scaled to fit the remaining nodes. */
 function loadsFor(
   { loads, drained, roomInGuests, reserveShare }: Family,
   { nodes, guests }: Size,
@@ -134,7 +134,7 @@ function caseOf(
   return { cluster, settings: benchmarkSettings(placement, excluded) };
 }
 
-/** Named by VMID, or by a tag that its guests have. */
+/** Builds a policy rule that selects its guests by VMID or by tag. */
 function policyRule(
   { name, type, members, nodes }: DraftRule,
   vmidOf: (guest: number) => number,

@@ -1,16 +1,16 @@
 import type { Size } from './case.ts';
 import type { Draft, DraftGuest, DraftNode } from './draft.ts';
 
-/** How loaded the guests of a made-up cluster are, and how their loads go together. */
+/** The level and correlation of guest loads in a synthetic cluster. */
 export interface LoadTraits {
-  /** Of the nodes' memory and CPUs. */
+  /** The used fractions of the nodes' memory and CPUs. */
   readonly memoryShare: number;
   readonly cpuShare: number;
   /** Half of the guests have much memory and a quiet CPU, the others the reverse. */
   readonly anticorrelated?: boolean;
-  /** The first guest takes this share of the smallest node's memory. */
+  /** The first guest takes this fraction of the smallest node's memory. */
   readonly hugeShare?: number;
-  /** Half of the guests have disks on their node alone. */
+  /** Half of the guests have local disks. */
   readonly localDisks?: boolean;
   readonly unequalNodes?: boolean;
   /** A tenth of the guests is stopped and takes nothing. */
@@ -27,7 +27,7 @@ const KINDS = [
   { memoryGib: 768, cpus: 64 },
 ] as const;
 
-/** Nodes, and guests whose loads add up to the shares asked for. */
+/** Generates nodes, and guests whose loads add up to the requested fractions. */
 export function draftCluster(size: Size, traits: LoadTraits, random: () => number): Draft {
   const nodes = Array.from({ length: size.nodes }, (_, index) => draftNode(index, traits, random));
   return { nodes, guests: draftGuests(size.guests, nodes, traits, random) };
@@ -72,7 +72,10 @@ function draftGuests(
     ),
   );
 
-  /** Few guests would all be of the one size that is allowed. */
+  /**
+   * Returns a higher size limit for clusters with few guests, which would otherwise all be capped to one
+   * size.
+   */
   function largestOfFew(sum: number): number {
     return count < 5 * nodes.length ? (2 * sum) / count : 0;
   }
@@ -92,7 +95,7 @@ function draftGuests(
   });
 }
 
-/** Scales raw sizes to a sum, none above a limit as far as the sum allows. */
+/** Scales sizes so that they add up to `sum`, and caps each at `limit` if possible. */
 function scaled(raw: readonly number[], sum: number, limit: number): number[] {
   const factor = sum / sumOf(raw, (each) => each);
   let sizes = raw.map((value) => value * factor);
@@ -105,7 +108,7 @@ function scaled(raw: readonly number[], sum: number, limit: number): number[] {
   return sizes;
 }
 
-/** Most are small, a few large. */
+/** Draws a log-normal value: most are small and a few are large. */
 function logNormal(sigma: number, random: () => number): number {
   const normal = Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
   return Math.exp(sigma * normal);

@@ -6,7 +6,7 @@ import { planGreedily } from './reference/greedy.ts';
 
 export type PlannerName = 'Optimize' | 'greedy' | 'Cslb';
 
-/** One plan of one planner for one case, judged. */
+/** The evaluation of one planner's plan for one case. */
 export interface Score {
   readonly name: string;
   readonly family: string;
@@ -17,7 +17,7 @@ export interface Score {
   readonly milliseconds: number;
 }
 
-/** For rounding. */
+/** The tolerance for rounding errors. */
 const EPSILON = 1e-9;
 
 const PLANNERS: Readonly<Record<PlannerName, (plannerCase: PlannerCase) => readonly OracleMigration[]>> = {
@@ -26,7 +26,7 @@ const PLANNERS: Readonly<Record<PlannerName, (plannerCase: PlannerCase) => reado
   Cslb: runCslb,
 };
 
-/** Plans once, with the time that takes. */
+/** Runs a planner once, and scores its plan and its duration. */
 export function score(plannerCase: PlannerCase, planner: PlannerName): Score {
   const began = performance.now();
   const migrations = PLANNERS[planner](plannerCase);

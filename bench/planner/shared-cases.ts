@@ -13,27 +13,27 @@ import { createSnapshotReader } from '../../src/proxmox/snapshots/snapshot.ts';
 import type { PlannerCase } from './case.ts';
 import type { LocalBytes } from './oracle/verdict.ts';
 
-/** A case that was recorded as a snapshot, with what a planner needs beside the model. */
+/** A case recorded as a snapshot, with the planner's inputs besides the cluster model. */
 export interface RecordedCase extends PlannerCase {
-  /** The closer look that `cslb plan` takes at each guest it wants to move. */
+  /** Examines a guest, as `cslb plan` does before it proposes a move. */
   readonly examine: (guest: Guest) => Promise<GuestExamination>;
-  /** From the guests' configuration, read without the code that is judged. */
+  /** Reads local disk sizes from the guest's configuration, independently of the code under test. */
   readonly localBytes: LocalBytes;
 }
 
-/** One of test/fixtures/planner. */
+/** A case in test/fixtures/planner. */
 export interface SharedCase extends RecordedCase {
   readonly greedyReference: Reached;
   readonly before: Pick<Reached, 'memorySpread' | 'cpuSpread' | 'violations'>;
 }
 
-/** One of test/fixtures/planner/known-plans. */
+/** A case in test/fixtures/planner/known-plans. */
 export interface KnownPlan extends RecordedCase {
-  /** In GiB: a plan that costs so much is known. */
+  /** The cost of a known plan, in GiB. */
   readonly costAtMost: number | undefined;
 }
 
-/** Spreads in percentage points. */
+/** A planner's result, with spreads in percentage points. */
 interface Reached {
   readonly moves: number;
   readonly gib: number;
@@ -59,7 +59,7 @@ export function readKnownPlans(): Promise<readonly KnownPlan[]> {
   return readCases<Pick<KnownPlan, 'costAtMost'>>(`${FOLDER}known-plans/`);
 }
 
-/** @typeParam Known What the files say beside snapshot and policy. */
+/** @typeParam Known The files' fields other than the snapshot and the policy. */
 function readCases<Known extends object>(folder: string): Promise<readonly (RecordedCase & Known)[]> {
   const files = globSync(`${folder}*.json.gz`).sort();
   return Promise.all(
@@ -81,7 +81,7 @@ async function readCase(name: string, { policy, snapshot }: CaseFile): Promise<R
     name,
     family: name.replace(/-\d+$/, ''),
     cluster,
-    // What was recorded with it stops there.
+    // The recorded reference plans also stop at the tolerance.
     settings: { ...settings, targetSpread: settings.tolerance },
     reachable: false,
     examine: (guest) => examineGuest(reader, guest, signal),
@@ -91,7 +91,7 @@ async function readCase(name: string, { policy, snapshot }: CaseFile): Promise<R
 
 const UNITS: Readonly<Record<string, number>> = { M: 2 ** 20, G: 2 ** 30, T: 2 ** 40 };
 
-/** `scsi0: local-lvm:vm-100-disk-0,size=16G`. */
+/** Sums the sizes of local disks such as `scsi0: local-lvm:vm-100-disk-0,size=16G`. */
 function localBytesOf(responses: CaseFile['snapshot']['responses'], path: string): number {
   const config = JSON.stringify(responses[path] ?? {});
   return [...config.matchAll(/"local-lvm:[^"]*?size=(\d+)([MGT])/g)].reduce(

@@ -4,7 +4,7 @@ import { type Score, scoreMigrations } from './score.ts';
 import { type RecordedCase, readSharedCases, type SharedCase } from './shared-cases.ts';
 import { meanOf, medianOf } from './summary.ts';
 
-/** Optimize on the recorded cases of one family, beside the greedy that was recorded with them. */
+/** Optimize's results on a family's recorded cases, next to the recorded greedy results. */
 export interface SharedResult {
   readonly family: string;
   readonly cases: number;
@@ -26,12 +26,12 @@ export interface SharedResult {
 
 const GIB = 2 ** 30;
 
-/** As `cslb plan` does: each guest that a plan wants to move is looked at, and planned again. */
+/** Scores a case the way `cslb plan` works: it examines each guest that would move, then plans again. */
 export async function scoreRecordedCase(shared: RecordedCase): Promise<Score> {
   const began = performance.now();
   const { migrations } = await makeExaminedPlan({
     ...shared,
-    // Without a time limit: results must not depend on the machine.
+    // There is no timeout, so that results do not depend on the machine.
     makePlan: async (cluster) => makePlan(cluster, shared.settings),
   });
   return scoreMigrations(shared, 'Optimize', migrations, performance.now() - began, shared.localBytes);

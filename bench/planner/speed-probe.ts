@@ -1,8 +1,9 @@
-// Plans one case in a process of its own, so that its peak memory can be told, and prints what it took as JSON:
+// Plans one case in a process of its own, so that its peak memory can be measured, and prints the
+// measurements as JSON:
 //
 //   node bench/planner/speed-probe.ts FAMILY NODES GUESTS SEED RUNS
 //
-// With 0 runs the case is only made.
+// With 0 runs the case is only generated.
 import { existsSync, readFileSync } from 'node:fs';
 import { makePlan } from '../../src/balancing/planner.ts';
 import { findFamily } from './families.ts';
@@ -20,7 +21,7 @@ for (let run = 0; run < runs; run += 1) {
   plan = makePlan(plannerCase.cluster, plannerCase.settings);
   durations.push(performance.now() - began);
 }
-// Before the judge takes its own.
+// Measure before the oracle allocates memory.
 const peakMib = peakKib() / 1_024;
 const verdict = evaluatePlan(plannerCase.cluster, plannerCase.settings, plan?.migrations ?? []);
 console.log(
@@ -32,7 +33,10 @@ console.log(
   }),
 );
 
-/** On Linux `maxRSS` is at least that of the process which started this one; the kernel's own mark is not. */
+/**
+ * Returns the peak resident memory. It prefers `VmHWM`, because on Linux `maxRSS` is inherited from the
+ * parent process.
+ */
 function peakKib(): number {
   const status = existsSync('/proc/self/status') ? readFileSync('/proc/self/status', 'utf8') : '';
   const [, mark] = /^VmHWM:\s+(\d+) kB$/m.exec(status) ?? [];

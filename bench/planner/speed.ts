@@ -11,7 +11,7 @@ export interface SpeedResult extends Size {
   readonly withinTolerance: boolean;
   readonly medianMs: number;
   readonly mostMs: number;
-  /** Of a process that makes the case and plans it; and of one that only makes the case. */
+  /** The peak memory for generating and planning the case. `caseMib` is the peak for generating it only. */
   readonly peakMib: number;
   readonly caseMib: number;
 }
@@ -32,7 +32,10 @@ const GOALS = [
 const RUNS = 5;
 const PROBE = fileURLToPath(new URL('./speed-probe.ts', import.meta.url));
 
-/** One seed of each family in each size that has a goal; the first run of each process, code still cold, counts for the slowest. */
+/**
+ * Times one seed per family at each size that has a goal. The slowest time includes each process's first,
+ * cold run.
+ */
 export function measureSpeed(
   families: readonly string[] = FAMILIES.map(({ name }) => name),
 ): readonly SpeedResult[] {

@@ -1,7 +1,7 @@
 import type { Optimum } from './exact/optima.ts';
 import type { PlannerName, Score } from './score.ts';
 
-/** What one planner reaches over the seeds of one family; costs in GiB, spreads in percentage points. */
+/** One planner's results over a family's seeds. Costs are in GiB, spreads in percentage points. */
 export interface Summary {
   readonly family: string;
   readonly planner: PlannerName;
@@ -15,22 +15,22 @@ export interface Summary {
   readonly cpuSpread: number;
   /** Violations of rules and guests left on drained nodes, before and after. */
   readonly unmet: { readonly before: number; readonly after: number };
-  /** Migrations after which a rule is worse, migrations over room, migrations that are not allowed. */
+  /** The numbers of migrations that worsen a rule, exceed capacity, or are forbidden. */
   readonly worsened: number;
   readonly overRoom: number;
   readonly forbidden: number;
   readonly medianMs: number;
   readonly mostMs: number;
   /**
-   * By how much it costs more than the best known placement, as a fraction, on average over the cases solved exactly in which it
-   * does what is asked; undefined where there are none.
+   * The mean excess cost over the best known placement, as a fraction. It covers the exactly solved cases in
+   * which the planner meets all goals, and is undefined if there are none.
    */
   readonly exactGap: number | undefined;
 }
 
 const GIB = 2 ** 30;
 
-/** In the order in which families and planners first appear. */
+/** Summarizes the scores by family and planner, in order of first appearance. */
 export function summarize(
   scores: readonly Score[],
   optima: ReadonlyMap<string, Optimum>,
@@ -75,7 +75,9 @@ function summaryOf(
   };
 }
 
-/** Undefined for a plan that does not do what is asked, which may well cost less. */
+/**
+ * Returns the relative excess cost, or undefined if the plan misses a goal and is therefore not comparable.
+ */
 export function exactGap(
   { verdict, withinTolerance }: Score,
   optimum: Optimum | undefined,

@@ -60,7 +60,7 @@ export function summaryTable(summaries: readonly Summary[]): Table {
   return { columns, rows };
 }
 
-/** What is proven of each case that was solved, and what Optimize costs there. */
+/** Tabulates each solved case's proven bound and Optimize's cost. */
 export function optimaTable(scores: readonly Score[], optima: ReadonlyMap<string, Optimum>): Table {
   const columns = [
     { title: 'CASE' },
@@ -149,7 +149,7 @@ export function speedTable(results: readonly SpeedResult[]): Table {
 }
 
 function percent(fraction: number): string {
-  // Costs are kept to a thousandth: what is below is no difference, and `-0.0` looks like one.
+  // Costs are rounded to a thousandth, so print smaller differences as `0.0` and never as `-0.0`.
   const percentage = 100 * fraction;
   return `${(Math.abs(percentage) < 0.05 ? 0 : percentage).toFixed(1)} %`;
 }

@@ -3,7 +3,7 @@ import { HOUR_STEPS } from './load-profile.ts';
 export interface ChartLine {
   readonly name: string;
   readonly color: string;
-  /** The largest spread at each step, as a share. */
+  /** The largest spread at each step, as a fraction. */
   readonly spreads: readonly number[];
 }
 
@@ -11,7 +11,10 @@ const SIZE = { width: 860, height: 300 } as const;
 const PLOT = { left: 44, top: 36, right: 12, bottom: 26 } as const;
 const DAY_HOURS = 24;
 
-/** Draws spreads over time, the mean of each hour, with the tolerance as a dashed line. Readable on light and dark pages. */
+/**
+ * Draws spreads over time, the mean of each hour, with the tolerance as a dashed line. Readable on light and
+ * dark pages.
+ */
 export function spreadChart(title: string, lines: readonly ChartLine[], tolerance: number): string {
   const hourly = lines.map((line) => ({ ...line, values: hourlyMeans(line.spreads) }));
   const hours = Math.max(...hourly.map(({ values }) => values.length));

@@ -2,29 +2,32 @@ import type { Cluster } from '../../src/balancing/model/cluster.ts';
 import { findFamily } from '../planner/families.ts';
 import { generateCase } from '../planner/generator.ts';
 
-/** A balancer decides once in a step, which is the default `interval`. */
+/** The time between a balancer's decisions, which equals the default `interval`. */
 export const STEP_MINUTES = 5;
 export const HOUR_STEPS = 60 / STEP_MINUTES;
 
-/** How loaded a guest is in one minute, as factors of its load in the cluster that a course begins with. */
+/** A guest's load in one minute, as factors of its initial load. */
 export interface LoadFactors {
   readonly cpu: number;
   readonly memory: number;
 }
 
-/** A cluster whose load changes. The same seed always gives the same course. */
+/** A cluster whose load changes. The same seed always gives the same profile. */
 export interface LoadProfile {
   readonly start: Cluster;
-  /** The number of steps before the balancer starts, and from then on. */
+  /** The number of steps before the balancer starts. `steps` counts those after it starts. */
   readonly historySteps: number;
   readonly steps: number;
-  /** @param guest Its position in `start.guests`. */
+  /** @param guest The guest's index in `start.guests`. */
   readonly factorsOf: (guest: number, minute: number) => LoadFactors;
 }
 
 const MINUTES_A_DAY = 1_440;
 
-/** Eight nodes with 200 guests: office hours for half of them, work at night for some, and each day a little different. */
+/**
+ * Eight nodes with 200 guests: office hours for half of them, work at night for some, and each day a little
+ * different.
+ */
 export function dailyRhythm(weeks: number, seed: number): LoadProfile {
   const level = (guest: number, minute: number, spread: number) => {
     const day = Math.floor(minute / MINUTES_A_DAY);
@@ -55,13 +58,13 @@ function workOf(guest: number, minute: number): number {
   return 1;
 }
 
-/** From 0 up to 1 and back, around an hour of the day. */
+/** A bell curve from 0 to 1 that peaks at an hour of the day. */
 function hill(hour: number, peak: number, width: number): number {
   const away = Math.min(Math.abs(hour - peak), 24 - Math.abs(hour - peak));
   return away >= width ? 0 : Math.cos((away / width) * (Math.PI / 2)) ** 2;
 }
 
-/** Loads that stay the same, but for noise of a tenth that changes every five minutes. */
+/** Returns constant loads with 10 % noise that changes every five minutes. */
 export function noise(seed: number): LoadProfile {
   return {
     start: generateCase(findFamily('equal'), { nodes: 6, guests: 60 }, seed).cluster,
@@ -117,7 +120,7 @@ export function bursts(seed: number): LoadProfile {
   };
 }
 
-/** A number from 0 to below 1 that is always the same for the same three. */
+/** Hashes the arguments to a pseudo-random number in [0, 1). */
 function chance(seed: number, guest: number, moment: number): number {
   let mixed =
     Math.imul(seed + 1, 0x9e3779b1) ^ Math.imul(guest + 1, 0x85ebca6b) ^ Math.imul(moment + 1, 0xc2b2ae35);

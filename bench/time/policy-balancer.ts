@@ -20,7 +20,9 @@ import { STEP_MINUTES } from './load-profile.ts';
 import type { BalancerFactory } from './replay.ts';
 import { type ReplayedCluster, timeOf } from './replayed-cluster.ts';
 
-/** Returns the spec of an `Automatic` policy with `Optimize` and these fields, with all defaults filled in. */
+/**
+ * Returns the spec of an `Automatic` policy with `Optimize` and these fields, with all defaults filled in.
+ */
 export function specOf(fields: object): BalancePolicySpec {
   const validation = validatePolicy({
     apiVersion: 'pve-cslb.io/v1alpha1',
@@ -36,7 +38,7 @@ export function specOf(fields: object): BalancePolicySpec {
  * Balances with the operator's own code: its load sampling, its evaluation, and its record of migrations.
  * Only the cluster is replaced. Plans have no timeout, so that every machine gets the same result.
  *
- * @param restartSteps The operator loses everything but the policy's status after each this many steps.
+ * @param restartSteps The steps between operator restarts, which only the policy's status survives.
  */
 export function policyBalancer(fields: object, restartSteps = Number.POSITIVE_INFINITY): BalancerFactory {
   return async (cluster) => {

@@ -7,14 +7,14 @@ import type { LoadProfile } from './load-profile.ts';
 const MINUTE_MS = 60_000;
 const START_TIME = Date.UTC(2026, 0, 5);
 
-/** Returns the time at which a minute of the course ends, in milliseconds since the epoch. */
+/** Returns the time at which a minute of the load profile ends, in milliseconds since the epoch. */
 export function timeOf(minute: number): number {
   return START_TIME + (minute + 1) * MINUTE_MS;
 }
 
 export type ReplayedCluster = ReturnType<typeof createReplayedCluster>;
 
-/** Computes what Proxmox would report while the loads follow a course and guests migrate in no time. */
+/** Computes what Proxmox would report while the loads follow a load profile and guests migrate instantly. */
 export function createReplayedCluster({ start, factorsOf }: LoadProfile) {
   const online = onlineNodes(start);
   const running = start.guests.map((guest) => ({ ...guest, load: currentLoad(guest) }));

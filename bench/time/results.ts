@@ -21,16 +21,16 @@ const BALANCERS = {
 interface Scenario {
   readonly about: string;
   readonly courseOf: (seed: number) => LoadProfile;
-  /** From 1. */
+  /** The number of seeds, starting at 1. */
   readonly seeds: number;
   readonly planners: readonly PlannerName[];
-  /** Of the policy; the rest has its defaults. */
+  /** The policy fields that differ from the defaults. */
   readonly spec: object;
   /** What the first planner should reach with each seed. */
   readonly goal: string;
 }
 
-/** The first one is the public benchmark, and is drawn. */
+/** The first scenario is the public benchmark, which the chart shows. */
 const SCENARIOS: readonly Scenario[] = [
   {
     about: 'a week of daily rhythm, 8 nodes, 200 guests',
@@ -53,7 +53,7 @@ const SCENARIOS: readonly Scenario[] = [
     courseOf: noise,
     seeds: 10,
     planners: ['Optimize'],
-    // So that one run suffices for what the cluster begins with.
+    // The high limit lets one run fix the initial imbalance.
     spec: { tolerance: '10%', maxMigrations: 100 },
     goal: '2 runs',
   },
@@ -70,7 +70,7 @@ const SCENARIOS: readonly Scenario[] = [
 export interface ScenarioResult extends Pick<Scenario, 'about' | 'goal'> {
   readonly planner: PlannerName;
   readonly tolerance: number;
-  /** One for each seed. */
+  /** One replay per seed. */
   readonly replays: readonly Replay[];
 }
 

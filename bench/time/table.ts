@@ -4,7 +4,7 @@ import type { ScenarioResult } from './results.ts';
 
 const GIB = 2 ** 30;
 
-/** Figures are means over the seeds, with the worst seed in brackets. */
+/** Tabulates the means over all seeds, with the worst seed in brackets. */
 export function timeTable(results: readonly ScenarioResult[]): Table {
   return {
     columns: [

@@ -73,7 +73,10 @@ export function nodeName(position: number): string {
   return `pve${position + 1}`;
 }
 
-/** Returns the trace as a course. Its guests start fully loaded, so that the recorded fractions are factors. */
+/**
+ * Returns the trace as a load profile. Its guests start fully loaded, so that the recorded fractions are
+ * factors.
+ */
 export function loadProfileOf(trace: Trace): LoadProfile {
   const { count, cpus, memoryGiB } = trace.nodes;
   const guests = trace.guests.map((each, position) =>

@@ -14,11 +14,13 @@ import { type OracleRule, requiredRules, violationsOf } from '../oracle/placemen
 import { fixedCostBytes, localBytesOf, type OracleMigration } from '../oracle/verdict.ts';
 import { createProblem, type Problem } from './problem.ts';
 
-/** The problem of a case, and which of its variables says that a guest ends on a node. */
+/** A case's optimization problem, with the mapping from its variables to guest placements. */
 export interface LeastCostProblem {
   readonly problem: Problem;
   readonly choices: readonly Choice[];
-  /** The variables that are 1 where a plan ends; the plan may move guests more than once. */
+  /**
+   * Returns the variables that are 1 in a plan's final placement. The plan may move a guest more than once.
+   */
   variablesOf(migrations: readonly OracleMigration[]): readonly number[];
 }
 
@@ -31,9 +33,11 @@ export interface Choice extends OracleMigration {
 const GIB = 2 ** 30;
 
 /**
- * Where the guests should be for the least cost, as a mixed-integer program: the spreads within the tolerance, the required
- * rules satisfied, drained nodes empty, no node that received guests too full. The way there is not part of it (order, room on
- * the way, guests moved twice), so that no plan that reaches this costs less; costs are in GiB.
+ * Formulates the cheapest placement as a mixed-integer program, with costs in GiB. Spreads must be within the
+ * tolerance, required rules satisfied, drained nodes empty, and no target overfilled.
+ *
+ * Migration order, intermediate capacity and repeated moves are ignored, so the optimum is a lower bound for
+ * any plan that meets these goals.
  */
 export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostProblem {
   const problem = createProblem();
@@ -87,7 +91,7 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
     return [...chosen, ...left].map(({ variable }) => variable);
   }
 
-  /** Of a load: what is on the node without any move, and how the choices change it. */
+  /** Returns the terms by which the choices change a node's load. */
   function loadTerms(node: OnlineNode, taken: (guest: Guest) => number, scale: number) {
     return choices.flatMap(({ vmid, source, target, variable }): Term[] => {
       const guest = state.guest(vmid);
@@ -113,8 +117,8 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
   }
 
   /**
-   * All shares between a lowest one and the tolerance above it. The other rows follow from that, as the mean of the shares is
-   * known; the solver proves more with them.
+   * Constrains all node loads to a band as wide as the tolerance. The other rows are redundant because the
+   * mean load is known, but they help the solver prove tighter bounds.
    */
   function addSpread(
     taken: (guest: Guest) => number,
@@ -157,7 +161,7 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
     }
   }
 
-  /** Whether the guest ends on the node: 1 or 0 now, and what the choices add to that. */
+  /** Expresses whether the guest ends on the node, as the current value (1 or 0) plus the choices' terms. */
   function presence(vmid: number, node: string): { readonly now: number; readonly terms: Term[] } {
     const at = state.nodeOf(vmid);
     const terms = choices
@@ -192,7 +196,7 @@ export function leastCostProblem({ cluster, settings }: PlannerCase): LeastCostP
   }
 }
 
-/** On a node where a rule does not want it. */
+/** Whether the guest is on a node that a Pin rule forbids. */
 function isMisplaced({ vmid, node }: Guest, rules: readonly OracleRule[]): boolean {
   return rules.some(
     ({ type, vmids, nodes }) => type === 'Pin' && vmids.includes(vmid) && !nodes.includes(node),

@@ -7,26 +7,26 @@ import { generateCase } from '../generator.ts';
 import { leastCostProblem } from './least-cost-problem.ts';
 import { solve } from './solve.ts';
 
-/** What HiGHS has found and proven for a case; costs in GiB. */
+/** The result of HiGHS for a case, with costs in GiB. */
 export interface Optimum {
   readonly name: string;
-  /** Names the problem, so that an optimum is not taken for that of another case. */
+  /** The problem's fingerprint, which prevents using the optimum for a different case. */
   readonly problem: string;
   readonly status: 'Optimal' | 'Timeout' | 'Infeasible';
-  /** Proven: nothing costs less. */
+  /** The proven lower bound of the cost. */
   readonly bound: number;
-  /** Of the best placement found; undefined when there was none. */
+  /** The cost of the best placement, or undefined if none was found. */
   readonly cost: number | undefined;
   readonly seconds: number;
 }
 
-/** Every family with these sizes and seeds. */
+/** The sizes and seeds that are solved for every family. */
 const SOLVED = [
   { nodes: 4, guests: 20, seeds: [1, 2] },
   { nodes: 6, guests: 40, seeds: [1, 2] },
 ] as const;
 
-/** At which distance to its bound a placement counts as optimal. */
+/** The relative distance from the lower bound within which a placement counts as optimal. */
 const RELATIVE_GAP = 0.001;
 const FILE = new URL('../../../test/fixtures/planner/optima.json', import.meta.url);
 
@@ -36,7 +36,7 @@ export function solvedCases(): readonly PlannerCase[] {
   );
 }
 
-/** Solves the cases in a thread of their own, the plan of Optimize being where the solver begins. */
+/** Solves a case in a worker thread, starting from Optimize's plan. */
 export async function findOptimum(plannerCase: PlannerCase, timeLimitSeconds: number): Promise<Optimum> {
   const { cluster, settings, name } = plannerCase;
   const { problem, variablesOf } = leastCostProblem(plannerCase);
@@ -63,13 +63,13 @@ export function writeOptima(optima: readonly Optimum[]): void {
   writeFileSync(FILE, `[\n${lines.join(',\n')}\n]\n`);
 }
 
-/** By the name of their case. */
+/** Reads the stored optima, by case name. */
 export function readOptima(): ReadonlyMap<string, Optimum> {
   const optima: readonly Optimum[] = JSON.parse(readFileSync(FILE, 'utf8'));
   return new Map(optima.map((optimum) => [optimum.name, optimum]));
 }
 
-/** The known optimum of a case; throws where the case is no longer the one that was solved. */
+/** Returns a case's known optimum. Throws if the case has changed since it was solved. */
 export function optimumOf(
   plannerCase: PlannerCase,
   optima: ReadonlyMap<string, Optimum>,
@@ -87,7 +87,7 @@ function hashOf(problem: object): string {
   return createHash('sha256').update(JSON.stringify(problem)).digest('hex').slice(0, 16);
 }
 
-/** To a MiB or so. */
+/** Rounds to about one MiB. */
 function round(gib: number): number {
   return Math.round(gib * 1_000) / 1_000;
 }

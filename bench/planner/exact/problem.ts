@@ -1,4 +1,7 @@
-/** A mixed-integer program to be minimised, in the sparse form that HiGHS takes; plain data that a worker can be sent. */
+/**
+ * A mixed-integer minimization problem in the sparse form of HiGHS. It is plain data, so it can be sent to a
+ * worker.
+ */
 export interface Problem {
   readonly costs: readonly number[];
   readonly lower: readonly number[];
@@ -14,7 +17,7 @@ interface Row {
 }
 
 export interface ProblemBuilder {
-  /** The number of the new variable. */
+  /** Adds a binary variable and returns its index. */
   addBinary(cost: number): number;
   addContinuous(least: number, most: number): number;
   addRow(terms: Row['terms'], least: number, most: number): void;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { SolverResponse, SolverTask } from './solver-worker.ts';
 
-/** Solves a problem in a thread of its own: HiGHS does not give way to anything else while it works. */
+/** Solves a problem in a worker thread, because HiGHS blocks the event loop. */
 export async function solve(task: SolverTask): Promise<SolverResponse> {
   const worker = new Worker(new URL('./solver-worker.ts', import.meta.url), { workerData: task });
   try {

@@ -2,27 +2,30 @@ import { parentPort, workerData } from 'node:worker_threads';
 import * as highsModule from 'highs';
 import type { Problem } from './problem.ts';
 
-/** What the worker is given, and what it answers. */
+/** The worker's input. */
 export interface SolverTask {
   readonly problem: Problem;
   readonly timeLimitSeconds: number;
-  /** At which distance to the proven bound a solution is good enough. */
+  /** The relative distance from the lower bound at which the solver stops. */
   readonly relativeGap: number;
-  /** A solution to begin with, as the variables that are 1. */
+  /** An initial solution, given as the variables that are 1. */
   readonly start: readonly number[] | undefined;
 }
 
 export interface SolverResponse {
   readonly status: 'Optimal' | 'Timeout' | 'Infeasible';
-  /** No solution costs less. */
+  /** The proven lower bound of the cost. */
   readonly bound: number;
-  /** Of the best solution found. */
+  /** The cost of the best solution found. */
   readonly cost: number | undefined;
-  /** The binary variables that are 1 in it. */
+  /** The binary variables that are 1 in the best solution. */
   readonly chosen: readonly number[];
 }
 
-/** The part of HiGHS' interface used here: its own types are a default export that Node's module rules do not resolve. */
+/**
+ * The part of HiGHS' interface used here: its own types are a default export that Node's module rules do not
+ * resolve.
+ */
 interface Highs {
   readonly infinity: number;
   readonly constants: { readonly modelStatus: { readonly optimal: number; readonly infeasible: number } };

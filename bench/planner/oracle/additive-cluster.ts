@@ -1,17 +1,17 @@
 import type { Cluster, ClusterNode, Guest, OnlineNode } from '../../../src/balancing/model/cluster.ts';
 
 /**
- * A cluster while guests move in it, on the additive model: a guest takes its memory and its busy CPUs from one node to
- * the other, and nothing else changes. Written without the planner's own code, so that it can judge it.
+ * A mutable cluster model in which a migration transfers the guest's memory and busy CPUs, and changes
+ * nothing else. It shares no code with the planner, so it can serve as an oracle.
  */
 export interface AdditiveCluster {
-  /** Undefined for a guest that the cluster does not have. */
+  /** Returns the guest, or undefined if it does not exist. */
   guest(vmid: number): Guest | undefined;
-  /** Where it is at present. */
+  /** Returns the guest's current node. */
   nodeOf(vmid: number): string | undefined;
   load(node: string): NodeLoad;
   move(vmid: number, target: string): void;
-  /** The same as a planner would read it now. */
+  /** Returns the current state as planner input. */
   cluster(): Cluster;
 }
 
@@ -57,7 +57,7 @@ export function createAdditiveCluster(initial: Cluster): AdditiveCluster {
   };
 }
 
-/** What it occupies on its node, and what is copied when it moves. */
+/** Returns the memory that a guest occupies on its node, which a migration has to copy. */
 export function memoryTaken(guest: Guest): number {
   if (guest.status === 'stopped') return 0;
   const { type, examination, memoryHostBytes, memoryBytes } = guest;

@@ -7,7 +7,7 @@ import { isOnline } from './additive-cluster.ts';
 import { localVolumes } from './may-leave.ts';
 import type { OracleRule, Places } from './placement-rules.ts';
 
-/** What a judgement of one move needs to know of the moment it is made in. */
+/** The state against which one move is evaluated. */
 export interface Moment {
   readonly cluster: Cluster;
   readonly settings: BalanceSettings;
@@ -18,8 +18,8 @@ export interface Moment {
 const SETTLED_SECONDS = 300;
 
 /**
- * Why a guest must not go to a node, in words; undefined when it may. Room, and rules that the move would leave worse than
- * they are, are looked at elsewhere.
+ * Returns why a guest must not move to a node, or undefined if it may. Capacity and worsened rule violations
+ * are checked elsewhere.
  */
 export function whyItMustNotEnter(
   guest: Guest,
@@ -56,7 +56,7 @@ function whyRulesForbid({ vmid }: Guest, target: string, { rules, places }: Mome
   return undefined;
 }
 
-/** HA moves a guest with failback to the best class of nodes that is online. */
+/** HA moves a guest with failback to the online nodes of the highest priority. */
 function whyHaForbids({ vmid, ha }: Guest, target: string, cluster: Cluster): string | undefined {
   if (!ha?.failback) return undefined;
   const preferences = cluster.ha.rules.filter(

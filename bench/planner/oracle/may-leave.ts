@@ -4,9 +4,9 @@ import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 import { matchesAnyGlob } from '../../../src/lib/text/glob.ts';
 
 /**
- * Why a guest must stay on the node where it is (design: what may move), in words; undefined when it may leave.
+ * Returns why a guest must stay on its node, or undefined if it may leave.
  *
- * @param moving VMIDs of all that move by the same migration; it alone when absent.
+ * @param moving The VMIDs of all guests in the same migration. The default is this guest alone.
  */
 export function whyItMustStay(
   guest: Guest,
@@ -60,7 +60,7 @@ function whyHaHolds({ vmid, ha }: Guest, cluster: Cluster, moving: ReadonlySet<n
     : undefined;
 }
 
-/** HA moves none but its own guests, whatever its rules name. */
+/** Whether HA manages the guest. HA never moves other guests, even if its rules name them. */
 function isManaged({ guests }: Cluster, vmid: number): boolean {
   return guests.some((guest) => guest.vmid === vmid && guest.ha !== undefined);
 }

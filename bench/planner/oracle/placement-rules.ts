@@ -3,20 +3,20 @@ import type { PlacementRule } from '../../../src/balancing/model/placement.ts';
 import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 import { matchesAnyGlob } from '../../../src/lib/text/glob.ts';
 
-/** A required rule of the policy or a strict one of HA, in one form. */
+/** The common form of required policy rules and strict HA rules. */
 export interface OracleRule {
   readonly name: string;
   readonly type: PlacementRule['type'];
   readonly vmids: readonly number[];
-  /** Of a `Pin`: those that exist. */
+  /** The nodes of a `Pin` that exist in the cluster. */
   readonly nodes: readonly string[];
-  /** What an `AntiAffinity` and a `Spread` count guests by; undefined where they do not count them. */
+  /** Returns a node's domain for `AntiAffinity` and `Spread`, or undefined if its guests do not count. */
   readonly domainOf: (node: string) => string | undefined;
-  /** Of a `Spread`: the domains that are to have about as many guests, and by how many they may differ. */
+  /** The domains that a `Spread` balances, and the allowed difference between their guest counts. */
   readonly even: { readonly domains: readonly string[]; readonly maxSkew: number };
 }
 
-/** Where a guest is, and where it is on its way to. */
+/** Returns a guest's node, and its target if it is migrating. */
 export type Places = (vmid: number) => readonly string[];
 
 export function requiredRules(cluster: Cluster, settings: BalanceSettings): readonly OracleRule[] {
@@ -29,9 +29,11 @@ export function requiredRules(cluster: Cluster, settings: BalanceSettings): read
 }
 
 /**
- * By how much a rule is violated; 0 when it is satisfied. Of an AntiAffinity the pairs of guests on one node, of a Spread the
- * guests that the fullest node has too many, of an Affinity the guests that are not where most are, of a Pin the guests on other
- * nodes.
+ * Counts a rule's violations:
+ * - AntiAffinity: pairs of guests on one node.
+ * - Spread: excess guests on the fullest node.
+ * - Affinity: guests outside the node with the most members.
+ * - Pin: guests on other nodes.
  */
 export function violationsOf({ type, vmids, nodes, domainOf, even }: OracleRule, places: Places): number {
   if (type === 'Pin') {
@@ -52,7 +54,7 @@ export function violationsOf({ type, vmids, nodes, domainOf, even }: OracleRule,
   return vmids.length === 0 ? 0 : vmids.length - Math.max(0, ...found);
 }
 
-/** With `perTag` one rule for each tag. */
+/** Expands a rule with `perTag` into one rule per tag. */
 function rulePerTag(rule: PlacementRule, { guests }: Cluster): readonly PlacementRule[] {
   const { perTag } = rule;
   if (perTag === undefined) return [rule];
@@ -62,7 +64,10 @@ function rulePerTag(rule: PlacementRule, { guests }: Cluster): readonly Placemen
     .map((tag) => ({ ...rule, guests: { vmids: [], tags: [tag], pools: [] } }));
 }
 
-/** Nobody is to come to nodes that are excluded, drained or away, or that Pins allow to none of the guests. */
+/**
+ * Drops the domains that cannot receive guests, because their nodes are excluded, drained, unavailable, or
+ * forbidden to all members by Pin rules.
+ */
 function withoutClosedDomains(
   rule: OracleRule,
   pins: readonly OracleRule[],

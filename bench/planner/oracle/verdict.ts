@@ -12,7 +12,7 @@ import { whyItMustNotEnter } from './may-enter.ts';
 import { localVolumes, whyItMustStay } from './may-leave.ts';
 import { requiredRules, violationsOf } from './placement-rules.ts';
 
-/** One migration of a plan, as far as it is judged. */
+/** The fields of a planned migration that the oracle evaluates. */
 export interface OracleMigration {
   readonly vmid: number;
   readonly source: string;
@@ -20,31 +20,31 @@ export interface OracleMigration {
   readonly companions?: readonly { readonly vmid: number }[];
 }
 
-/** What a plan is worth, and what is wrong with it. */
+/** A plan's cost, results and errors. */
 export interface Verdict {
   readonly moves: number;
   readonly memoryBytes: number;
   readonly localBytes: number;
   /** Moves that restart a running container. */
   readonly restarts: number;
-  /** Bytes, 4 GiB for each move, and 4 GiB for each restart. */
+  /** The copied bytes, plus 4 GiB per move and 4 GiB per restart. */
   readonly costBytes: number;
   readonly spreads: { readonly before: Spreads; readonly after: Spreads };
-  /** Of required rules of the policy and strict ones of HA. */
+  /** Violations of required policy rules and strict HA rules. */
   readonly violations: { readonly before: number; readonly after: number };
   /** Guests on nodes that are to be drained. */
   readonly undrained: { readonly before: number; readonly after: number };
-  /** A rule was worse after a migration than before it. */
+  /** Migrations that increased a rule's violations. */
   readonly worsened: readonly Fault[];
-  /** A target had less room than a migration needs. */
+  /** Migrations whose target lacked capacity. */
   readonly overRoom: readonly Fault[];
-  /** A guest moved that may not, or to where it may not. */
+  /** Migrations of an unmovable guest, or to a forbidden target. */
   readonly forbidden: readonly Fault[];
   /** Moves of guests that the plan has moved before. */
   readonly again: number;
 }
 
-/** Used shares, 0 to 1: the highest of a node less the lowest. */
+/** The highest node utilization minus the lowest, from 0 to 1. */
 export interface Spreads {
   readonly cpu: number;
   readonly memory: number;
@@ -69,15 +69,16 @@ function mustRestart({ type, status }: Guest): boolean {
   return type === 'lxc' && status === 'running';
 }
 
-/** Of memory, for the rounding of sums in another order. */
+/** The tolerance for rounding errors when memory is summed in a different order. */
 const ROUNDING_BYTES = 1;
 
 export type LocalBytes = (guest: Guest) => number;
 
 /**
- * Replays a plan, one migration after the other, and judges it.
+ * Replays a plan's migrations in order and evaluates them.
  *
- * @param localBytes What of a guest's disks is copied along; from what the model says of it where not given.
+ * @param localBytes Returns the disk bytes that a guest's migration copies. The default uses the cluster
+ *   model.
  */
 export function evaluatePlan(
   cluster: Cluster,
@@ -186,7 +187,7 @@ function placesIn(cluster: Cluster, state: AdditiveCluster): (vmid: number) => r
   };
 }
 
-/** Over the nodes that take part, those to be drained excepted. */
+/** Returns the spreads over the participating nodes, without those being drained. */
 function spreadsOf(cluster: Cluster, settings: BalanceSettings, state: AdditiveCluster): Spreads {
   const nodes = cluster.nodes
     .filter(isOnline)

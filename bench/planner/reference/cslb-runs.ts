@@ -3,10 +3,10 @@ import type { PlannerCase } from '../case.ts';
 import { createAdditiveCluster } from '../oracle/additive-cluster.ts';
 import type { OracleMigration } from '../oracle/verdict.ts';
 
-/** After this many runs it is taken to go on forever. */
+/** The number of runs after which Cslb is assumed not to converge. */
 const MAX_RUNS = 200;
 
-/** The moves of Cslb, run again on what its moves have made of the cluster until it proposes nothing. */
+/** Runs Cslb and applies its moves until it proposes none. Returns all moves. */
 export function runCslb({ cluster, settings }: PlannerCase): readonly OracleMigration[] {
   const state = createAdditiveCluster(cluster);
   const all: OracleMigration[] = [];

@@ -18,14 +18,14 @@ interface Shares {
   cpu: number;
 }
 
-/** Where it stops descending: less is rounding. */
+/** The gain below which the search stops, because it is only rounding error. */
 const MIN_GAIN = 1e-9;
 
 /**
- * A plain greedy to compare with: first it takes guests from drained nodes and repairs rules, each time to the node where the
- * loads end most even, then the move that evens them out most, until both spreads are within the tolerance or no move helps.
- * A guest that it moves more than once counts once, from where it was to where it ends; the migrations are not put in an order
- * that could be carried out.
+ * A simple greedy planner as a baseline. It first drains nodes and repairs rules, choosing the target that
+ * balances best. Then it applies the best move until both spreads are within the tolerance or no move helps.
+ *
+ * Several moves of one guest count as one migration. The migrations are not put in an executable order.
  */
 export function planGreedily({ cluster, settings }: PlannerCase): readonly OracleMigration[] {
   const { placement, exclusions, tolerance } = settings;
@@ -77,7 +77,10 @@ export function planGreedily({ cluster, settings }: PlannerCase): readonly Oracl
     return nodes.length < 2 || Math.max(memory, cpu) <= tolerance;
   }
 
-  /** The move of one of these that evens out most; a guest on a drained node, or one that breaks a rule, moves in any case. */
+  /**
+   * Applies the best balancing move among these guests. A guest that is on a drained node or violates a rule
+   * moves even without a gain.
+   */
   function moveToBest(guests: readonly Guest[]): boolean {
     const current = new Map(nodes.map((node) => [node.name, sharesOf(node)]));
     const mean = meanOf([...current.values()]);
