@@ -67,7 +67,7 @@ Examples:
     const policy = file === undefined ? undefined : await readPolicyFile(file, io);
     const spec = balanceSpec(options, policy?.spec);
     const isDryRun = spec.mode === 'DryRun';
-    // Typing the command counts as an approval, but a timer's run does not.
+    // A manual run counts as an approval. A run with shared state may come from a timer, so it does not.
     if (location.kind === 'Shared' && policy?.spec.mode === 'Approve' && !isDryRun) {
       throw invalidInput(`${file}: mode Approve needs the Kubernetes operator: use DryRun or Automatic.`);
     }
@@ -157,7 +157,7 @@ async function balanceOnce(
     io.stderr.write(`cslb: ${messageOf(signal.reason)}.\n`);
     return 1;
   }
-  // In every other case, the plan or the result already lists these exclusions.
+  // A quiet run without a plan prints nothing else that lists these exclusions.
   if (options.run.quiet && progress.plan === undefined && nearMisses.length > 0) {
     io.stderr.write(`cslb: These exclusions match nothing now: ${printable(abbreviateList(nearMisses))}.\n`);
   }

@@ -1,7 +1,10 @@
 import type { Clock } from '../lib/clock.ts';
 import type { Environment, Option, OptionTable } from './option-table.ts';
 
-/** 0: success. 2: wrong usage or invalid input. 3: the result needs attention. 1: any other error. */
+/**
+ * The exit code: 0 for success, 2 for wrong usage or invalid input, 3 if the result needs attention, and 1
+ * for any other error.
+ */
 export type ExitCode = 0 | 1 | 2 | 3;
 
 /** The process that `cslb` runs in. */

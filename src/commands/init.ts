@@ -56,7 +56,10 @@ Examples:
   },
 };
 
-/** Plans from the new file alone. The environment may hold the admin's login, which would override the file. */
+/**
+ * Prints a dry run that uses only the new file. `CSLB_` variables are ignored, because an admin's login in
+ * them would override the file.
+ */
 async function showFirstPlan(file: string, { endpoints }: ClusterAccess, io: CommandIo): Promise<void> {
   const env = Object.fromEntries(Object.entries(io.env).filter(([name]) => !name.startsWith('CSLB_')));
   const command = commandLine('cslb', 'balance', '--config-file', file);

@@ -27,14 +27,14 @@ export interface Option {
   /** The format that values must match. By default any text is valid. */
   readonly form?: OptionFormat;
   /**
-   * Options that are mutually exclusive with this one. Setting either side clears what an earlier source set
-   * for the other side.
+   * Options that are mutually exclusive with this one. If different sources set conflicting options, the
+   * later source wins.
    */
   readonly excludes?: readonly string[];
 }
 
 export interface OptionFormat {
-  /** Completes the sentence `--tolerance is ...`. */
+  /** The format's description in error messages, which completes `--tolerance is ...`. */
   readonly name: string;
   matches(text: string): boolean;
   /** Guesses what a rejected value was meant to be. The guess is only shown if it is valid. */

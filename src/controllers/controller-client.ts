@@ -7,8 +7,8 @@ import type {
 import type { OwnKind } from '../resources/kinds.ts';
 
 /**
- * The API client as the controllers get it. It can change only our own kinds, and cannot evict. Changing a Node,
- * a Machine or a pod requires an authority from `NodeAccess`.
+ * The restricted API client for controllers. It can change only our own kinds, and cannot evict pods.
+ * Changing a Node, a Machine or a pod requires an authority from `NodeAccess`.
  */
 export interface ControllerClient extends Pick<ApiClient, 'get' | 'list'> {
   readonly applyStatus: <T extends KubernetesObject>(

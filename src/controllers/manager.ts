@@ -57,8 +57,8 @@ export interface Controller extends Pick<ControllerOptions, 'name' | 'queue' | '
 }
 
 /**
- * One namespace may use half of a controller's workers. If all are busy, up to 24 other namespaces each get a
- * reserve worker.
+ * The worker pool of each controller. One namespace may use half of the workers. If all are busy, up to 24
+ * other namespaces each get a reserve worker.
  */
 const WORKER_POOL = { workers: 8, reserve: 24 } as const;
 /** The maximum number of concurrent reconciles per controller. */
@@ -80,7 +80,7 @@ export const PLANNING_DEADLINE: Deadline = {
 const COMPONENT = 'pve-cslb.io/operator';
 const EVENTS_FLUSH_TIMEOUT_MS = 3_000;
 
-/** The state that the controllers share, from which each controller wires itself. */
+/** The shared state from which each controller is built. */
 export type Manager = ReturnType<typeof createManager>;
 
 export function createManager(options: OperatorOptions, caches: Caches) {

@@ -46,7 +46,7 @@ export interface FinalizerRecord<T, S> extends StatusRecord<T, S> {
   setFinalizer(finalizer: string, isPresent: boolean): Promise<void>;
 }
 
-/** An object may have no status yet, and every field of a status is optional. */
+/** Returns the object's status, or an empty one. The cast is safe, because all status fields are optional. */
 function statusOf<S>({ status }: ObjectWithStatus<S>): S {
   return status ?? ({} as S);
 }
@@ -95,7 +95,7 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
   const { client, kind, clock, random, logger, signal, graceSignal } = options;
   const { memory = { restore: (status) => status, remember: () => undefined } } = options;
   const prepareForWrite = (status: S) => trimToMaxSize(options.beforeWrite?.(status) ?? status);
-  // This excludes the restored fields, so that the next write sees a difference and stores them.
+  // `written` excludes the restored fields, so that the next write sees a difference and stores them.
   let written = statusOf(options.object);
   let object: T = { ...options.object, status: memory.restore(written) };
   memory.remember(statusOf(object));

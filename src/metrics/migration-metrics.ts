@@ -6,7 +6,7 @@ import type { StoredPolicy } from '../resources/kinds.ts';
 
 /** Duration buckets, in seconds. A small VM migrates in seconds; a large one with local disks takes hours. */
 const DURATION_BUCKETS_SECONDS = [5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400];
-/** A VM pauses for a fraction of a second; a container's restart can take minutes. */
+/** Downtime buckets. A VM pauses for a fraction of a second; a container's restart can take minutes. */
 const DOWNTIME_BUCKETS_SECONDS = [0.1, 0.3, 1, 3, 10, 30, 120];
 const GUEST_TYPES = ['qemu', 'lxc'] as const;
 

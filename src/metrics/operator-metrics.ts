@@ -49,9 +49,9 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
   // The detailed registry copies the metrics registered above, so it must be created last.
   const detailed = createDetailedMetrics(registry, policies, options.clusters, clock);
   return {
-    /** Served at `/metrics`. */
+    /** The registry for `/metrics`. */
     registry,
-    /** Served at `/metrics/detailed`. */
+    /** The registry for `/metrics/detailed`. */
     detailed: detailed.registry,
     observers: {
       controllers,

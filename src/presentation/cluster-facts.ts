@@ -19,7 +19,7 @@ export interface ClusterFacts {
   readonly reports?: readonly ReportContents[];
   /** The kinds that the user may not list, such as `NodeMaintenance`. */
   readonly unreadableKinds?: readonly string[] | undefined;
-  /** Undefined if the Lease is unreadable or ambiguous. */
+  /** The state of the operator's Lease. Undefined if the Lease is unreadable or ambiguous. */
   readonly lease?: OperatorLease | undefined;
   /** When a watch last saw the policy's status change, in milliseconds since the epoch. */
   readonly statusChangedAt?: number | undefined;

@@ -7,7 +7,7 @@ import { readyMessage, readyOf } from './readiness.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
 
-/** With these problems, the policy's last reported activity is outdated or only repeats the problem. */
+/** The problems that hide the policy's activity, which would be outdated or would repeat the problem. */
 const HIDES_ACTIVITY: readonly Problem['kind'][] = [
   'Stale',
   'NoOperator',

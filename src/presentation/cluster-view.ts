@@ -21,18 +21,18 @@ export interface ClusterView extends NodesView {
   readonly next?: string | undefined;
   /** Notes on what limits the plan. */
   readonly notes?: readonly string[];
-  /** Undefined unless the policy has `placement.failures`. */
+  /** The failover verdict. Undefined unless the policy has `placement.failures`. */
   readonly failover?: FailoverView | undefined;
-  /** Undefined for a cluster that no policy balances. */
+  /** The policy that balances the cluster, if any. */
   readonly policy?: PolicyView;
   /** When the nodes were last read. Undefined if they never were. */
   readonly evaluated?: string | undefined;
-  /** Undefined if nothing follows the cluster over time, as with a snapshot. */
+  /** The load over time. Undefined if none is recorded, as with a snapshot. */
   readonly loadSeries?: LoadSeriesView | undefined;
   readonly plan?: PlanView | undefined;
   /** The plan's ID and the approval deadline. Undefined unless the plan awaits approval. */
   readonly approvable?: { readonly id: string; readonly expires: string } | undefined;
-  /** Changes whenever the guest reports do, which the browser fetches separately. */
+  /** The version of the guest reports. The browser fetches them again when it changes. */
   readonly reportsVersion: string;
   /** Why guests may not migrate, the most frequent reason first. */
   readonly blocked?: readonly BlockedEntry[];

@@ -31,7 +31,7 @@ export function undoCommand(
   return `qm migrate ${vmid} ${source} --online${localDisks || replicatedDisks ? ' --with-local-disks' : ''}`;
 }
 
-/** Describes a migration that outdates the guest's report, which only an evaluation refreshes. */
+/** Describes a migration of the guest since the last evaluation, which its report does not reflect yet. */
 export function migrationSinceReport(
   guest: ExplainedGuest,
   { plan, history, evaluated = '' }: Pick<ClusterView, 'plan' | 'history' | 'evaluated'>,

@@ -4,9 +4,9 @@ export interface MigrationReason {
   readonly details: readonly string[];
 }
 
-/** Optimize appends the effect on each resource: `evens out the load: CPU pve1 30.0% to 25.0%, ...`. */
+/** Matches an Optimize reason, such as `evens out the load: CPU pve1 30.0% to 25.0%, ...`. */
 const OPTIMIZE = /^(.+?): ((?:CPU|memory) \S+ \d+\.\d%.*)$/;
-/** Cslb starts with the source node: `pve1 weighs 260, ...` or `pve1 is overloaded (...`. */
+/** Matches a Cslb reason, such as `pve1 weighs 260, ...` or `pve1 is overloaded (...`. */
 const CSLB = /^(.*\. )?((\S+) (weighs \d|is overloaded \().*)$/;
 
 /**

@@ -2,7 +2,7 @@ import type { BlockReason } from '../api/block-reasons.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { type ExplainedGuest, type ExplainedGuests, explainGuest } from './guest-reasons.ts';
 
-/** Whether a guest can leave its node. `Held` ends by itself, or only applies to migrations for balance. */
+/** Whether a guest can leave its node. `Held` means that the block is temporary or only affects balancing. */
 export type Mobility = 'Blocked' | 'Held' | 'Unknown' | 'Planned' | 'Movable' | 'Stopped';
 
 export interface NodeGuest extends ExplainedGuest {
@@ -11,7 +11,7 @@ export interface NodeGuest extends ExplainedGuest {
   readonly bytes: number;
 }
 
-/** The reasons that do not mean `Blocked`. */
+/** The mobility for each reason. Any other reason means `Blocked`. */
 const MOBILITIES = new Map<string, Mobility>(
   Object.entries({
     Planned: 'Planned',

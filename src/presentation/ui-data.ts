@@ -6,7 +6,7 @@ export interface PageState {
   /** The origin of the data, such as `Context prod, namespace lab` or `Recorded in lab.json`. */
   readonly source: string;
   readonly clusters: readonly ClusterView[];
-  /** Set while the data cannot be refreshed. Null clears it, because JSON has no undefined. */
+  /** Why the data cannot be refreshed. An update clears it with null, because JSON has no undefined. */
   readonly trouble: ConnectionProblem | null | undefined;
   /**
    * For each `permissionKey`, why the user may not change those objects, or null if they may. Undefined if the

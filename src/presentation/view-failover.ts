@@ -11,7 +11,10 @@ const ANSWERS = { True: 'Yes', False: 'No', Unknown: 'Unknown' } as const;
 /** How late an evaluation may be before the last verdict no longer counts. */
 const MAX_DELAY_MS = 900_000;
 
-/** The operator's failover verdict, unless it is outdated. Undefined if the policy asks for none. */
+/**
+ * Returns the operator's failover verdict, which is `Unknown` if it is outdated. Returns undefined if the
+ * policy has no `placement.failures`.
+ */
 export function viewFailover(sources: FailoverSources, now: number): FailoverView | undefined {
   const { metadata, spec, status } = sources.policy;
   if (spec.placement.failures === undefined) return undefined;
@@ -71,7 +74,10 @@ function hasCurrentVerdicts({ metadata, status }: PolicyFacts, now: number): boo
   return due !== undefined && now - Date.parse(due) <= MAX_DELAY_MS;
 }
 
-/** Returns why a positive verdict may no longer hold. Outdated data must never suggest that a node is spare. */
+/**
+ * Returns why a positive verdict may no longer hold. Outdated data must never suggest that losing a node is
+ * safe.
+ */
 function whyUnreliable(sources: FailoverSources, now: number): string | undefined {
   const { name = '', cluster, maintenances = [], unreadableKinds = [] } = sources;
   const stale = stalenessProblems({ ...sources, name, maintenances }, now).find(

@@ -60,7 +60,10 @@ function policyPlan({ plan, migrations = [], history = [], imbalance }: BalanceP
   };
 }
 
-/** A maintenance stores no plan, so this lists its migrations for the current node and counts the rest. */
+/**
+ * Builds a plan view for a maintenance, which stores no plan. The view lists the current node's started
+ * migrations and counts the remaining guests.
+ */
 function maintenancePlan({ metadata, status = {} }: StoredMaintenance): PlanView {
   const { migrations = [], history = [], nodes = [] } = status;
   const node = nodes.find(({ name, state }) => name === status.node && state !== 'Waiting');
@@ -83,7 +86,10 @@ function finishedStep({ outcome, message, ...entry }: HistoryEntry): StepView {
   return { ...entry, state: 'Failed', error: message ?? outcome };
 }
 
-/** @param forecast The plan's predicted effect, which no longer holds once a migration goes differently. */
+/**
+ * Summarizes a plan's progress.
+ * @param forecast The plan's predicted effect. It is omitted once a migration fails or is superseded.
+ */
 function summarize(steps: readonly StepView[], count: number, forecast?: string): string {
   const countIn = (wanted: StepView['state']) => steps.filter(({ state }) => state === wanted).length;
   const done = countIn('Succeeded');

@@ -83,8 +83,8 @@ function scaleOf(name: ScaleName, compared: readonly NodeInPlan[], status: Balan
 }
 
 /**
- * Returns the width of a range such that the cluster is balanced if all nodes fit into it. Optimize limits
- * the spread directly. Cslb limits the standard deviation, which is at most half the spread.
+ * Returns the largest spread of node loads that is certain to count as balanced. Optimize limits the spread
+ * directly. Cslb limits the standard deviation, which is at most half the spread.
  */
 function toleratedWidth(name: ScaleName, { imbalance }: BalancePolicyStatus): number | undefined {
   const tolerance = parseLoad(imbalance?.tolerance);
@@ -131,7 +131,8 @@ function parseLoad(load: string | number | undefined): number | undefined {
 }
 
 /**
- * Returns which fraction of a node's planned migrations has succeeded, by memory, and whether any has failed.
+ * Returns the fraction of a node's planned migrations that have succeeded, weighted by memory, and whether
+ * any have failed.
  */
 function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus) {
   const migrations = (plan?.migrations ?? [])

@@ -92,9 +92,8 @@ function effectiveExclusions<T>(
 }
 
 /**
- * Returns the CPU and memory weights in thousandths, because a policy's weights are integers. If the two
- * options do not add up to 1, the one further from 0.5 wins, and equal values both become 0.5, as in
- * pve-cslb.
+ * Returns the CPU and memory weights in thousandths, because a policy's weights are integers. As in pve-cslb,
+ * if the two options do not add up to 1, the one further from 0.5 wins. Equal values both become 0.5.
  */
 function weightsOf(values: BalanceValues): BalancePolicySpec['weights'] {
   const { 'percent-cpu': cpu = 0.5, 'percent-mem': memory = 0.5 } = values;

@@ -19,8 +19,8 @@ const O_EXLOCK = 0x20;
  * Locks a state file until `release` is called or the process ends, even if it is killed. Returns undefined
  * if another run holds the lock.
  *
- * Node has no file locks, and neither substitute exists everywhere: Node 20 lacks SQLite, and the container
- * image lacks flock(1). Both are taken if available, so that runs on different Node versions exclude each
+ * Node has no file locks, so SQLite and flock(1) provide them. Node 20 lacks SQLite, and the container image
+ * lacks flock(1). Both locks are taken if available, so that runs on different Node versions exclude each
  * other.
  * @throws OperatorError `InvalidInput` if the lock cannot be created
  */

@@ -26,17 +26,17 @@ export interface BalanceRun
   > {
   /** Whether to wait until all migrations have ended. */
   readonly wait: boolean;
-  /** The run's lock, if that can expire. It is checked before each migration request. */
+  /** The run's lock. It may expire, so it is checked before each migration request. */
   readonly leadership?: Leadership;
   /** Returns why the policy is out of date, if it is. The run then starts no further migration. */
   readonly checkPolicy?: (() => string | undefined) | undefined;
   /** Called once for each new failure that does not end the run. */
   readonly onRetry: (message: string) => void;
-  /** Called before each plan with the exclusions that match nothing but resemble something that exists. */
+  /** Called before each plan with the exclusions that are probably misspelled. */
   readonly onNearMisses?: (entries: readonly string[]) => void;
   /** Called after each poll, with the planned migrations that have not started yet. */
   readonly onStep: (waiting: readonly PlannedMigration[]) => void;
-  /** Called when the cluster's statistics do not show the last migrations yet, which takes some seconds. */
+  /** Called while the run waits for the cluster's statistics to reflect the last migrations. */
   readonly onSettling: () => void;
 }
 

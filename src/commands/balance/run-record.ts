@@ -41,7 +41,7 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
   const uid = known?.uid ?? randomUUID();
   // A plan is valid for one run only.
   const { plan: _, migrations: inFlight, ...last } = known?.status ?? {};
-  // A dry run follows nothing, so that it never has to wait for another run.
+  // A dry run ignores in-flight migrations, so that it never has to wait for another run.
   const status = { ...last, ...(inFlight && spec.mode !== 'DryRun' ? { migrations: inFlight } : {}) };
   let policy: Policy = { uid, generation: runs, spec, status, requests: {} };
 

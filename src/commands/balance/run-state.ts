@@ -30,7 +30,7 @@ const NO_LOCK: RunLock = { ...SOLE_LEADERSHIP, lost: new AbortController().signa
 export function stateLocation(file: string | undefined, mountPoint: string | undefined): StateLocation {
   if (mountPoint === undefined) return { kind: 'Local', file };
   if (file !== undefined) throw usageError('--state cannot be combined with --shared-state: remove one.');
-  // In a bare mount point, every node would get a lock of its own.
+  // If pmxcfs is not mounted, the directory is local and every node would get its own lock.
   if (isMounted(mountPoint)) return { kind: 'Shared', mountPoint };
   throw invalidInput(
     `The Proxmox cluster file system is not mounted at ${mountPoint}: set --shared-state to /etc/pve, and check \`systemctl status pve-cluster\`.`,

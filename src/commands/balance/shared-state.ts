@@ -14,7 +14,7 @@ export function isMounted(mountPoint: string): boolean {
 
 /**
  * Returns a store in pmxcfs. It writes only while the lock is held, so that it cannot overwrite a later run's
- * state. Its file errors are transient: the quorum may return, and a restart of pmxcfs unmounts it briefly.
+ * state. File errors count as transient, because a lost quorum or a restart of pmxcfs can cause them.
  */
 export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock): RecordStore {
   const fail = (verb: 'read' | 'written', cause: unknown): never => {

@@ -26,7 +26,7 @@ export interface LiveCluster {
   readonly probe: ClusterProbe;
 }
 
-/** The same as a PveCluster's default `requestTimeout`. */
+/** The request timeout, which matches a PveCluster's default `requestTimeout`. */
 const REQUEST_TIMEOUT_MS = 35_000;
 
 /**

@@ -36,7 +36,10 @@ export async function openConfigFile(
   };
 }
 
-/** Rejects the Debian package's file with specific advice, because a second file would bypass the timer's lock. */
+/**
+ * Rejects the Debian package's configuration file. The error does not suggest another file, because runs with
+ * that file would bypass the timer's lock.
+ */
 async function rejectPackageConfig(file: string): Promise<void> {
   const settings = parseDocument((await readOptionalFile(file)) ?? '', { schema: 'failsafe' });
   if (settings.get('proxmox_backend') !== 'local' || !settings.has('shared_state')) return;

@@ -1,5 +1,5 @@
 /**
- * Stored in place of a token's secret until the token has been created (docs/development/decisions/init.md).
+ * The placeholder for a token's secret until the token has been created (docs/development/decisions/init.md).
  * A missing secret would be ambiguous, because the user may have moved it elsewhere.
  */
 export const PENDING_SECRET = 'pending-run-init-again';

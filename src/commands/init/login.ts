@@ -10,7 +10,7 @@ import { connect, openHttpsClient } from '../connection/live-cluster.ts';
 import type { InitOptions } from './init-options.ts';
 import { confirm, printSection, report } from './progress.ts';
 
-/** A token with any of these privileges belongs to an admin, and is never stored. */
+/** The privileges that identify an admin's token. A token with any of them is never stored. */
 const ADMIN_PRIVILEGES = ['Permissions.Modify', 'User.Modify'];
 
 export type Session = Awaited<ReturnType<typeof logIn>>;

@@ -41,7 +41,7 @@ interface InitContext extends Session {
   readonly destination: Destination;
 }
 
-/** Logs in, plans the missing steps, asks once, and executes the steps. Only reads precede the question. */
+/** Logs in, plans the missing steps and executes them. Nothing changes before the user confirms. */
 export async function runInit(options: InitOptions, io: CommandIo, open: OpenDestination): Promise<void> {
   const session = await logIn(options, io);
   try {
@@ -238,7 +238,7 @@ async function applyChanges(
   return access;
 }
 
-/** Tries the stored token. After an SSH login, the API may be unreachable from here, so the check is skipped. */
+/** Verifies the stored token. Skipped after an SSH or local login, because the API may be unreachable. */
 async function verifyToken(
   { https, reader, options, io, destination }: InitContext,
   { tokenId, tokenSecret }: ClusterAccess,

@@ -37,7 +37,10 @@ Times are those of the Proxmox VE cluster, in UTC.`,
   },
 });
 
-/** @param ended Finished migrations, newest first. */
+/**
+ * Formats the history table, oldest first.
+ * @param ended Finished migrations, newest first.
+ */
 function historyLines(ended: readonly PastMigration[], style: Style): readonly string[] {
   if (ended.length === 0) return ['No migration has ended in this time.'];
   const columns: readonly (ItemColumn<PastMigration> | false)[] = [

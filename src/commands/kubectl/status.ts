@@ -148,7 +148,7 @@ function onePolicy(
   const { headline, why, problems } = summarizeCluster(facts, now);
   const isStale = isOutdated(problems);
   const due = policy.status?.nextEvaluationTime;
-  // An outdated status can show that an evaluation was missed, but cannot promise one.
+  // If the status is outdated, an overdue evaluation is shown, but a future one is not: it may never run.
   const next = isStale && Date.parse(due ?? '') > now ? undefined : due;
   const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
   const above = [

@@ -57,7 +57,7 @@ const BUTTON_COMMANDS: readonly CommandEntry[] = Object.entries({ approve, run, 
   ([name, command]) => ({ name, summary: '', load: async () => command }),
 );
 
-/** The browser wraps the output itself. */
+/** A screen size large enough to prevent line wrapping, which is left to the browser. */
 const UNWRAPPED = { columns: 1_000, rows: 1_000 } as const;
 
 /**

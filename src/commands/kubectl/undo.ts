@@ -67,7 +67,10 @@ async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<Op
   return { vmid, clusters: matching.map(({ facts }) => facts) };
 }
 
-/** @throws OperatorError `InvalidInput` */
+/**
+ * Returns the guest's last successful migration.
+ * @throws OperatorError `InvalidInput` if the history has none
+ */
 function lastMigration(vmid: number, clusters: readonly StoredClusterFacts[]) {
   const [last] = clusters
     .flatMap((facts) => clusterHistory(facts).map((entry) => ({ facts, entry })))

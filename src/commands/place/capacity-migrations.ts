@@ -13,7 +13,7 @@ import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table
 export type CapacityMigrations = ReturnType<typeof withCommands>;
 
 /**
- * Adds a shell command to each migration that frees capacity for a new guest. Root has to run the command on
+ * Adds a shell command to each migration that frees capacity for a new guest. The command must run as root on
  * the source node, because `qm` and `pct` only find local guests.
  */
 export function withCommands(room: CapacityForGuest, index: ClusterIndex) {

@@ -124,7 +124,7 @@ export interface LoadedCluster {
   examine(guest: GuestOnNode): Promise<GuestExamination>;
   /** Examines a locked guest by its configuration alone, which is enough to tell where it can restart. */
   examineLocked(guest: GuestOnNode): Promise<GuestExamination>;
-  /** Reads votes, Ceph and permissions. `assumption` is a sentence if they had to be assumed. */
+  /** Reads quorum votes, Ceph and privileges. If a snapshot lacks them, `assumption` holds a warning. */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
   /** Returns a note that lists the responses missing from the snapshot, which were assumed to be harmless. */
   assumed(): string | undefined;
@@ -237,7 +237,7 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
   };
 }
 
-/** Stands in for what the snapshots of earlier releases lack, so that they can still be checked. */
+/** Returns default failover facts for snapshots from earlier releases, which did not record them. */
 function assumeFailoverFacts({ nodes }: Cluster): Awaited<ReturnType<LoadedCluster['failoverFacts']>> {
   const members = nodes.map(({ name, availability }) => ({
     node: name,

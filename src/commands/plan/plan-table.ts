@@ -98,7 +98,7 @@ function verdict(plan: Plan, style: Style): string {
   const found = present([
     value === undefined
       ? 'fewer than two nodes take part'
-      : // As people write it in a policy: `5%`, not `5.0%`.
+      : // The tolerance is formatted as in a policy: `5%`, not `5.0%`.
         `${load}, tolerance ${Number((tolerance * 100).toFixed(2))}%`,
     plan.idleBelow !== undefined && describeIdleness(plan.idleBelow),
     plan.fullNodes.length > 0 && describeFullNodes(plan.fullNodes),
@@ -122,7 +122,7 @@ function outcome(before: Imbalance, after: Imbalance): string {
   return `${verb} ${after.resources.length === 0 ? percent(after.value) : spreads(after.resources)}`;
 }
 
-/** Mentions that a plan is partial, because its first part may lower one spread and raise another. */
+/** Returns a clause that marks a plan as partial. Such a plan may lower one spread and raise another. */
 function continues({ evensOut }: Plan): string {
   return evensOut === 'InPart' ? ', and more would follow in the next run' : '';
 }

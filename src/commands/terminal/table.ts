@@ -4,7 +4,7 @@ import { plainStyle } from './style.ts';
 
 export interface Column {
   readonly title: string;
-  /** Numbers are right-aligned. */
+  /** The alignment, left by default. Use `right` for numbers. */
   readonly align?: 'left' | 'right';
 }
 

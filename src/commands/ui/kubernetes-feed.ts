@@ -213,7 +213,7 @@ async function visibleNamespace(
   }
 }
 
-/** Rethrows an error unless it proves that the API server is usable, as any 4xx response but 401 does. */
+/** Rethrows an error unless it is a 4xx response other than 401, which shows that the API server works. */
 function rethrowIfUnavailable(error: unknown): void {
   const { status = 0 } = error instanceof ApiError ? error : {};
   if (status < 400 || status === 401 || status >= 500) throw error;

@@ -49,10 +49,10 @@ export const REFRESH_MS = 30_000;
 const FAILOVER_CPU_MS = 2_000;
 
 /**
- * Plans, and adds the verdict of `cslb check` if the policy has `placement.failures`.
+ * Makes a plan, and adds the verdict of `cslb check` if the policy has `placement.failures`.
  *
- * @param examinations If given, the failover check reads no other guests. It is then cheap enough to give
- *   each node a verdict even without `placement.failures`.
+ * @param examinations If given, the failover check uses these instead of examining guests. The check is then
+ *   cheap enough to give each node a verdict even without `placement.failures`.
  */
 export async function explainForPage(
   seen: LoadedCluster,
@@ -160,7 +160,7 @@ function viewOfflinePlan(plan: ShownPlan): ClusterView {
   );
   const why = withoutRepeats(summarize(made), view.problems);
   const shown = [why, ...view.problems.map(({ message }) => message)].join(' ');
-  // A note repeats a condition's text with another prefix, such as `In placement,`.
+  // Drop the notes that only repeat a displayed message with a prefix such as `In placement,`.
   const notes = plan.notes.filter((note) => !shown.includes(note.replace(/^In \w+, |\.$/g, '')));
   const nodes = verdicts ? view.nodes.map((node) => withVerdict(node, verdicts)) : view.nodes;
   return {

@@ -18,7 +18,10 @@ export interface PageValues {
   readonly port: number;
 }
 
-/** @throws OperatorError `Usage` */
+/**
+ * Parses `--port`. The default, 0, picks a free port.
+ * @throws OperatorError `Usage`
+ */
 export function portOf({ port = '0' }: OptionValues<typeof PAGE_OPTIONS>): number {
   if (/^\d{1,5}$/.test(port) && Number(port) < 65_536) return Number(port);
   throw new OperatorError('Usage', `--port '${port}': must be a number from 1 to 65535.`);

@@ -18,11 +18,11 @@ export interface PageServer {
 }
 
 const HOST = '127.0.0.1';
-/** Any port is accepted, because a forwarded port may have another number. */
+/** Matches a loopback `Host` header with any port, because port forwarding may change the number. */
 const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/;
 /**
- * A browser opens at most six connections to a server, shared by all tabs. Further tabs poll instead of
- * streaming, so that connections stay free for actions.
+ * The maximum number of update streams. A browser's tabs share six connections per server, so further tabs
+ * poll instead, which keeps connections free for actions.
  */
 const MAX_STREAMS = 2;
 const HEADERS = {

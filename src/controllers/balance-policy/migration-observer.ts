@@ -4,7 +4,7 @@ import type { Outcome } from '../../migrations/record/migration-record.ts';
 import type { PolicyAnnouncer } from '../../policy/policy-announcer.ts';
 import type { Downtime } from '../../proxmox/tasks/migration-log.ts';
 
-/** Is notified of every finished migration. */
+/** An observer that is notified of every finished migration. */
 export interface MigrationObserver {
   migrationEnded(migration: EndedMigration): void;
 }

@@ -22,8 +22,8 @@ export function createPolicyRecord({
     object: policy,
     memory: {
       restore(status) {
-        // Without a history, a removed entry looks the same as one whose outcome was stored by a write with a
-        // lost response.
+        // If the history is disabled, a missing entry is ambiguous. A user may have removed it, or the
+        // operator may have completed it in a write whose response was lost.
         if (status.migrations !== undefined && policy.spec.historyLimit === 0) return status;
         return restoreRemovedEntries(status, memory.inFlight);
       },

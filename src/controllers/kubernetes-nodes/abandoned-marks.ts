@@ -17,7 +17,7 @@ import { holderOf } from './model/machine.ts';
 export interface SweepOptions extends KubernetesNodesOptions {
   /** Whether a host of this PveCluster is rebooting, even if its maintenance has been deleted. */
   isRebooting(clusterKey: string): boolean;
-  /** Whether the cache of NodeMaintenances is complete. If it is not, no mark counts as abandoned. */
+  /** Whether the NodeMaintenance cache is complete. If it is not, no drain mark counts as abandoned. */
   knowsMaintenances(): boolean;
 }
 

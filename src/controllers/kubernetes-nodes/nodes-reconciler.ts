@@ -37,7 +37,7 @@ export async function reconcileKubernetesNodes(
   const isUrgent = !isComplete || guests.some(({ source }) => source.label);
   const isWatched = guests.length > 0 || problem !== undefined;
   const intervalMs = isUrgent ? LABEL_POLL_MS : isWatched ? READINESS_POLL_MS : IDLE_POLL_MS;
-  // One server that times out must not leave the nodes of the others stale for many minutes.
+  // The delay is capped, so that one API server's timeouts do not leave other clusters' nodes stale.
   const throttleMs = Math.min(IDLE_POLL_MS, (clock.monotonic() - before) / MAX_POLL_DUTY_CYCLE);
   return { kind: 'RequeueAfter', milliseconds: Math.max(intervalMs, throttleMs) };
 }

@@ -49,7 +49,7 @@ async function releaseForDeletion(context: BaseMaintenanceContext) {
   const isOtherCluster = !proxmox && clusters.directory.get(key)?.kind === 'Ready';
   const isGone = clusters.cluster(key) === undefined && (!proxmox || isReleaseOverdue(context));
   if (!isOtherCluster && !isGone) return left;
-  // The lock is permanently unreachable. Deleting all objects together must not hang on it.
+  // The lock is permanently unreachable. It must not block deleting a maintenance along with its PveCluster.
   logger.warn({ detail: left.message }, 'Could not release the lock of a deleted maintenance');
   return (await releaseKubernetesNodes(context, record.object, signal)) && left;
 }

@@ -115,7 +115,8 @@ function withReboot(
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (status.nodes !== undefined || !node || !reboot) return status;
   if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
-  // A failed node is restored too, because its guests may still be down, but not into a recreated object.
+  // A failed node is restored too, because its guests may still be down. A recreated object starts without
+  // it.
   if (node.state !== 'Failed' || last?.metadata.uid !== uid) return status;
   // Removing the status must not count as a retry request.
   const handled = lastHandledRetry === undefined ? {} : { lastHandledRetry };
@@ -145,7 +146,7 @@ async function retryIfRequested({ record, clock }: MaintenanceContext): Promise<
   await record.store((status) => {
     const failed = status.nodes?.find(({ state }) => state === 'Failed');
     const handled = {
-      // The user has released any Node that the operator cannot reach.
+      // A retry request confirms that the user has released the Nodes that the operator cannot reach.
       ...(activeNode(status) || status.reboot ? status : withoutCordons(status)),
       lastHandledRetry,
       failingTargets: [],

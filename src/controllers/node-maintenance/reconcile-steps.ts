@@ -96,7 +96,7 @@ async function takeStep(context: MaintenanceContext): Promise<number> {
 async function renewLock(context: MaintenanceContext, { name }: MaintainedNode): Promise<void> {
   if (!isRenewalDue(context) || !needsHold(context.record.object)) return;
   const inventory = await context.proxmox.readInventory(context.signal, context.ended);
-  // A status from a backup may list migrations although the lock records a reboot by now.
+  // A restored status may list old migrations. Renewing must not overwrite a later reboot in the lock.
   if (await unknownReboot(context, inventory)) return;
   const lock = await holdLock(context, name, inventory);
   if (lock.kind === 'Held') dropRun(context.migrations, lock.why.message);
@@ -109,7 +109,7 @@ async function releaseIfIdle(
 ): Promise<WaitReason | undefined> {
   const { record, proxmox } = context;
   if (needsHold(record.object)) return undefined;
-  // After a restore without status, the cordons belong to the reboot that only the lock records.
+  // After a restore without status, the lock may record an unfinished reboot that still needs its cordons.
   if (!record.status.hold && (await whyUnfinished(context, inventory))) return undefined;
   return await releaseHold(context, proxmox, inventory);
 }
@@ -120,7 +120,7 @@ async function awaitRelease(context: MaintenanceContext, why: WaitReason): Promi
   return await report(context, { why, node: context.record.status.node, requeueMs: REBOOT_POLL_MS });
 }
 
-/** Removes a node that the maintenance no longer needs from the status. */
+/** Removes a node's entry from the status, once the maintenance no longer needs the node. */
 async function release(context: MaintenanceContext, { name }: MaintainedNode): Promise<number> {
   return await abandonNode(context, ({ nodes = [], ...status }) => ({
     ...status,
@@ -329,7 +329,7 @@ async function executeStep(
       const starts = state !== 'Draining';
       if (starts) dropRun(migrations, 'another node is being drained');
       const { drainTime: _, ...reset } = node;
-      // Guests cannot leave during their backups.
+      // The drain timer is cleared during a backup, because guests cannot migrate then.
       const timed = withDrainTime(starts ? reset : node, !facts.isBackedUp, now);
       const entry = inState(timed, 'Draining', now, { guests, notes });
       const returns = starts && record.object.spec.afterwards === 'Return';

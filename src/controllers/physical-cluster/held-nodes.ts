@@ -22,7 +22,10 @@ const HELD_STATES: readonly MaintainedNode['state'][] = [
   'Settling',
   'Failed',
 ];
-/** States in which a suspended maintenance releases its node, which could stay half drained for weeks. */
+/**
+ * States in which a suspended maintenance releases its node, which could otherwise stay half drained for
+ * weeks.
+ */
 const RELEASED_WHEN_SUSPENDED: readonly MaintainedNode['state'][] = ['Draining', 'Drained'];
 
 export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {

@@ -53,7 +53,7 @@ export interface ClusterReconcilerOptions {
    * reboot.
    */
   readonly isNeeded: (key: string) => boolean;
-  /** The guests that are nodes of the operator's own Kubernetes cluster; undefined when there are none. */
+  /** Returns the PveCluster's `status.kubernetes`, or undefined if there is nothing to report. */
   readonly kubernetesOf: (key: string) => PveClusterStatus['kubernetes'];
   /** Called after each successful probe, before policies and maintenances are notified. */
   readonly onProbed: (cluster: ProbedCluster, signal: AbortSignal) => Promise<void>;
@@ -205,8 +205,8 @@ function failedProbeResult(error: unknown, cluster: StoredCluster): ProbeResult 
 }
 
 /**
- * Whether certificates go unverified. If `insecureSkipVerify` is set together with a CA or fingerprints,
- * which the API server normally rejects, they are still verified.
+ * Whether certificate verification is skipped. A CA or fingerprints override `insecureSkipVerify`, although
+ * the API server normally rejects that combination.
  */
 function skipsVerification({ spec }: StoredCluster): boolean {
   const { caRef, fingerprints = [], insecureSkipVerify = false } = spec.tls ?? {};

@@ -12,8 +12,9 @@ interface OwnedConnection extends Connection {
 }
 
 /**
- * Keeps one connection for each PveCluster until its endpoints, credentials or certificates change. A replaced connection is closed
- * only at the next `open`. Policies still use it until the new one is probed, and a closed one would look like an outage.
+ * Keeps one connection for each PveCluster until its endpoints, credentials or certificates change. A
+ * replaced connection is closed only at the next `open`, because policies use it until the new one is probed.
+ * Closing it earlier would look like an outage.
  */
 export interface Connections {
   /**

@@ -21,8 +21,9 @@ export function olderDuplicate(
 }
 
 /**
- * Whether a PveCluster is Ready and has proven its identity. This is required across namespaces. Otherwise
- * anyone with a Proxmox login, even a revoked one, could lock out the cluster's owner.
+ * Whether a PveCluster is Ready and has proven its identity. Only such a PveCluster makes one in another
+ * namespace a duplicate. Otherwise anyone with a Proxmox login, even a revoked one, could lock out the
+ * cluster's owner.
  */
 export function isInUse({ status }: StoredCluster): boolean {
   return (['IdentityProven', 'Ready'] as const).every(

@@ -8,13 +8,16 @@ export interface LoadSeriesView {
   readonly samples: readonly LoadSample[];
   /** How old the last sample may be before the time since then counts as a gap. */
   readonly maxAgeMs: number;
-  /** Migrations that the history no longer lists, each group at the first sample that counted it. */
+  /**
+   * The counts of migrations that the history has dropped. Each has the time of the first sample that
+   * included those migrations.
+   */
   readonly unlisted: readonly { readonly timeMs: number; readonly count: number }[];
   /** When the policy's successful migrations ended on the samples' clock, by history ID. */
   readonly endTimesMs: Readonly<Record<string, number>>;
 }
 
-/** A period of the chart in which the data is of one quality. */
+/** A time range of the chart in which the data is complete, partial or missing throughout. */
 export interface Period {
   readonly kind: 'Measured' | 'Partial' | 'Gap';
   readonly fromMs: number;
@@ -46,8 +49,9 @@ export function periodsOf({ samples, maxAgeMs }: LoadSeriesView, nowMs: number):
 }
 
 /**
- * Picks two complete samples that show whether balancing helped: the last one before the first migration, or
- * else the oldest, and the newest. Undefined if there are fewer than two.
+ * Picks a before and an after sample to show whether balancing helped. "Before" is the last sample before the
+ * first migration, or the oldest if nothing migrated. "After" is the newest. Partial samples are ignored.
+ * Returns undefined if fewer than two remain.
  */
 export function samplesToCompare(
   samples: readonly LoadSample[],

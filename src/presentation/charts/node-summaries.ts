@@ -58,7 +58,7 @@ export function summarizeNodeFailover(nodes: readonly NodeView[]): string | unde
  * @param migrating The names of the nodes that a guest is leaving or arriving at.
  */
 export function notableNodes(nodes: readonly NodeView[], migrating: readonly string[]): readonly NodeView[] {
-  // A verdict that all nodes share singles out none of them.
+  // A verdict makes a node notable only if some nodes have a different one.
   const verdictsDiffer = new Set(nodes.flatMap(({ failover }) => failover?.answer ?? [])).size > 1;
   const criteria: readonly ((node: NodeView) => boolean)[] = [
     ({ state }) => state !== 'Active' && state !== 'Excluded',

@@ -13,7 +13,8 @@ export interface Scale {
   /** The maximum of the axis. Memory and CPU are fractions, so their axes end at 1. */
   readonly end: number;
   /**
-   * The tolerated range, placed around the most nodes. Undefined if the policy does not balance this measure.
+   * The tolerated range, positioned to contain as many nodes as possible. Undefined if the policy does not
+   * balance this measure.
    */
   readonly band: readonly [number, number] | undefined;
 }
@@ -26,7 +27,7 @@ export interface NodeView {
   readonly loads: Readonly<Partial<Record<ScaleName, NodeLoadView>>>;
   /** Whether the loads include an estimate for migrations that ended after the last evaluation. */
   readonly isEstimated: boolean;
-  /** Undefined if failover is not checked, or if the node is already offline. */
+  /** The verdict on losing this node. Undefined if failover is not checked, or if the node is offline. */
   readonly failover: NodeFailoverView | undefined;
 }
 

@@ -9,7 +9,7 @@ export function viewLoadSeries(
 ): LoadSeriesView {
   const samples = parseLoadSeries(loadSeries);
   const succeeded = history.filter(({ outcome }) => outcome === 'Succeeded').toReversed();
-  // The history drops its oldest entries first, so it lacks exactly the migrations up to this count.
+  // The history drops its oldest entries first, so the missing migrations are the earliest ones.
   const dropped = (totals?.succeeded ?? 0) - succeeded.length;
   const unlisted = samples.flatMap(({ timeMs, migrated }, index) => {
     const count = Math.min(migrated, dropped) - (samples[index - 1]?.migrated ?? migrated);
@@ -28,8 +28,9 @@ export function viewLoadSeries(
 }
 
 /**
- * Returns when the policy's nth successful migration ended, on the samples' clock. The history uses Proxmox's
- * clock. If that contradicts the samples' migration counts, the migration is placed between the two samples.
+ * Returns when the policy's nth successful migration ended, on the samples' clock. `endMs` is in Proxmox
+ * time, which may differ. If necessary, the time is moved to before the first sample that counts the
+ * migration, and after the previous sample.
  */
 function alignEndTime(endMs: number, nth: number, samples: readonly LoadSample[]): number {
   const beforeMs = samples.findLast(({ migrated }) => migrated < nth)?.timeMs;

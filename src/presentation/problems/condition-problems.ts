@@ -8,7 +8,7 @@ import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
 import { severityOf } from './severity.ts';
 
-/** Titles for the Ready reasons that deserve a more specific one than the default. */
+/** The problem titles for specific Ready reasons. Other reasons get a default title. */
 const TITLES: Readonly<Record<string, string>> = {
   Unreachable: 'Proxmox VE is unreachable',
   NotQuorate: 'The cluster has no quorum',
@@ -36,7 +36,10 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
   ].map((problem) => withRebootNote(problem, maintenances));
 }
 
-/** Mentions a planned reboot. The advice to bring a node back could otherwise make a user reset it. */
+/**
+ * Adds a note about planned reboots to a failover problem, so that a user does not reset a node that is only
+ * rebooting.
+ */
 function withRebootNote(problem: Problem, maintenances: readonly StoredMaintenance[]): Problem {
   if (problem.kind !== 'NoFailover') return problem;
   const notes = maintenances.flatMap(({ metadata, status }) =>

@@ -11,8 +11,8 @@ import { readReports } from '../guest-reasons.ts';
 const ADVICE = 'Run `pvecm status` on another node.';
 
 /**
- * Reports nodes that are offline, unless they were drained or rebooted on purpose. The policy names them, but
- * the PveCluster, which only counts them, usually notices first.
+ * Reports nodes that are offline, unless they were drained or rebooted on purpose. The policy's status has
+ * their names. The PveCluster's status has only a count, but is usually updated first.
  */
 export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
   const offline = offlineAtEvaluation(facts);

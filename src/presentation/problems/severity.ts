@@ -78,8 +78,8 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
 const BY_REASON = new Map(Object.entries(SEVERITIES));
 
 /**
- * Returns the severity of a condition that is healthy when True, or undefined if it is no problem. A reason
- * that only a newer operator knows is a warning unless the condition is True.
+ * Returns a condition's severity, or undefined if it reports no problem. Use it only for condition types for
+ * which True is healthy. An unknown reason from a newer operator is a warning unless the condition is True.
  */
 export function severityOf({ status, reason }: Pick<Condition, 'status' | 'reason'>): Severity | undefined {
   const severity = BY_REASON.get(reason) ?? (status === 'True' ? 'None' : 'Warning');

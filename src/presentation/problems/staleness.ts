@@ -67,7 +67,10 @@ function overdueEvaluation(
   };
 }
 
-/** Without a policy and a Lease, a maintenance's progress is the operator's only sign of life. */
+/**
+ * Reports a maintenance that has made no progress for too long. Without a policy or a live Lease, nothing
+ * else shows whether the operator is running.
+ */
 function silentMaintenance({ policy, lease, maintenances }: ClusterFacts, now: number): Problem | undefined {
   if (policy || lease?.kind === 'Live') return undefined;
   const times = maintenances.flatMap(

@@ -101,7 +101,7 @@ export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toM
   );
 }
 
-/** Marks that are closer than this fraction of the axis would overlap, so they share one badge. */
+/** The minimum distance between marks, as a fraction of the axis. Closer marks share one badge. */
 const MIN_MARK_DISTANCE = 0.05;
 
 function Migrations({ marks, x }: Pick<LoadPlotProps, 'marks'> & { readonly x: (timeMs: number) => number }) {

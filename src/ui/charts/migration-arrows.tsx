@@ -23,7 +23,7 @@ export function MigrationCell({ row, nodes, steps }: MigrationCellProps) {
     .map((step) => ({ step, from: rowOf(step.source), to: rowOf(step.target) }))
     .filter(({ from, to }) => from >= 0 && to >= 0)
     .toSorted((a, b) => Math.abs(a.to - a.from) - Math.abs(b.to - b.from));
-  // Too many arrows cannot be followed, and a subset would mislead. The labels still name the routes.
+  // Above the limit, no arrows are drawn, because a subset would mislead. The labels still name the routes.
   const lanes = routes.length > MAX_ARROWS ? [] : routes;
   const arriving = steps.filter(({ target }) => target === nodes[row]?.name);
   const [first] = arriving;

@@ -117,7 +117,7 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Ex
   );
 }
 
-/** A longer reason would not fit on a tile, so it is shown only once the guest is selected. */
+/** The maximum length of a reason on a tile. A longer one appears only once the guest is selected. */
 const MAX_DETAIL_LENGTH = 30;
 
 interface TileProps {

@@ -14,7 +14,10 @@ import { NodeDetails } from './node-details.tsx';
 import { NodeField } from './node-field.tsx';
 import { NodeRows } from './node-rows.tsx';
 
-/** A larger cluster gets one chart per scale, and table rows only for its notable nodes. */
+/**
+ * The maximum number of nodes that get a table row each. A larger cluster gets one chart per scale, and rows
+ * only for its notable nodes.
+ */
 const MAX_ROWS = 16;
 const MAX_NOTABLE_ROWS = 10;
 /** The CRD's bound on `status.nodes`. */

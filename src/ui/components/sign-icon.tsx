@@ -1,6 +1,6 @@
 import type { Indicator } from '../../presentation/cluster-view.ts';
 
-/** The icon of each sign. The shapes differ, so that the icons do not rely on colour. */
+/** The icon of each indicator. The shapes differ, so that the icons do not rely on colour. */
 const ICONS: Readonly<Record<Indicator, Readonly<Record<'path' | 'colour' | 'label', string>>>> = {
   Good: {
     path: 'M8 1a7 7 0 1 0 0 14A7 7 0 0 0 8 1Zm3.6 5.3-4.2 4.6a.8.8 0 0 1-1.2 0L4.4 9l1.1-1.1 1.3 1.3 3.7-4Z',

@@ -18,7 +18,7 @@ export function Countdown({ to }: { readonly to: string }) {
   return <>{nextEvaluation(to, useNow())}</>;
 }
 
-/** Shows a live relative time, such as `4m30s ago`. A time from a clock that is ahead counts as now. */
+/** Shows a live relative time, such as `4m30s ago`. A future time, caused by clock skew, counts as now. */
 export function Ago({ time }: { readonly time: string }) {
   return (
     <time dateTime={time} title={time}>

@@ -17,7 +17,7 @@ interface Notice {
   readonly action: PageAction;
   readonly state: 'pending' | 'done' | 'failed' | 'outcome unknown';
   readonly lines: readonly string[];
-  /** When the action ended, in milliseconds since the epoch. A notice stays open after its text is outdated. */
+  /** When the action ended, in milliseconds since the epoch. It shows the user how old the notice is. */
   readonly endedAt?: number;
 }
 
@@ -96,7 +96,7 @@ function denialOf(action: PageAction, permissions: NonNullable<PageState['rights
 /** How long an action may be pending before the notice explains the delay. */
 const SLOW_ACTION_MS = 2_000;
 
-/** Commands write NOT in capitals to warn about what an action left running. */
+/** Matches the capitalised NOT with which a command warns that something is still running. */
 const WARNING = /\bNOT\b/;
 
 function NoticeBox({ action, state, lines, endedAt, close }: Notice & { readonly close: () => void }) {

@@ -44,7 +44,7 @@ function ActionButton({ actions, action, isMain, confirm, children }: ActionButt
 interface ConfirmationProps extends WithActions {
   readonly title: string;
   readonly label: string;
-  /** Undefined once the action can no longer be confirmed. */
+  /** The action to confirm. Undefined once it can no longer be confirmed. */
   readonly action: PageAction | undefined;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
@@ -83,7 +83,10 @@ interface PolicyControlsProps extends WithActions, Pick<ClusterView, 'plan' | 'a
 
 const MAX_CONFIRMED_STEPS = 8;
 
-/** The dialog keeps the plan that it was opened for, so that a newer plan is never approved unseen. */
+/**
+ * The approve button and its dialog. The dialog keeps the plan that it was opened for, so that a newer plan
+ * is never approved unseen.
+ */
 function Approval({ policy: { namespace, name }, plan, approvable, actions }: PolicyControlsProps) {
   const [opened, setOpened] = useState<PlanView & NonNullable<ClusterView['approvable']>>();
   const approve = (id: string): PageAction => ({ kind: 'Approve', namespace, name, plan: id });

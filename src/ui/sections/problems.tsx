@@ -51,7 +51,7 @@ export function StaleBanner({ since, message }: ConnectionProblem) {
   );
 }
 
-/** Marks a view that can no longer be refreshed, so that it shows neither health nor progress. */
+/** Marks a view as outdated, so that it does not claim that the cluster is healthy or making progress. */
 export function asLastKnown(cluster: ClusterView): ClusterView {
   const { problems, indicator, headline } = cluster;
   return {
@@ -62,7 +62,7 @@ export function asLastKnown(cluster: ClusterView): ClusterView {
   };
 }
 
-/** Withdraws positive failover verdicts. Outdated data must never suggest that a node can be spared. */
+/** Withdraws positive failover verdicts. Outdated data must never suggest that losing a node is safe. */
 function withoutPositiveVerdicts(cluster: ClusterView): ClusterView {
   const { nodes, failover } = cluster;
   const unknown = {

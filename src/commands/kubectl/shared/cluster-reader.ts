@@ -21,8 +21,8 @@ import { readOperatorLease } from './operator-lease.ts';
 /** Reads the selected policies together with related objects, which the user may not be allowed to list. */
 export interface ClusterReader {
   /**
-   * Returns each policy with the maintenances of its cluster. Unless a policy was named, clusters that have
-   * only maintenances follow.
+   * Returns each policy with the maintenances of its cluster. Unless a policy was named, the result also
+   * includes clusters that have maintenances but no policy.
    * @throws OperatorError `InvalidInput` if there is neither a policy nor a maintenance
    */
   withMaintenances(): Promise<readonly StoredClusterFacts[]>;
@@ -30,7 +30,7 @@ export interface ClusterReader {
   forStatus(now: number): Promise<VisibleObjects>;
 }
 
-/** @param namespace Undefined for all namespaces. */
+/** Creates a reader for one namespace, or for all if `namespace` is undefined. */
 export function createClusterReader(
   client: CommandClient,
   namespace: string | undefined,
@@ -50,7 +50,7 @@ export function createClusterReader(
     }
   }
 
-  /** GuestReports are large, and the status needs them only to name the guests of an offline node. */
+  /** Lists the GuestReports only if a node is offline, to name its guests. The reports are large. */
   async function neededReports({ metadata, status }: StoredPolicy) {
     return status?.nodes?.some(({ role }) => role === 'Offline')
       ? listGuestReports(client, metadata, signal)

@@ -5,7 +5,7 @@ import type { ExplainedGuest, ExplainedGuests } from '../../../presentation/gues
 
 type NamedGuest = Pick<ExplainedGuest, 'vmid' | 'name'>;
 
-/** Whether there are GuestReports, which name every guest. */
+/** Whether the policy has GuestReports. If it does, the list of guests is complete. */
 export function isReported({ nodes }: ExplainedGuests): boolean {
   return nodes.length > 0;
 }

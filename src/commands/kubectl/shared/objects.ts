@@ -24,7 +24,7 @@ export interface Objects<T> {
   setSuspend(object: T, suspend: boolean): Promise<T>;
 }
 
-/** @param namespace Undefined for all namespaces. */
+/** Creates a client for one kind in one namespace, or in all if `namespace` is undefined. */
 export function createObjects<T extends KubernetesObject>(
   client: CommandClient,
   kind: ResourceKind,

@@ -3,9 +3,12 @@ import { LEASE_KIND, type Lease } from '../../../kubernetes/leader/lease.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import type { OperatorLease } from '../../../presentation/cluster-facts.ts';
 
-/** The Lease has no labels, but its default name contains this text, with or without the chart. */
+/**
+ * The name fragment that identifies the operator's Lease, which has no labels. The default name contains it,
+ * with or without the chart.
+ */
 const LEASE_NAME = 'pve-cslb';
-/** How long a Lease may be expired. This leaves time for a restart and allows for clock skew. */
+/** The grace period after a Lease expires. It allows for a restart and for clock skew. */
 const GRACE_MS = 90_000;
 const LIST_OPTIONS = { fieldSelector: 'metadata.namespace!=kube-node-lease', limit: 500 } as const;
 

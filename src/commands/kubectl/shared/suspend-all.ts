@@ -20,7 +20,7 @@ const SLOW_REQUEST_MS = 200;
 const RETRY_TIMEOUT_MS = 300_000;
 const BACKOFF_MS = { base: 1_000, cap: 15_000 } as const;
 
-/** Starts the warning that a whole kind could not be listed. */
+/** The prefix of the warning that a whole kind could not be listed. */
 export const INCOMPLETE_WARNING = 'NOT everything is';
 
 type Request = Pick<PolicyRequest<OptionTable>, 'objects' | 'io' | 'wrap' | 'style'>;

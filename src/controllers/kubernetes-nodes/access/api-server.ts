@@ -76,7 +76,7 @@ export async function request<T>({ cluster }: ApiServer, permission: string, sen
 }
 
 const PAGE_SIZE = 100;
-/** The page limit, which fits the volume attachments of a cluster with the maximum of 5,000 nodes. */
+/** The maximum number of pages. It is enough for the VolumeAttachments of a 5,000-node cluster. */
 const MAX_PAGES = 500;
 const LIST_TIMEOUT_MS = 45_000;
 /** A generous estimate of the memory that a parsed object takes for each character of its JSON. */

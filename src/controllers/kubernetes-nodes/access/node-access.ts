@@ -23,7 +23,10 @@ import { type ConnectionOptions, connectOtherCluster } from './other-clusters.ts
  * permissions. Only the PveCluster that references another cluster's Secret may use that cluster.
  */
 
-/** A list of Nodes or Machines, with one PveCluster's write access. A missing authority is undefined. */
+/**
+ * A list of Nodes or Machines, with one PveCluster's authorities for it. An authority provides one kind of
+ * write access, and is undefined if the PveCluster lacks that access.
+ */
 export type NodeSource = OwnNodes | Machines | OtherNodes;
 
 interface Source {
@@ -60,7 +63,7 @@ export interface OtherNodes extends Source {
 export interface NodeAccessOptions extends ConnectionOptions {
   readonly client: ApiClient;
   readonly clusters: Pick<ClusterSource, 'cluster'>;
-  /** Absent if the operator's own Nodes get no labels. */
+  /** The label settings. Absent if the operator does not label its own cluster's Nodes. */
   readonly nodeLabels?: NodeLabels | undefined;
   /** The namespaces whose maintenances may drain the operator's own Nodes. */
   readonly evictsPodsFor?: readonly string[] | undefined;

@@ -16,8 +16,8 @@ import { type Pod, parsePod, withPinning } from '../model/pod.ts';
 import { type ApiServer, listBounded, orFailure, RequestFailure, request } from './api-server.ts';
 
 /**
- * Every request for Nodes, Machines and pods. The kinds are private to this file, so other code can write
- * only through an authority, and `node-access.ts` alone hands those out. Requests throw `RequestFailure`.
+ * Sends all API requests for Nodes, Machines and pods. The kinds are private to this file, so other code can
+ * write only through an authority that `node-access.ts` has granted. Requests throw `RequestFailure`.
  */
 
 const NODES: ResourceKind = { apiVersion: 'v1', plural: 'nodes', kind: 'Node' };
@@ -32,7 +32,9 @@ const ATTACHMENTS: ResourceKind = {
   kind: 'VolumeAttachment',
 };
 const CLUSTER_API = 'cluster.x-k8s.io';
-/** The versions in the order to try them. If both are served, v1beta1 needs a conversion webhook. */
+/**
+ * The Machine API versions, in order of preference. If both are served, v1beta1 needs a conversion webhook.
+ */
 const MACHINES: readonly ResourceKind[] = ['v1beta2', 'v1beta1'].map((version) => ({
   apiVersion: `${CLUSTER_API}/${version}`,
   plural: 'machines',
@@ -55,7 +57,7 @@ export function listNodes(server: ApiServer, signal: AbortSignal, account?: Memo
   return listBounded(server, { kind: NODES, parse, account }, signal);
 }
 
-/** Returns no Machines if Cluster API is not installed. */
+/** Lists the Machines. The list is empty if Cluster API is not installed. */
 export async function listMachines(server: ApiServer, signal: AbortSignal) {
   const list = (kind: ResourceKind) => listBounded(server, { kind, parse: parseMachine }, signal);
   return (await inServedVersion(server, list, signal)) ?? [];
@@ -71,7 +73,7 @@ export function machineLabelAuthority(server: ApiServer): LabelAuthority {
 
 export function machineAuthority(server: ApiServer) {
   return {
-    /** Returns undefined if this API server has no such Machine. */
+    /** Reads a Machine. Returns undefined if this API server has no such Machine. */
     async get({ namespace, name }: NamespacedName, signal: AbortSignal) {
       const get = (kind: ResourceKind) =>
         request(server, 'get machines', server.client.get<RawObject>(kind, namespace, name, signal));
@@ -102,7 +104,7 @@ export function drainAuthority(server: ApiServer) {
       return patchNode(server, name, { metadata, spec: { unschedulable: true } }, signal);
     },
 
-    /** Removes the mark, and the cordon if it is the operator's, unless the Node has changed. */
+    /** Removes the drain mark, and the cordon if the operator set it. Fails if the Node has changed. */
     uncordon({ name, resourceVersion, drainMark }: KubernetesNode, signal: AbortSignal) {
       const metadata = { resourceVersion, annotations: { [DRAIN_MARK]: null } };
       const patch = { metadata, ...(drainMark?.uncordon && { spec: { unschedulable: null } }) };

@@ -13,11 +13,11 @@ export interface NodeStore {
   poll(signal: AbortSignal): Promise<NodeList>;
   /** Makes the next poll read again, after a write. */
   invalidate(): void;
-  /** The last list that could be read, however old. */
+  /** Returns the result of the last successful read, regardless of its age. */
   latest(): readonly KubernetesNode[] | undefined;
   /** Whether the last read failed. */
   isUnreadable(): boolean;
-  /** The NodeMaintenances that have sent a write, which `latest` may not show yet, as `namespace/name`. */
+  /** The keys (`namespace/name`) of the NodeMaintenances whose writes `latest` may not show yet. */
   readonly writers: Set<string>;
 }
 

@@ -74,7 +74,7 @@ export function connectOtherCluster(
       await previous?.close();
     } catch (error) {
       if (signal.aborted || !isOperatorError(error)) throw error;
-      // A missing or invalid Secret needs a person, like credentials that the server rejects.
+      // A missing or invalid Secret is reported as a 401, because a user has to fix it.
       if (!(error instanceof ApiError)) throw unknown(error.message, 401);
       const response = error.status === undefined ? 'does not respond' : `returned HTTP ${error.status}`;
       throw unknown(`the operator's own API server ${response}`);

@@ -20,9 +20,9 @@ export interface FoundNodes {
   readonly matches: readonly NodeMatch[];
   /** Whether every VM that may be a node was checked. */
   readonly isComplete: boolean;
-  /** Guests that were nodes, and whose Nodes are deleted. */
+  /** Guests whose Node objects have been deleted. */
   readonly gone: readonly FormerMatch[];
-  /** Guests that were nodes when their cluster could last be read. */
+  /** Previously matched guests whose Kubernetes cluster is now unreadable. */
   readonly unreadable: readonly FormerMatch[];
   /** A message about missing access or permissions, if any. */
   readonly problem: string | undefined;

@@ -16,7 +16,7 @@ export interface NodeMatch {
   readonly node: KubernetesNode;
   /** The source that listed the node. */
   readonly source: NodeSource;
-  /** The matching guest. Undefined if the node runs elsewhere, is ambiguous, or its VM was not read yet. */
+  /** The guest's VMID. Undefined if no identified VM matches, or if the match is ambiguous. */
   readonly vmid: number | undefined;
   /** The Proxmox node that hosts the guest. */
   readonly host?: string;

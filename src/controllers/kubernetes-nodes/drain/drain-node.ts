@@ -36,7 +36,7 @@ export interface DrainWait {
 const MAX_EVICTIONS = 128;
 
 /**
- * Cordons and marks the node if necessary, and keeps Cluster API from replacing it. The mark is written
+ * Cordons and marks the node if necessary, and keeps Cluster API from replacing it. The drain mark is written
  * first, because the cleanup uses it to find the other changes.
  */
 export async function cordonNode(
@@ -66,7 +66,10 @@ export async function cordonNode(
   return mark;
 }
 
-/** Whether the pod was scheduled despite the cordon. If it were evicted, its replacement would return too. */
+/**
+ * Whether the pod was scheduled despite the cordon. Evicting it is pointless, because its replacement could
+ * land on the same node.
+ */
 export function hasReturned(pod: Pod, mark: DrainMark | undefined): boolean {
   return mark !== undefined && pod.createdAt > Date.parse(mark.newestPod) && ignoresCordon(pod);
 }

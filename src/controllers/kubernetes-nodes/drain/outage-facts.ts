@@ -86,7 +86,7 @@ async function readAlternatives(
 ): Promise<OperatorPod['alternatives']> {
   const podsByNode = new Map<KubernetesNode, readonly Pod[]>();
   async function whyBlocked(node: KubernetesNode): Promise<string | undefined> {
-    // Only a pod with constraints of its own justifies listing the pods of every node.
+    // The pods of all nodes are listed only if the operator's pod has inter-pod or spread constraints.
     for (const each of pod.constraints.length > 0 ? all : [node])
       if (!podsByNode.has(each)) podsByNode.set(each, await authority.listPods(each.name, signal));
     const pods = podsByNode.get(node) ?? [];

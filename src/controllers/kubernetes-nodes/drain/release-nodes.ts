@@ -63,7 +63,7 @@ export function hasForeignMark(source: NodeSource, { drainMark }: KubernetesNode
   return source.kind === 'Other' && (drainMark?.owner ?? source.owner) !== source.owner;
 }
 
-/** The nodes that a maintenance held when the source could last be read. */
+/** Returns the nodes that the maintenance `by` holds, by default as of the last successful read. */
 export function heldBy(source: NodeSource, by: string, nodes = source.store.latest() ?? []) {
   return nodes.filter((node) => holderOf(node) === by && !hasForeignMark(source, node));
 }

@@ -18,13 +18,13 @@ export interface IdentifiedGuest extends Pick<Guest, 'vmid' | 'name' | 'node' | 
 export type GuestShutdown =
   /** The guest may be shut down. `targets` is empty if the guest is not a Kubernetes node. */
   | { readonly kind: 'Allowed'; readonly targets: readonly DrainTarget[] }
-  /** A person has to deal with the guest. The reason is part of a sentence. */
+  /** The operator must not shut the guest down, so a user has to act. `why` is a clause for a message. */
   | { readonly kind: 'Kept'; readonly why: string };
 
 export interface KubernetesView {
   /** Every source of the PveCluster, read just now. */
   readonly lists: readonly SourceNodes[];
-  /** The matches of the last poll, which has also compared the UUIDs of other guests. */
+  /** The matches of the last poll. They reveal whether another guest has the same UUID. */
   readonly polled: readonly NodeMatch[];
   readonly cluster: Pick<Cluster, 'guests' | 'nodes'>;
 }
@@ -108,7 +108,10 @@ export function runsOnHost(node: KubernetesNode, host: string): boolean {
   return hasProxmoxKernel(node) && hostOf(node.name) === hostOf(host);
 }
 
-/** Returns the Nodes that run directly on the host. They match only by name, so the source must be trusted. */
+/**
+ * Returns the Nodes that run directly on the host. They are matched only by name, so untrusted sources are
+ * ignored.
+ */
 export function hostKubelets({ source, nodes }: SourceNodes, host: string): readonly KubernetesNode[] {
   return source.isTrusted && source.kind !== 'Machines' ? nodes.filter((node) => runsOnHost(node, host)) : [];
 }
@@ -117,7 +120,7 @@ function hasProxmoxKernel({ kernelVersion = '' }: KubernetesNode): boolean {
   return PROXMOX_KERNEL.test(kernelVersion);
 }
 
-/** A name without its domain. */
+/** Returns a host name in lower case, without its domain. */
 function hostOf(name: string): string | undefined {
   return name.toLowerCase().split('.')[0];
 }

@@ -26,7 +26,7 @@ export interface KubernetesNode {
   readonly isDeleted: boolean;
   /** The node's Cluster API Machine, which may be in another cluster. */
   readonly machine: NamespacedName | undefined;
-  /** Present while the operator drains the node, or has shut it down. */
+  /** The parsed drain annotation. It is present from the start of a drain until the node's release. */
   readonly drainMark: DrainMark | undefined;
   /** The value of a Machine's `skip-remediation` annotation. A Node has none. */
   readonly skipRemediation: string | undefined;

@@ -36,8 +36,9 @@ export interface NodeLabels {
 }
 
 /**
- * Whether the operator may set the zone of another cluster's Node. It never overwrites a zone that a CSI
- * driver or that cluster's owner has chosen, and only trusted namespaces get a missing zone filled in.
+ * Whether the operator may set the zone label on another cluster's Node. A zone that a CSI driver or that
+ * cluster's owner has set is never overwritten. A missing zone is set only if the PveCluster's namespace is
+ * trusted.
  */
 export function maySetForeignZone(labels: Readonly<Record<string, string>>, isTrusted: boolean): boolean {
   const zone = labels[ZONE_LABEL];

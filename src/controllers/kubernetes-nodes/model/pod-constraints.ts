@@ -12,7 +12,7 @@ export interface Requirement {
 /** A hard scheduling constraint that depends on where other pods run. */
 export type PodConstraint = {
   readonly topologyKey: string;
-  /** The pods that count. An undefined selector matches none. */
+  /** The label selector for the pods that the constraint refers to. Undefined matches no pod. */
   readonly selector: readonly Requirement[] | undefined;
   readonly namespaces: readonly string[] | 'All';
 } & (
@@ -87,8 +87,9 @@ function parseSelector(
 }
 
 /**
- * Returns the namespaces that a term covers. The operator cannot read namespace labels, so it assumes the worst
- * of a `namespaceSelector`: it matches every namespace for an anti-affinity, and none for an affinity.
+ * Returns the namespaces that a term covers. The operator cannot read namespace labels, so it assumes the
+ * worst case. A non-empty `namespaceSelector` matches every namespace for an anti-affinity, and none for an
+ * affinity.
  */
 function parseNamespaces(
   { namespaces, namespaceSelector }: Fields,

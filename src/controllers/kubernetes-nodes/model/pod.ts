@@ -36,7 +36,10 @@ export interface Pod extends NamespacedName {
   readonly requests: Resources;
 }
 
-/** Notes whether a client set `spec.nodeName`. The scheduler's binding leaves no trace in `managedFields`. */
+/**
+ * Adds `isPinned` to a raw pod. `managedFields` lists `spec.nodeName` if a client set it, but not if the
+ * scheduler did.
+ */
 export function withPinning({ metadata, spec, status }: Fields): Fields {
   const isPinned = listOf(fieldsOf(metadata).managedFields).some(
     (entry) => 'f:nodeName' in fieldsOf(fieldsOf(fieldsOf(entry).fieldsV1)['f:spec']),
@@ -94,7 +97,10 @@ function parseAffinity(affinity: unknown): Pod['affinityTerms'] {
     );
 }
 
-/** What the scheduler reserves. Sidecars run beside the containers, other init containers before them. */
+/**
+ * Returns the pod's effective request for a resource. Sidecars add to the containers' requests. Other init
+ * containers run earlier, so they count only if they request more.
+ */
 function requestOf(spec: Fields, name: keyof Resources): number {
   const amount = ({ resources }: Fields) => parseResources(fieldsOf(resources).requests)[name] ?? 0;
   const sum = (containers: readonly Fields[]) => containers.reduce((total, each) => total + amount(each), 0);

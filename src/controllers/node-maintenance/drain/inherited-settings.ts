@@ -13,9 +13,9 @@ type PolicySpec = typeof POLICY_DEFAULTS;
 const MAX_MIGRATIONS = 1_000;
 
 /**
- * Returns the oldest policy's spec, plus the exclusions and required rules of all policies that migrate. If
- * there are only dry runs, all of them count. A restore recreates objects in any order, which must not lift a
- * restriction.
+ * Returns the oldest policy's spec, plus the exclusions and required rules of the newer policies. Newer
+ * DryRun policies are ignored unless all policies are DryRun. Merging keeps the restrictions in force if a
+ * restore recreates the policies in a different order.
  */
 export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
   const all = policies

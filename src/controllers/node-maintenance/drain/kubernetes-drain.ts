@@ -36,7 +36,7 @@ interface CordonedTarget extends TargetWithPods {
 
 /**
  * Takes the next step of the drain. Returns undefined once every node is cordoned and empty. A failed request
- * is a reason to wait like any other, so that it shows in the status and `timeouts.drain` runs.
+ * is returned as a wait reason, so that it shows in the status and counts towards `timeouts.drain`.
  */
 export async function drainKubernetesNodes(
   context: MaintenanceContext,
@@ -46,7 +46,8 @@ export async function drainKubernetesNodes(
   const hasFailed = result instanceof RequestFailure;
   const why = toWaitReason(hasFailed ? [{ message: asSentence(result), stalled: result.isDenied }] : result);
   if (!why) return undefined;
-  // If the cordon keeps failing, no mark records the start time, so the host's time is used.
+  // If cordoning keeps failing, no drain mark records a start time. The timeout then runs from when the host
+  // became Drained.
   const isUnmarked = hasFailed && targets.every(({ node }) => node.drainMark === undefined);
   const isLate = isUnmarked ? isHostLate(context) : isKubernetesDrainLate(context);
   const prefix = isLate ? 'Kubernetes nodes are not empty in time. ' : '';
@@ -168,7 +169,7 @@ async function releaseIn(
   return results.flatMap((wait) => wait ?? []);
 }
 
-/** The PveCluster's sources, and connections that the maintenance used before they were retired. */
+/** Returns the PveCluster's sources, plus its retired connections, which may still have cordoned nodes. */
 function sourcesFor(nodeAccess: NodeAccess, maintenance: StoredMaintenance): readonly NodeSource[] {
   const key = clusterKeyOf(maintenance);
   const retired = nodeAccess.connections().filter((each) => each.clusterKey === key && each.isRetired());

@@ -55,8 +55,8 @@ interface HostGuests {
   /** The guests that cannot migrate. */
   readonly bound: readonly Guest[];
   /**
-   * The other guests that are Kubernetes nodes. Once drained, such a guest must stay too: its local CSI
-   * volumes are detached, and a migration would leave them behind.
+   * The other guests that may be Kubernetes nodes. Once drained, such a guest must not migrate either: its
+   * local CSI volumes are detached, and a migration would leave them behind.
    */
   readonly unbound: readonly Guest[];
 }
@@ -80,7 +80,7 @@ export async function readKubernetesShutdown(
   };
 }
 
-/** Returns the Nodes whose kubelet runs directly on a host that is to reboot, as they were last listed. */
+/** Returns the cached Nodes whose kubelet runs directly on the host. Empty unless the action reboots it. */
 function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host: string) {
   if (!rebootsNodes(object.spec.action)) return [];
   return nodeAccess

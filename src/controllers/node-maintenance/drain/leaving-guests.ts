@@ -37,8 +37,7 @@ interface Leaving {
 
 /**
  * Returns the guests that have to leave the node, sorted by VMID, including those migrating to it. Templates
- * stay. For a reboot, stopped guests stay too. So do guests that HA would migrate straight back, if HA
- * evacuates them on shutdown.
+ * always stay. For a reboot, stopped guests and those from `guestsLeftToHa` stay too.
  */
 export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
   const { node, cluster, action, plan, impact } = leaving;
@@ -87,7 +86,7 @@ export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
   return [...known, ...unreadable, ...coming].sort((one, other) => one.vmid - other.vmid);
 }
 
-/** Matches the locks that a task removes when it ends, unless it is killed. */
+/** Matches the guest locks that a task holds while it runs. A killed task leaves its lock behind. */
 const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
 
 /**
@@ -112,7 +111,7 @@ function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefin
  *   mode.
  */
 function haTakesBack(node: string, reason: string, onlyHa: boolean): WaitReason {
-  // Proxmox has no API for this mode.
+  // Proxmox has no API for HA maintenance mode.
   const command = `, or run on any node: ha-manager crm-command node-maintenance enable ${node}`;
   const message = `${reason}; set \`shutdown_policy=migrate\` for HA in the datacenter's options${onlyHa ? command : ''}`;
   return { reason: 'HaTakesBack', message, stalled: true };

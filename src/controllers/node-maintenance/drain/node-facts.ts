@@ -84,7 +84,7 @@ export async function readPreRebootFacts(
     action: spec.action,
     isWanted: true,
     unreadable: undefined,
-    // A node that is kept empty is also checked outside the windows.
+    // Suspension and windows do not pause the checks of a node that is kept empty.
     pause:
       node.state === ACTIONS[spec.action].finalState
         ? undefined
@@ -122,8 +122,8 @@ function hasGuests(name: string, { cluster }: Inventory): boolean {
 }
 
 /**
- * Returns the stopped guests that `onboot` would start. They may be stopped on purpose, such as a server
- * whose successor uses its address. HA guests ignore `onboot`.
+ * Returns the stopped guests that `onboot` would start. They may be stopped on purpose, for example because a
+ * replacement server uses the same IP address. HA guests ignore `onboot`.
  */
 async function stoppedWithOnboot(
   { proxmox, signal }: MaintenanceContext,

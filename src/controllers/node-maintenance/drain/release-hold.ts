@@ -20,7 +20,10 @@ import { releaseKubernetesNodes } from './kubernetes-drain.ts';
 /** How long a release may keep failing before it sets `Stalled`. */
 const RELEASE_TIMEOUT_MS = 10 * 60_000;
 
-/** Whether a node is being worked on. A drain that is paused or complete must not block other operators. */
+/**
+ * Whether the maintenance needs its lock and cordons. A paused or complete drain does not, and must not block
+ * other operators.
+ */
 export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
   const node = activeNode(status);
   if (!node || node.state === ACTIONS[spec.action].finalState) return false;

@@ -13,7 +13,7 @@ const RETURN_POLL_MS = 5_000;
 const BUSY_POLL_MS = 60_000;
 // The CRD's bound.
 const MAX_AWAY_GUESTS = 256;
-/** How long guests from an earlier attempt are remembered. After that, their current node counts as home. */
+/** How long the guests of an interrupted drain are remembered. After that, they are not migrated back. */
 const MAX_AWAY_MS = 2 * 86_400_000;
 
 /** Returns the guests that leave the node now, plus those that left in a recent, interrupted drain. */

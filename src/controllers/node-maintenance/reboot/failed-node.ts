@@ -30,7 +30,7 @@ export async function recoveryOf(
   const waiting = inState(failed, 'Waiting', now);
   const reset = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waiting);
   if (reboot?.node !== failed.name) {
-    // There is no way to check whether guests would keep returning, so an undone drain waits for its retry.
+    // This drain failed because guests kept returning. That cannot be rechecked, so it waits for a retry.
     if (failed.reason === 'NodeFailed' && !isRetryDue(context, failed)) return undefined;
     const facts = await readPreRebootFacts(context, waiting, inventory);
     // The node has recovered if nothing blocks its drain any more.

@@ -51,7 +51,7 @@ async function executeStep(
   const reached = { node: name, requeueMs: IMMEDIATE_REQUEUE_MS };
   switch (step.kind) {
     case 'NotReceived': {
-      // The kernel fields are cleared, so that the new kernel still makes the node due.
+      // The kernel fields are cleared, or `isDue` would assume that the new kernel was already tried.
       const { rebootTime: _, kernelBefore: __, kernelInstalled: ___, ...entry } = node;
       const event = `${name} did not receive the request to reboot.`;
       return await report(context, { ...reached, entry: inState(entry, 'Drained', now), event });

@@ -6,7 +6,7 @@
 
 const SLOT_MS = 60_000;
 const OPEN_MS = 30_000;
-/** A preflight check that would start later than this waits for the next slot. */
+/** How late in a slot a preflight check may start. After that, the node waits for its next slot. */
 const MAX_START_DELAY_MS = 15_000;
 
 /** A node's time slot, in Proxmox time. */

@@ -63,8 +63,8 @@ interface Intent extends Pick<Turn, 'deadline'> {
 }
 
 /**
- * Waits for the node's turn, stores the intent, runs the preflight check and sends one request. All waiting
- * comes before the intent, because the next process has to count a stored intent as a request.
+ * Waits for the node's turn, stores the intent, runs the preflight check and sends one request. The intent is
+ * stored only after the wait, because a restarted operator must assume that its request was sent.
  */
 export async function requestReboot(
   context: MaintenanceContext,
@@ -112,7 +112,7 @@ async function awaitTurn(
     if (waitMs <= 0) return { proxmoxTime, deadline: readAt + closes - proxmoxTime };
     if (readAt + waitMs > giveUpAt) {
       const message = `${node.name} reboots in its time slot, at ${formatTime(opens)}.`;
-      // A fixed interval could miss every slot of a clock that runs faster, such as the simulator's.
+      // The interval is random, because a fixed one could miss every slot on the simulator's faster clock.
       const pollMs = REBOOT_POLL_MS * (1 + 2 * random());
       const requeueMs = Math.min(pollMs, Math.max(0, waitMs - MAX_SLOT_WAIT_MS) + SLOT_POLL_MS);
       return { why: { reason: 'Maintaining', message }, requeueMs };

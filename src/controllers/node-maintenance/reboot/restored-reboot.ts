@@ -7,7 +7,7 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode, inState, withNode } from '../state/node-entries.ts';
 import { ownLockId } from '../state/reboot-lock.ts';
 
-/** Completes a status from the lock's comment if the status is older than the lock, as after a restore. */
+/** Recovers a reboot from the lock's comment if the status is outdated, for example after a restore. */
 
 /** The maintenance's own lock, if it records a reboot that the status lacks. */
 export async function unknownReboot(
@@ -37,7 +37,7 @@ function knowsReboot({ nodes, hold, reboot }: NodeMaintenanceStatus, { node, tim
   return hold?.node === node && state !== 'Draining' && state !== 'Drained';
 }
 
-/** The status with everything that the lock records. */
+/** Returns the status with the hold and any reboot that the lock records. */
 export function withLock(
   status: NodeMaintenanceStatus,
   { id, node, time, guests, isLease }: RebootHolder,
@@ -55,7 +55,8 @@ export function withLock(
 }
 
 /**
- * Adds a missing `status.hold` to a reboot that an older version requested, or that resumes after a failure.
+ * Stores `status.hold` if it is missing. That happens if an older version requested the reboot, or if the
+ * reboot resumes after a failure.
  */
 export async function recordHold(context: MaintenanceContext, node: string): Promise<void> {
   const { record, proxmox, signal } = context;

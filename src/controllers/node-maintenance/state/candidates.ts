@@ -14,7 +14,7 @@ import type { MaintenanceContext } from './maintenance-context.ts';
 import { inState, isSkippedAsOffline } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
-/** The nodes that still need maintenance. */
+/** The result of checking which nodes still need maintenance. */
 export interface Candidates {
   /** The nodes that have not started yet, sorted by their guests' memory, smallest first. */
   readonly waiting: readonly MaintainedNode[];

@@ -13,7 +13,7 @@ const LEASE_TIMEOUT_MS = 30 * 60_000;
 /** How many reboot timeouts pass before a lock counts as abandoned. The holder's own timeout is unknown. */
 const MAX_REBOOT_TIMEOUTS = 3;
 const MAX_COMMENT_LENGTH = 200;
-/** The limit that keeps a command within the maximum message length. */
+/** The maximum number of VMIDs in a command, which keeps the message within its length limit. */
 const MAX_GUESTS_IN_COMMAND = 16;
 
 /** Whether the lock is a drain lease that is no longer renewed. Any operator may remove such a lock. */

@@ -10,7 +10,7 @@ export interface MaintenanceMemory {
   last: StoredMaintenance | undefined;
   /** Whether the credentials may take the cluster's lock; undefined until that was read. */
   mayLock?: boolean;
-  /** The time of the last reboot intent whose request was not sent, which the lock may still record. */
+  /** The time of the last reboot intent whose request was not sent. The lock may still record that intent. */
   unsentIntentTime?: string;
   /** When the lock was last confirmed. This and the following times are monotonic. */
   lockCheckedAt?: number;

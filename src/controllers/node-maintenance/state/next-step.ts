@@ -191,7 +191,7 @@ export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now:
 
 export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: number): RebootStep {
   const { missing, unfinished, toStart, rebootTimeoutMs } = facts;
-  // The steps after the node's return get a second reboot timeout.
+  // Reaching the minimum uptime and starting the guests may take one more reboot timeout.
   const laterTimeoutMs = 2 * rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
   const late =
     (missing.length > 0 ? checkRebootTimeout(node, facts, now) : undefined) ??
@@ -206,7 +206,10 @@ export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: n
   return { kind: missing.length + unfinished.length > 0 ? 'Follow' : 'Finish' };
 }
 
-/** Returns a message if the reboot has timed out. Both clocks must agree, because either may jump forward. */
+/**
+ * Returns a message if the reboot has timed out. The operator's clock and Proxmox's clock must agree, because
+ * either may jump forward.
+ */
 function checkRebootTimeout(
   { name, rebootTime = '' }: MaintainedNode,
   { rebootTimeoutMs, sinceRequestMs }: Pick<RebootingFacts, 'rebootTimeoutMs' | 'sinceRequestMs'>,

@@ -27,7 +27,7 @@ export interface RebootPreconditions {
   readonly cluster: Cluster;
   readonly impact: ShutdownImpact;
   readonly kubernetes?: OutageFacts['kubernetes'];
-  /** Nodes that other NodeMaintenances on the cluster work on or keep. */
+  /** The nodes that other NodeMaintenances on the cluster hold. */
   readonly othersNodes: readonly HeldNode[];
   /** Set if another maintenance holds the cluster's lock, possibly from another Kubernetes cluster. */
   readonly lock: WaitReason | undefined;

@@ -11,8 +11,8 @@ import { type MaintenanceContext, timeoutOf } from './maintenance-context.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /**
- * The lock that lets one maintenance at a time drain and reboot a node of a physical cluster, also among
- * operators that know nothing of each other (docs/development/decisions/reboot-lock.md).
+ * The lock that lets one maintenance at a time drain and reboot a node of a physical cluster. It also works
+ * across independent operators (docs/development/decisions/reboot-lock.md).
  */
 
 const RENEW_INTERVAL_MS = 5 * 60_000;
@@ -128,8 +128,8 @@ export async function whyLocked(
 }
 
 /**
- * Reports a foreign reboot lock that matters even if no node is due. The lock is either abandoned, or has
- * this object's name and may date from before a restore without status.
+ * Reports a foreign reboot lock that matters even if no node is due. That is an abandoned lock, or a lock
+ * with this maintenance's name. The latter may be its own, if the object was restored without its status.
  */
 export async function whyUnfinished(
   context: MaintenanceContext,

@@ -63,7 +63,7 @@ export function conditionsOf(
   ];
 }
 
-/** Adds a final period if the text lacks one, as Proxmox's error messages do. */
+/** Adds a final period if the text lacks one. Proxmox's error messages often have none. */
 export function asSentence(text: string): string {
   return /[.!?\u2026]$/.test(text) ? text : `${text}.`;
 }

@@ -4,7 +4,7 @@ import { type BaseMaintenanceContext, timeoutOf } from '../state/maintenance-con
 import type { WaitReason } from '../state/obstacles.ts';
 import { EXPECTED_REASONS } from './maintenance-conditions.ts';
 
-/** Backups, migrations and other maintenances may take many hours without anything being wrong. */
+/** The wait reasons with a longer timeout. Backups, migrations and other maintenances can take hours. */
 const SLOW_REASONS: readonly Reason[] = ['NodeBusy', 'ClusterHeld', 'Migrating'];
 const SLOW_TIMEOUT_MS = 24 * 3_600_000;
 
@@ -17,7 +17,7 @@ export function escalate(
   why: WaitReason | undefined,
 ): WaitReason | undefined {
   const now = clock.monotonic();
-  // A restart of the operator must not resolve the alert.
+  // A wait that was stalled before an operator restart stays stalled, so that its alert keeps firing.
   const last = memory.wait ?? {
     reason: findCondition(record.status.conditions, 'Stalled')?.reason,
     reportedAt: why?.stalled ? now : Number.NEGATIVE_INFINITY,
