@@ -27,8 +27,10 @@ export const MAX_CONDITION_MESSAGE_LENGTH = 1024;
 
 /**
  * Applies the updates to the conditions. `lastTransitionTime` changes only if the status does. Other
- * conditions and the order are preserved. Unknown types are omitted: this removes those written by a newer
- * operator, which would go stale, while those of other field managers stay stored.
+ * conditions and the order are preserved.
+ *
+ * Unknown types are omitted. Server-side apply then removes conditions written by a newer operator, which
+ * would go stale, and keeps the conditions of other field managers.
  */
 export function withConditions(
   conditions: readonly Condition[] | undefined,

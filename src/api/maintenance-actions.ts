@@ -11,7 +11,9 @@ interface ActionTraits {
   /** The reason of the `Complete` condition once every node is done. */
   readonly completeReason: Reason;
   readonly movesStoppedGuests: boolean;
-  /** Whether policies stay away from a drained node during a suspension and between windows. */
+  /**
+   * Whether a drained node stays closed to policies while the maintenance is suspended or between windows.
+   */
   readonly keepsNodeWhilePaused: boolean;
 }
 
@@ -33,7 +35,7 @@ export const ACTIONS: Readonly<Record<MaintenanceAction, ActionTraits>> = {
   },
 };
 
-/** Whether this version has the action. After a rollback, the CRD may allow actions of a newer version. */
+/** Whether this version supports the action. After a rollback, the CRD may still allow newer actions. */
 export function isKnownAction(action: string): boolean {
   return Object.hasOwn(ACTIONS, action);
 }

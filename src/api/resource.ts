@@ -6,7 +6,7 @@ export const API_VERSION = `${GROUP}/${VERSION}` as const;
 export const PVE_CLUSTER = defineKind('PveCluster', 'pveclusters');
 export const BALANCE_POLICY = defineKind('BalancePolicy', 'balancepolicies');
 export const NODE_MAINTENANCE = defineKind('NodeMaintenance', 'nodemaintenances');
-/** GuestReports are written only by the operator. */
+/** The GuestReport kind, which only the operator writes. */
 export const GUEST_REPORT = defineKind('GuestReport', 'guestreports');
 
 /** Setting this annotation to a new value requests an immediate evaluation. */
@@ -14,8 +14,8 @@ export const REQUESTED_AT = `${GROUP}/requested-at`;
 /** Setting this annotation on a BalancePolicy to a plan ID approves exactly that plan for one run. */
 export const APPROVE = `${GROUP}/approve`;
 /**
- * Setting this annotation to a new value declares failed nodes fixed. A BalancePolicy uses them as migration
- * targets again, and a NodeMaintenance continues after its failed node.
+ * Setting this annotation to a new value marks failed nodes as repaired. A BalancePolicy uses them as
+ * migration targets again, and a NodeMaintenance that stopped at a failed node continues.
  */
 export const RETRY_NODES = `${GROUP}/retry-nodes`;
 /** The finalizer of a NodeMaintenance while a node reboots. */

@@ -3,9 +3,9 @@ import type { Plan } from './model/plan.ts';
 /**
  * Whether the next plan keeps balancing below the tolerance (`BalanceSettings.continues`). Continuation
  * starts when a partial plan is executed. It ends when a complete plan is executed or no plan gains enough.
- * Continuing until the target spread is actually measured would chase changing loads.
+ * It does not wait for the measured spread to reach the target, because loads keep changing.
  *
- * @param situation Whether the plan is executed, and whether cooldowns are holding back movable guests.
+ * `acts` is true if the plan is executed, and `isInCooldown` if cooldowns are holding back movable guests.
  */
 export function continuesAfter(
   { balanced, evensOut }: Pick<Plan, 'balanced' | 'evensOut'>,

@@ -27,14 +27,14 @@ export function planWithinDailyLimit(
   return { ...withPostponed(limited, plan), countsTowardsDailyLimit: true };
 }
 
-/** Records which guests the unlimited plan would migrate in addition. */
+/** Sets `postponed` to the guests that only the unlimited plan would migrate. */
 function withPostponed(limited: Plan, unlimited: Plan): Plan {
   const moved = targetsOf(limited.migrations);
   const postponed = [...targetsOf(unlimited.migrations).keys()].filter((vmid) => !moved.has(vmid));
   return postponed.length === 0 ? limited : { ...limited, postponed };
 }
 
-/** Returns the part of a Cslb plan that relieves overloaded nodes, which Cslb serves first. */
+/** Returns the part of a Cslb plan that relieves overloaded nodes. Cslb puts those migrations first. */
 function reliefOf({ nodes, migrations }: Plan, firstOf: (count: number) => Plan): Plan | undefined {
   const overloaded = new Set(nodes.filter(({ role }) => role === 'Overloaded').map(({ name }) => name));
   const count = migrations.filter(({ source }) => overloaded.has(source)).length;

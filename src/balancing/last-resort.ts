@@ -2,15 +2,16 @@ import type { Cluster } from './model/cluster.ts';
 import { type Plan, targetsOf } from './model/plan.ts';
 
 /**
- * Plans without the guests that are hard to migrate. If that leaves a requirement unmet or a full node without
- * relief, plans again with them.
+ * Plans without moving the guests that are hard to migrate. If that leaves a requirement unmet or a full node
+ * unrelieved, plans again and allows those guests to move.
  */
 export function planWithLastResort(cluster: Cluster, planFor: (cluster: Cluster) => Plan): Plan {
   const plan = planFor(cluster);
   const spared = plan.skipped.filter(({ block }) => block === 'HardToMigrate');
   const lacksRelief = plan.fullNodes.length > 0 && plan.migrations.length === 0;
   if (spared.length === 0 || (plan.unmet.after === 0 && !lacksRelief)) return plan;
-  // Optimize sends a guest to its `leftNodes` only for a rule, a drain or a full node.
+  // Mark every node as recently left, so that Optimize moves these guests only for a rule, a drain or a full
+  // node.
   const leftNodes = cluster.nodes.map(({ name }) => name);
   const guests = cluster.guests.map(({ hardToMigrateUntil, ...guest }) =>
     hardToMigrateUntil === undefined ? guest : { ...guest, leftNodes },

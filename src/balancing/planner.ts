@@ -21,10 +21,8 @@ const NODE_LOSS_TIME_FRACTION = 0.1;
 const RECHECK_TIME_FRACTION = 0.25;
 
 /**
- * Makes a plan with the configured strategy.
- *
- * @param options `shouldStop` is polled during planning. Once it returns true, the best plan so far is
- *   returned.
+ * Makes a plan with the configured strategy. `shouldStop` is polled during planning. Once it returns true,
+ * the best plan so far is returned.
  */
 export function makePlan(
   cluster: Cluster,

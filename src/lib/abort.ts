@@ -23,7 +23,7 @@ export async function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Pr
   }
 }
 
-/** One error serves all timers, because a new one for each request would capture a stack trace. */
+/** The abort reason for all timers. It is shared, because each new error would capture a stack trace. */
 const WORK_ENDED = new Error('The work has ended.');
 
 export interface Timeout {

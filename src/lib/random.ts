@@ -10,7 +10,7 @@ export function createRandom(seed: number): () => number {
 }
 
 /**
- * Returns a shuffled copy. PVE's lists come from Perl hashes, so they are unordered too
+ * Returns a shuffled copy. This imitates PVE's lists, which come from Perl hashes in arbitrary order
  * (docs/development/proxmox-api.md §1.6).
  */
 export function shuffled<T>(list: readonly T[], random: () => number): T[] {

@@ -1,4 +1,4 @@
-/** RFC 3339 to the second, as Kubernetes writes times. */
+/** Formats epoch milliseconds as RFC 3339 with whole seconds, as Kubernetes does. */
 export function formatTime(milliseconds: number): string {
   return `${new Date(milliseconds).toISOString().slice(0, 19)}Z`;
 }

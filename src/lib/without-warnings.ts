@@ -1,6 +1,6 @@
 /**
- * Calls `action` with Node's process warnings suppressed. Experimental features warn on their first use, which
- * would clutter a command's output and make cron send mail.
+ * Calls `action` with Node's process warnings suppressed. Experimental features warn on their first use,
+ * which would clutter a command's output and make cron send mail.
  */
 export function withoutWarnings<T>(action: () => T): T {
   const { emitWarning } = process;

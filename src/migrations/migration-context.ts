@@ -52,7 +52,7 @@ export interface Leadership {
   isCertain(): boolean;
 }
 
-/** For an operator that runs alone. */
+/** The leadership of a process that runs without leader election. */
 export const SOLE_LEADERSHIP: Leadership = { isCertain: () => true };
 
 /** An update that touches only the migration record's fields, so it applies to any status that has them. */
@@ -108,7 +108,7 @@ export interface MigrationAnnouncer {
   overdue(entry: MigrationEntry): void;
   notConverging(entry: MigrationEntry): void;
   adopted(entry: MigrationEntry): void;
-  /** A drain or a Pin migrates a guest despite a tie to its node. The warning names both. */
+  /** Reports that a drain or a Pin migrates a guest despite a tie to its node. */
   tieOverridden(warning: string): void;
   /** Reports a container that was shut down for a migration and is still stopped. */
   containerStopped(entry: HistoryEntry): void;

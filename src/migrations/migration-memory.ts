@@ -74,7 +74,7 @@ export interface Run {
 
 export interface EndedMove extends GuestMove {
   readonly succeeded: boolean;
-  /** Proxmox time. */
+  /** When the move ended, in Proxmox time. */
   readonly endTime: number;
 }
 

@@ -4,25 +4,28 @@ import { makePlan } from '../balancing/planner.ts';
 import type { Clock } from '../lib/clock.ts';
 import { cpuTimeLimit } from './planning-time.ts';
 
-/** Above this number of nodes times guests, even the preparations take too long for the main thread: 25 ms. */
+/**
+ * The maximum size (nodes × guests) for planning in the main thread. At this size, just preparing the search
+ * takes 25 ms.
+ */
 const MAX_PROBLEM_SIZE = 50_000;
 /** The CPU time that every plan gets. */
 const MIN_CPU_MS = 50;
 
 /**
- * Up to this number of nodes times guests, a whole search usually ends within `MAX_BLOCKING_MS`. That is clock
- * time, so that the lease is renewed in time however little CPU the pod gets.
+ * The size (nodes × guests) up to which a full search usually ends within `MAX_BLOCKING_MS`. That limit is
+ * elapsed time instead of CPU time, so that even a throttled pod renews its Lease in time.
  */
 const MAX_SEARCH_SIZE = 2_500;
 const MAX_BLOCKING_MS = 1_000;
-/** A token bucket limits all such searches together to a fraction of the time, after an initial burst. */
+/** The fraction of time that main-thread searches may use. A token bucket allows an initial burst. */
 const MAX_DUTY_CYCLE = 0.1;
 const MAX_BURST_MS = 2_000;
 
-/** Returns undefined if the plan takes longer than the main thread may be blocked. */
+/** Makes a plan, or returns undefined if that would block the main thread for too long. */
 export type InlinePlanner = (cluster: Cluster, settings: BalanceSettings) => Plan | undefined;
 
-/** Plans in the main thread, which saves an operator with a few small clusters the memory of a second one. */
+/** Creates a planner that runs in the main thread. For small clusters, this saves a worker's memory. */
 export function createInlinePlanner(clock: Pick<Clock, 'monotonic'>, minCpuMs = MIN_CPU_MS): InlinePlanner {
   let budgetMs = MAX_BURST_MS;
   let lastEnd = clock.monotonic();

@@ -5,7 +5,7 @@ import { cpuTimeLimit, PLANNING_CPU_MS } from './planning-time.ts';
 
 /** Makes all plans of this process. Callers need not know which thread makes a plan. */
 export interface Planner {
-  /** Rejects with the signal's reason when that is aborted first. */
+  /** Makes a plan. Rejects with the signal's reason if the signal is aborted first. */
   makePlan(cluster: Cluster, settings: BalanceSettings, request: PlanRequest): Promise<Plan>;
 }
 
@@ -16,10 +16,7 @@ export interface PlanRequest {
   readonly signal: AbortSignal;
 }
 
-/**
- * Plans in the caller's thread, which does nothing else in the meantime. For commands, which only wait for their
- * plan.
- */
+/** A planner that blocks the calling thread. It suits commands, which have no other work to do. */
 export const blockingPlanner: Planner = {
   async makePlan(cluster, settings, { signal }) {
     signal.throwIfAborted();

@@ -4,7 +4,7 @@ import type { BalanceSettings, Plan } from '../balancing/model/plan.ts';
 import { makePlan } from '../balancing/planner.ts';
 import { cpuTimeLimit, PLANNING_CPU_MS } from './planning-time.ts';
 
-/** A request to the thread, one at a time. */
+/** A planning request. The thread handles one at a time. */
 export interface Task {
   readonly cluster: Cluster;
   readonly settings: BalanceSettings;
@@ -16,7 +16,7 @@ export type ThreadMessage =
   | { readonly kind: 'Planned'; readonly plan: Plan }
   | { readonly kind: 'Failed'; readonly error: unknown };
 
-/** The path of this file, which has another name in the built program. */
+/** The URL of this file. It is not hard-coded, because the build renames the file. */
 export const THREAD_MAIN = import.meta.url;
 
 // The main thread loads this file too, only for the path.

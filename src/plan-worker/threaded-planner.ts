@@ -18,8 +18,8 @@ export interface ThreadedPlannerOptions {
 }
 
 /**
- * How long an idle thread (15 MiB) is kept, so that it survives while an evaluation examines guests between
- * two plans.
+ * How long an idle thread (15 MiB) is kept. An evaluation may examine guests and then plan again, and should
+ * not need a new thread for that.
  */
 const IDLE_MS = 10_000;
 

@@ -13,7 +13,7 @@ import type { MigrationEnd } from '../migrations/record/migration-record.ts';
 /** Reports a policy's activity as Events and log lines. */
 export interface PolicyAnnouncer extends MigrationAnnouncer {
   planned(plan: Plan, planId: string): void;
-  /** Warns about tags of ProxLB that the plan does not follow. `planned` includes this. */
+  /** Warns about ProxLB tags that the plan does not follow. `planned` also emits this warning. */
   unhonouredTags(plan: Plan): void;
   balanced(message: string): void;
   ruleConflict(message: string): void;

@@ -34,7 +34,7 @@ export interface PolicyStore {
   storeWithRetry(change: StatusChange): Promise<void>;
 }
 
-/** Returns the status with `inFlight` up to date, which `kubectl get` shows as a column. */
+/** Returns the status with an updated `inFlight` count, which `kubectl get` shows as a column. */
 export function withInFlightCount(status: BalancePolicyStatus): BalancePolicyStatus {
   return status.migrations ? { ...status, inFlight: status.migrations.length } : status;
 }

@@ -10,10 +10,10 @@ import type { MigrationLimits } from '../migrations/migration-context.ts';
 const TARGET_SPREAD_FRACTION = 0.5;
 
 export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
-// The defaults that the CRD describes. It cannot fill them in, because they belong to one strategy.
+// These defaults are documented in the CRD but applied here, because they are valid only for Optimize.
 const DEFAULT_LOAD_WINDOW = '15m';
 const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
-/** `BalanceSettings.contentionThreshold`, unless the policy sets `relieveAbove.cpu`. */
+/** The value of `BalanceSettings.contentionThreshold`. It applies only if `relieveAbove.cpu` is unset. */
 const CONTENTION_THRESHOLD = 0.85;
 
 /**

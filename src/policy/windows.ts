@@ -9,7 +9,7 @@ export type WindowState =
   | { readonly kind: 'Open'; readonly closes: number | undefined }
   | { readonly kind: 'Closed'; readonly opens: number };
 
-// Searching backwards from this long after now includes a start that is due exactly now.
+// The backward search starts this long after now, so that it finds a window that opens exactly now.
 const SEARCH_OFFSET_MS = 1_000;
 
 /**

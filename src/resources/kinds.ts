@@ -33,7 +33,10 @@ function kindOf(known: { readonly plural: string; readonly kind: Kind }): OwnKin
   };
 }
 
-/** The owner of every status field that we write. Older versions can remove only the fields of this owner. */
+/**
+ * The field manager for all status writes. It must not change, because after a rollback an older version can
+ * remove only the fields of this manager.
+ */
 export const FIELD_MANAGER = 'pve-cslb-operator';
 
 export type StoredPolicy = BalancePolicy &

@@ -4,8 +4,8 @@ import { shorten } from '../lib/text/shortened-text.ts';
 const MAX_REQUEST_LENGTH = 256;
 
 /**
- * Returns the value of a request annotation, truncated to the length that the status stores once it is
- * handled.
+ * Returns the value of a request annotation. It is truncated to fit the status field that records the request
+ * as handled.
  */
 export function requestAnnotation(
   { annotations }: Pick<ObjectMeta, 'annotations'>,

@@ -5,17 +5,17 @@ import type { Credentials } from '../proxmox/client/settings.ts';
 /** The type of Secret we accept. The content of any other Secret is never sent to an endpoint. */
 export const SECRET_TYPE = 'pve-cslb.io/credentials';
 
-/** Values in base64, by key. */
+/** A Secret's `data`: base64-encoded values by key. */
 export type SecretData = Readonly<Record<string, string>>;
 
 const TOKEN_KEYS: readonly string[] = ['tokenId', 'tokenSecret'];
 const PASSWORD_KEYS: readonly string[] = ['username', 'password'];
 
 /**
- * Reads an API token or a login from a Secret. Throws `CredentialsInvalid` when it is incomplete, or when the Secret has keys of
- * both, so that it is always clear which one is used.
+ * Reads an API token or a login from a Secret. Throws `CredentialsInvalid` if the credentials are incomplete,
+ * or ambiguous because the Secret has both token and login keys.
  *
- * @param shown Names the Secret in messages.
+ * @param shown The Secret's name for messages.
  */
 export function credentialsIn(data: SecretData, shown: string): Credentials {
   const given = [...TOKEN_KEYS, ...PASSWORD_KEYS].filter((key) => data[key] !== undefined);

@@ -45,7 +45,8 @@ function fitString(schema: StructuralSchema, value: string): string | undefined 
   if (schema.enum && !schema.enum.includes(value)) return undefined;
   if (value.length < (schema.minLength ?? 0)) return undefined;
   if (value.length <= (schema.maxLength ?? value.length)) return value;
-  // A truncated timestamp would be invalid, so drop it. Half a surrogate pair would be altered when stored.
+  // A truncated timestamp would be invalid, so drop it. Never split a surrogate pair, because the API server
+  // would replace the remaining half.
   return schema.format === undefined
     ? value.slice(0, schema.maxLength).replace(/[\uD800-\uDBFF]$/, '')
     : undefined;

@@ -18,8 +18,9 @@ type Program = ReturnType<Environment['parse']>;
 const programs = new Map<string, Program>();
 
 /**
- * Evaluates a schema's CEL rules on a defaulted value. Skips transition rules (`oldSelf`), because a manifest
- * has no earlier version. Also skips values that violate the schema, because the rules rely on it.
+ * Evaluates a schema's CEL rules on a value with its defaults applied. Skips transition rules (`oldSelf`),
+ * because a manifest has no earlier version. Also skips values that violate the schema, because the rules
+ * assume valid types.
  */
 export function violatedRules(
   schema: StructuralSchema,

@@ -65,7 +65,10 @@ function problemOf(error: ErrorObject, document: unknown): Problem {
   };
 }
 
-/** Follows an RFC 6901 pointer (`/spec/endpoints/0`) through the document, to tell indexes from keys. */
+/**
+ * Splits an RFC 6901 pointer (`/spec/endpoints/0`) into segments. The document shows which segments are array
+ * indexes.
+ */
 function stepsOf(pointer: string, document: unknown): readonly (string | number)[] {
   let value = document;
   return pointer

@@ -40,7 +40,7 @@ export interface Problem {
   readonly message: string;
 }
 
-/** Writes the steps to a field as a path: `['spec', 'endpoints', 0]` as `spec.endpoints[0]`. */
+/** Formats a field path: `['spec', 'endpoints', 0]` becomes `spec.endpoints[0]`. */
 export function formatPath(steps: readonly (string | number)[]): string {
   return steps
     .map((step) => {

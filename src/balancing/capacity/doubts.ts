@@ -14,7 +14,7 @@ function listed(guests: readonly Pick<Guest, 'vmid'>[]): string {
   return `${countOf(guests.length, 'guest')} (${abbreviateList(guests.map(({ vmid }) => String(vmid)))})`;
 }
 
-/** Lists the assumptions that a placement had to make about unreadable data. */
+/** Returns an `Unknown` problem for each kind of unreadable data that the placement depends on. */
 export function findDoubts(known: FailoverModel, placement: LossPlacement): readonly FailoverProblem[] {
   const { nodes, unreadable, ha, failoverFacts } = known.cluster;
   const { loss, restarts, migrations, unplaced } = placement;
@@ -52,8 +52,8 @@ export function findDoubts(known: FailoverModel, placement: LossPlacement): read
 const AWAITS_RECOVERY: readonly (string | undefined)[] = ['started', 'fence'];
 
 /**
- * Returns the doubt about the guests of offline nodes. Proxmox reports neither which of them were running nor
- * how much memory they need.
+ * Returns an `Unknown` problem if the outcome depends on guests of offline nodes. Proxmox reports neither
+ * which of those guests were running nor how much memory they need.
  */
 function offlineDoubt({ offlineGuests, index }: FailoverModel, loss: Loss): FailoverProblem | undefined {
   const pending = offlineGuests.filter(({ ha }) => AWAITS_RECOVERY.includes(ha?.state));

@@ -14,7 +14,7 @@ const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
   KeptApart: 'kept apart by a rule',
 };
 
-/** The whole verdict in a few sentences: what happens, to how many guests, and what to do. */
+/** Summarizes the failover check: what happens, to how many guests, and what to do. */
 export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }: Failover): string {
   if (worst) return summarizeLoss(worst);
   if (unchecked > 0) {

@@ -23,14 +23,14 @@ export interface Failover {
   readonly unchecked: number;
   /** The number of guests on offline nodes, which the verdicts leave out. */
   readonly offlineGuests: number;
-  /** Whether the time ran out. */
+  /** Whether the check timed out. */
   readonly isCutShort: boolean;
 }
 
 export interface FailoverLimits {
-  /** The time limit for the whole check. */
+  /** The timeout for the whole check. */
   readonly shouldStop?: TimeCheck;
-  /** Starts an additional time limit for the placement search of one loss. */
+  /** Starts an additional timeout for the placement search of one loss. */
   readonly startSearch?: () => TimeCheck;
   /** Called before each loss is checked or searched, with the number of losses that are decided. */
   readonly onProgress?: ((decided: number, total: number) => void) | undefined;
@@ -82,7 +82,10 @@ export function assessFailover(
   };
 }
 
-/** Orders losses in case the time runs out: pairs come last, those with the most used memory first. */
+/**
+ * Sorts losses by importance, in case the check times out. Single nodes and domains come first. Pairs follow
+ * in descending order of used memory.
+ */
 function byPriority(losses: readonly Loss[], { online }: FailoverModel): readonly Loss[] {
   const used = new Map(online.map(({ name, stats }) => [name, stats.memoryUsedBytes]));
   const pairs = losses

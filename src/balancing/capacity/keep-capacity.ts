@@ -31,7 +31,8 @@ export function keepFailoverCapacity(
   const survives = (made: readonly PlannedMigration[]) =>
     findLostCapacity(withGuestsMoved(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
   if (migrations.length === 0 || survives(migrations)) return plan;
-  // This includes plans that do not yet satisfy a rule or finish a drain, since they may prepare for that.
+  // Use `unmet.before`, because a plan may only prepare for a later plan that repairs a rule or drains a
+  // node.
   if (plan.unmet.before > 0 || plan.fullNodes.length > 0) {
     const needed = replan({ ...cluster, unsettledLoad: CAPACITY_REASON }, settings);
     return needed.migrations.length > 0 ? needed : withoutBalancing(plan, shouldStop);

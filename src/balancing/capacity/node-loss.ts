@@ -19,7 +19,7 @@ import { placeAfterLoss } from './recovery/place-after-loss.ts';
 /** The failover capacity that a cluster has, and that a change should not use up. */
 export interface FailoverCapacity {
   readonly sizing: Sizing;
-  /** The losses for which there is enough memory. */
+  /** The guest placement for each loss that leaves enough memory. */
   readonly placements: readonly LossPlacement[];
 }
 
@@ -44,13 +44,15 @@ export function evaluateNodeLoss(
     isCutShort,
     nodes: nodeVerdicts(failover),
   };
-  // Without the time for all pairs, plans still keep the capacity for single nodes and domains.
+  // If the check timed out before it covered all pairs, plans still keep the capacity for single nodes and
+  // domains.
   const kept = unchecked > 0 ? losses.filter((loss) => !isPair(loss)) : losses;
   const checked = unchecked > 0 ? verdicts.filter(({ loss }) => !isPair(loss)) : verdicts;
   if (checked.length < kept.length) return { nodeLoss, capacity: undefined };
   const capacity = capacityOf(checked, {});
   if (capacity || known.resized.length === 0) return { nodeLoss, capacity };
-  // Retry with actual memory use, so that a rebooting guest does not allow plans to use up the capacity.
+  // Booting guests were counted at their configured memory. Retry with their actual usage, or one guest's
+  // reboot would let plans use up the failover capacity.
   const sizing = { configured: 'None' } as const;
   const current = buildFailoverModel(cluster, settings, sizing);
   const placements = kept.flatMap((loss) =>

@@ -12,7 +12,8 @@ import { keptTogether } from './placement-block.ts';
 import { isLocal, localDisks } from './volumes.ts';
 
 /**
- * The maximum number of companions in a migration record. Larger groups stay, as every move must be recorded.
+ * The maximum number of companions in a migration record. Larger groups never migrate, because every guest's
+ * move must be recorded.
  */
 export const MAX_COMPANIONS = 16;
 
@@ -25,7 +26,7 @@ export function guestBlock(
   return ownBlock(guest, index, settings) ?? companionBlock(guest, index, settings);
 }
 
-/** Considers only the guest itself, not the guests that would move along. */
+/** Returns the guest's own block, ignoring the guests that HA would move with it. */
 function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
   const { status, lock, activeTask: task, kubernetesNode, cooldownUntil, ha, examination } = guest;
   if (guest.template) return { kind: 'Template' };

@@ -38,7 +38,9 @@ export function partitionGuests(
   return { movable: Map.groupBy(movable, ({ node }) => node), skipped };
 }
 
-/** Blocks a guest that is hard to migrate, or that HA would move together with one, unless its node is drained. */
+/**
+ * Returns a block if the guest or one of its HA companions is hard to migrate. A drain overrides this block.
+ */
 function lastResortBlock(
   guest: Guest,
   index: ClusterIndex,

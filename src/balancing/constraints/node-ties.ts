@@ -8,7 +8,8 @@ import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
 
 /**
  * Returns a block if a tie forbids the guest's migration to the target. Balancing respects every tie that the
- * policy does not ignore. A drain or a Pin overrides ties that cause no outage (docs/development/decisions/node-ties.md).
+ * policy does not ignore. A drain or a Pin overrides ties that cause no outage
+ * (docs/development/decisions/node-ties.md).
  */
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   const { ignoredTies, terms = SPEC_TERMS } = index.settings;

@@ -71,7 +71,7 @@ function measureCpus(
     counts.set(node, (counts.get(node) ?? 0) + cpus);
   for (const guest of guests) {
     add(claimed, guest.node, guestCommittedCpus(guest));
-    // A guest that does not exist yet must not raise the limit.
+    // Only a hypothetical new guest has `architecture` set. Such a guest must not raise the limit.
     if (guest.architecture === undefined) add(present, guest.node, guestCommittedCpus(guest));
   }
   for (const { node, vmid } of incoming) {

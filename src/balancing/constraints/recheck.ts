@@ -42,7 +42,7 @@ function isSameGroup(companions: readonly Guest[], migration: PlannedMigration):
   return companions.length === planned.length && companions.every(isPlanned);
 }
 
-/** Compares type and name. The name may be truncated in a plan that was stored for approval. */
+/** Whether the guest has the planned type and name. A plan stored for approval may have a truncated name. */
 function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
   return planned.type === type && matchesShortened(planned.name, name);
 }

@@ -18,7 +18,7 @@ export function targetProfile(guest: Guest): string {
   return `${isIndividual ? guest.vmid : guest.type} ${guest.status} ${profile}`;
 }
 
-/** Leaves out the names and sizes of volumes, which differ between any two guests. */
+/** Serializes an examination without its volume names and sizes, which differ between any two guests. */
 function profileOf({ volumes, ...rest }: ExaminedGuest): string {
   const kinds = volumes.map(({ volume, bytes: _, ...kind }) => [kind, kind.inSnapshot && volume]);
   return JSON.stringify([rest, kinds]);

@@ -50,8 +50,8 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     targets.length === 0 ? lighter : targets,
     blockOf,
   );
-  // Ignoring stranded guests makes CSLB pick the next lightest one. If there is no target, they are only
-  // reported.
+  // Ignoring stranded guests makes CSLB pick the next lightest guest. If there is no target, stranded guests
+  // are reported but not ignored.
   const ignored = new Set(targets.length === 0 ? [] : stranded.map(({ vmid }) => vmid));
   const participants = all.map((node) =>
     heavy.includes(node) ? { ...node, movable: node.movable.filter(({ vmid }) => !ignored.has(vmid)) } : node,

@@ -57,9 +57,9 @@ export function limitOf(imbalance: WeightImbalance): number {
  * Returns the source nodes, heaviest first. CSLB takes guests only from nodes with at least two movable
  * guests.
  *
- * @param heldOn Returns a node's guests that are blocked only by their examination. Such a guest counts as
- *   the second guest if it is the heavier one. The CLI never examines that guest, and must still make the
- *   same plan as the operator.
+ * @param heldOn Returns a node's guests that are blocked only by their examination. Such a guest counts
+ *   towards the minimum of two if it is heavier than the movable guest. This keeps the operator's plan equal
+ *   to the CLI's, which examines only the lightest guest.
  */
 export function findSources(
   participants: readonly Participant[],

@@ -52,8 +52,8 @@ interface Prediction {
 }
 
 /**
- * If a move turns its target into a source for the next plan, the target's new weight must be below this
- * fraction of the source's old weight. Loads vary between evaluations, so a larger fraction would let a guest
+ * The maximum ratio of a target's new weight to its source's old weight. It applies only if the move makes
+ * the target a source in the next plan. Loads vary between evaluations, so a larger ratio would let a guest
  * bounce between equal nodes forever.
  */
 const RELIEF_FRACTION = 0.5;

@@ -40,7 +40,7 @@ export interface ExplainedGuest {
   readonly type?: GuestType;
   readonly name?: string;
   readonly node: string;
-  /** The configured memory, such as `8Gi`. The memory in use would change the report at every evaluation. */
+  /** The configured memory, such as `8Gi`. Usage is not reported, because it changes at every evaluation. */
   readonly memory?: string;
   readonly tags: readonly string[];
   /** The name of the Kubernetes node that runs in the guest. */

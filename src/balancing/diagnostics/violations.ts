@@ -6,7 +6,9 @@ import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { PlacedGuest } from '../rules/rule-behavior.ts';
 import { RULE_TYPES } from '../rules/rule-types.ts';
 
-/** Finds the required rules that the current placement breaks, and the drained nodes that still have guests. */
+/**
+ * Finds the required rules that the current placement breaks, and the drained nodes that still have guests.
+ */
 export function findViolations(
   { guests, unreadable }: Cluster,
   { placementRules }: ClusterIndex,

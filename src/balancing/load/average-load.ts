@@ -14,9 +14,10 @@ const MIN_HISTORY_MS = 300_000;
  * Adds average loads to the guests and nodes. A node's average is computed from its current guests, so a
  * migrated guest counts on its new node immediately.
  *
+ * The averaging window ends at `now`, in epoch milliseconds on the Proxmox clock. If its length is 0, only
+ * the current loads count.
+ *
  * @param history The samples, oldest first.
- * @param window The averaging window. It ends at `now`, in epoch milliseconds on the Proxmox clock. If its
- *   length is 0, only the current loads count.
  */
 export function withAverageLoads(
   cluster: Cluster,

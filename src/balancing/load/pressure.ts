@@ -10,7 +10,7 @@ import type { BalanceSettings, PlacementProblem, Resource } from '../model/plan.
 
 const DEFAULT_WINDOW_MS = 900_000;
 const MINUTE_MS = 60_000;
-/** The maximum number of minutes missing from a window. A node that has just booted exceeds it. */
+/** How many one-minute samples a window may lack. A node that has just booted lacks more. */
 const MAX_MISSING_MINUTES = 2;
 
 type WindowSettings = Pick<BalanceSettings, 'pressureWindowMs'>;
@@ -61,7 +61,8 @@ export function excessPressure(
 }
 
 /**
- * Whether the average exceeded the limit within the last hour. This keeps guests off a just relieved node.
+ * Whether the average exceeded the limit within the last hour. This keeps guests off a node that was recently
+ * relieved.
  */
 function wasAbove(limit: number, node: OnlineNode, resource: Resource, settings: WindowSettings): boolean {
   const { pressures = [] } = node;

@@ -171,9 +171,7 @@ export interface KubernetesNodeRole {
   /** The name of the Kubernetes cluster, or '' for the cluster in which the operator runs. */
   readonly cluster: string;
   readonly isControlPlane: boolean;
-  /**
-   * The groups that the node belongs to and that must not fail together: API servers, etcd, a worker pool.
-   */
+  /** The node's redundancy groups, whose members must not fail together: API servers, etcd, a worker pool. */
   readonly groups: readonly string[];
   /** Why the node must not migrate now, as a phrase that follows its name. */
   readonly unfit?: string | undefined;
@@ -200,7 +198,9 @@ export interface Cluster {
   readonly nodes: readonly ClusterNode[];
   /** Every guest that could be read, in no particular order. */
   readonly guests: readonly Guest[];
-  /** Guests that exist but could not be read. They never move, and the condition `DataComplete` names them. */
+  /**
+   * Guests that exist but could not be read. They never move, and the condition `DataComplete` names them.
+   */
   readonly unreadable: readonly UnreadableGuest[];
   /** The memory of all in-flight migrations, including untracked ones. It counts as used on the target. */
   readonly incoming: readonly IncomingMemory[];
@@ -270,7 +270,7 @@ export function hasHugepages(guest: Guest): boolean {
 
 /** Even an idle system uses more than this fraction of its memory. */
 const MIN_USED_FRACTION = 0.04;
-/** Below this VM size, QEMU's own overhead is too large a part of the usage to draw conclusions. */
+/** The minimum VM size for suspecting hugepages. In a smaller VM, QEMU's overhead distorts the usage. */
 const LARGE_BYTES = 8 * 2 ** 30;
 
 /**

@@ -3,7 +3,10 @@ export const INTERVAL_MS = 300_000;
 export const HOUR_INTERVALS = 3_600_000 / INTERVAL_MS;
 export const DAY_INTERVALS = 24 * HOUR_INTERVALS;
 
-/** How many intervals a CPU imbalance must last. This leaves 20 minutes to resolve it within an hour. */
+/**
+ * How many intervals a CPU imbalance must last before guests migrate. Waiting 40 minutes leaves enough time
+ * to resolve the imbalance within an hour.
+ */
 export const LASTING_INTERVALS = 8;
 
 /** The average number of busy CPUs in each interval, newest first. NaN stands for an unknown interval. */

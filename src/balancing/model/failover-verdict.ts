@@ -1,19 +1,21 @@
 import type { OutageFinding, OutageSubject } from '../outage/outage.ts';
 
-/** `Yes` and `No` are proven. Everything else is `Unknown`. */
+/** Whether the cluster survives a loss. The answer is `Unknown` unless `Yes` or `No` is proven. */
 export type FailoverAnswer = 'Yes' | 'No' | 'Unknown';
 
 /** One reason why an answer is not `Yes`. */
 export interface FailoverProblem extends Pick<OutageFinding, 'affectedPart'> {
   readonly answer: Exclude<FailoverAnswer, 'Yes'>;
   /**
-   * - `Placement`: guests have no place;
-   * - `NoRestart`: guests stay down however much capacity there is;
+   * The category of the problem. Besides `Quorum` and `Ceph`, it can be:
+   *
+   * - `Placement`: some guests fit on no node;
+   * - `NoRestart`: guests stay down regardless of capacity;
    * - `Data`: something could not be read;
-   * - `Search`: the search gave up.
+   * - `Search`: the placement search was inconclusive.
    */
   readonly cause: Extract<OutageSubject, 'Quorum' | 'Ceph'> | 'Placement' | 'NoRestart' | 'Data' | 'Search';
-  /** Completes "If pve1 is lost, ...", without the final period. */
+  /** A clause that completes "If pve1 is lost, ...", without the final period. */
   readonly message: string;
   /** The cheapest known fix, as an imperative in lower case without a period. */
   readonly remedy?: string | undefined;

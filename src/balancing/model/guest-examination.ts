@@ -40,7 +40,9 @@ export interface ExaminedGuest {
   readonly lacks: readonly UnmetRequirement[];
   /** The guest's dependencies on its node. Absent if there are none. */
   readonly ties?: readonly NodeTie[];
-  /** The key of a container's first bind mount with `shared=1`. Such a mount migrates, but cannot be cloned. */
+  /**
+   * The key of a container's first bind mount with `shared=1`. Such a mount migrates, but cannot be cloned.
+   */
   readonly sharedMount?: string;
 }
 
@@ -82,7 +84,8 @@ export interface HardwareRequirements {
   readonly acceptsSmallPages?: boolean;
 }
 
-export type UnmetRequirement = { readonly node: string } /** The node lacks a bridge or VNet. */ & (
+/** A start requirement that a node does not meet. `Network` means that it lacks a bridge or VNet. */
+export type UnmetRequirement = { readonly node: string } & (
   | { readonly kind: 'Network'; readonly network: string }
   /** The VM's machine version, such as `10.1` or `9.2+pve1`, is newer than the node's QEMU supports. */
   | { readonly kind: 'Machine'; readonly machine: string; readonly newest: string }

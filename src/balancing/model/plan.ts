@@ -27,8 +27,8 @@ export interface BalanceSettings {
   /** A plan must lower the imbalance by at least this much, 0.05 for `5%`. 0 accepts every plan. */
   readonly minimumGain: number;
   /**
-   * The target spread of Optimize. It is well below the tolerance, which triggers balancing, so that a small
-   * rise in load does not cause another plan.
+   * The spread that Optimize aims for. It is well below the tolerance, so that a small rise in load does not
+   * trigger another plan.
    */
   readonly targetSpread: number;
   /**
@@ -36,7 +36,8 @@ export interface BalanceSettings {
    */
   readonly continues: boolean;
   /**
-   * The utilisation of each resource above which Optimize relieves a node, even if balanced. 1 disables it.
+   * The utilisation of each resource above which Optimize relieves a node, even in a balanced cluster. A
+   * value of 1 disables relief.
    */
   readonly relieveAbove: Readonly<Record<Resource, number>>;
   /** The resources for which `relieveAbove` only restricts targets and triggers no relief. */
@@ -102,7 +103,10 @@ export interface PlannedLoad extends Utilization {
 export interface NodeAssessment extends Utilization {
   readonly name: string;
   readonly role: NodeRole;
-  /** Cslb's weight of the node, always finite. Undefined for nodes that take no part, and under other strategies. */
+  /**
+   * Cslb's weight of the node, always finite. Undefined for nodes that take no part, and under other
+   * strategies.
+   */
   readonly weight: number | undefined;
   /** The current utilisation. It is set only if the main values are averages. */
   readonly present?: Utilization;
@@ -245,7 +249,7 @@ export interface Plan {
   readonly unrelievedNodes?: readonly string[];
   /** Whether the migrations count towards `remainingDailyMigrations`. This is absent without that limit. */
   readonly countsTowardsDailyLimit?: boolean;
-  /** The VMIDs of the guests that only `remainingDailyMigrations` keeps out of this plan. */
+  /** The VMIDs of the guests that would migrate if `remainingDailyMigrations` allowed it. */
   readonly postponed?: readonly number[];
   /** The migrations in execution order. */
   readonly migrations: readonly PlannedMigration[];
@@ -266,11 +270,11 @@ export interface Plan {
   /** The value of `ignoreBelow` if every node is below it. The cluster then counts as balanced. */
   readonly idleBelow: number | undefined;
   /**
-   * The number of violated required rules plus the number of guests on drained nodes, before and after the plan. Always 0
-   * under Cslb, which does not repair them.
+   * The number of guests that break required rules or are on drained nodes, before and after the plan. Always
+   * 0 under Cslb, which neither repairs rules nor drains nodes.
    */
   readonly unmet: { readonly before: number; readonly after: number };
-  /** The part of `unmet.before` that is guests on drained nodes. Only Optimize sets it, during a drain. */
+  /** How many guests in `unmet.before` are on drained nodes. Only Optimize sets this, during a drain. */
   readonly undrained?: number;
   /** The required rules that are broken now and the drained nodes that have guests. Only Cslb lists them. */
   readonly violations?: readonly Violation[];

@@ -24,8 +24,8 @@ export interface NodeChoice {
   /** The chosen node, or undefined if no node can take the guest. */
   readonly best: ConsideredNode | undefined;
   /**
-   * Whether Optimize would leave the guest on the chosen node. It may not in an uneven or nearly full
-   * cluster.
+   * Whether Optimize would leave the guest on the chosen node. This can be false in an unbalanced or nearly
+   * full cluster.
    */
   readonly stays: boolean;
   /** The resources of the best node that the guest would fill above `relieveAbove`. */

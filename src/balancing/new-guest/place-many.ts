@@ -7,7 +7,7 @@ import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { chooseNodes, type NodeChoice } from './choose-node.ts';
 import type { ExpectedGuest } from './new-guest.ts';
 
-/** The maximum of new guests × existing guests for the exact method, which plans once for each new guest. */
+/** The limit on (new guests × existing guests) for the exact method, which makes one plan per new guest. */
 const MAX_EXACT_WORK = 50_000;
 
 /**
@@ -25,7 +25,10 @@ export function placeMany(
     : chooseNodes(condense(expected, settings), count, settings, () => true);
 }
 
-/** Merges each node's guests that share no rule with the new guest, because only their total load matters. */
+/**
+ * Merges unrelated guests by node, type and status. If guests share no rule with the new guest, only their
+ * total load matters.
+ */
 function condense({ cluster, guest }: ExpectedGuest, settings: BalanceSettings): ExpectedGuest {
   const index = indexCluster({ ...cluster, guests: [...cluster.guests, guest] }, settings);
   const shared = [

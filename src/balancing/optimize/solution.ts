@@ -24,7 +24,7 @@ export interface Solution {
 }
 
 export interface SolveOptions {
-  /** Builds the problem. `measureOvercommitment` explains `keepsConfigured`. */
+  /** Builds the problem. `measureOvercommitment` explains `isStrictMode`. */
   readonly createProblem: (isStrictMode: boolean) => Problem;
   readonly settings: BalanceSettings;
   readonly cpu: CpuAssessment | undefined;
@@ -32,8 +32,13 @@ export interface SolveOptions {
 }
 
 /**
- * Chooses what the plan is for. With steady CPU load, one search serves all purposes. With bursty load, rules,
- * drains and memory shortage come first, then CPU contention, then the memory spread, then lasting CPU gaps.
+ * Finds the migrations for the most urgent goal. With steady CPU load, one search covers all goals. With
+ * bursty load, the order is:
+ *
+ * 1. rules, drains and memory shortage;
+ * 2. CPU contention;
+ * 3. the memory spread;
+ * 4. lasting CPU gaps.
  */
 export function solve(options: SolveOptions): Solution {
   const { createProblem, settings, cpu, isTimeUp } = options;
@@ -64,7 +69,7 @@ export function solve(options: SolveOptions): Solution {
   return searched.found ? searched : (narrow() ?? searched);
 }
 
-/** Whether rules, drains, memory shortage or a threshold that the policy sets call for migrations. */
+/** Whether migrations are needed for a rule, a drain, a memory shortage or an explicit policy threshold. */
 function isUrgent(present: Assignment, { contentionThreshold }: BalanceSettings): boolean {
   const isContention = ({ resource, pressure }: FullNode) =>
     resource === 'cpu' && pressure === undefined && contentionThreshold !== undefined;
@@ -87,8 +92,8 @@ function searchAmongBursts(options: SolveOptions, timeline: Timeline): Solution 
 }
 
 /**
- * The fraction of the time for the strict problem. It may have no solution, so the relaxed one needs time
- * too.
+ * The fraction of the planning timeout for the strict problem. The remainder is for the relaxed problem, in
+ * case the strict one has no solution.
  */
 const STRICT_TIME_FRACTION = 0.6;
 

@@ -7,7 +7,7 @@ import { assessQuorum, type Quorum } from './quorum.ts';
 /** The services that depend on several nodes of a Proxmox cluster. */
 export interface ClusterServices {
   readonly quorum: Reading<Quorum>;
-  /** The value is undefined if the nodes are known to run no Ceph. */
+  /** The Ceph state. Its value is undefined if the nodes are known to run no Ceph. */
   readonly ceph: Reading<CephState | undefined>;
 }
 

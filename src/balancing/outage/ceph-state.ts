@@ -4,7 +4,7 @@ import type { Reading } from './outage.ts';
 export interface CephState {
   readonly monitors: readonly CephDaemon[];
   readonly metadataServers: readonly MetadataServer[];
-  /** An OSD that is below several CRUSH roots is listed once for each. */
+  /** The OSDs. An OSD under several CRUSH roots is listed once per root. */
   readonly osds: readonly Osd[];
   readonly pools: readonly CephPool[];
   readonly health: readonly CephHealthIssue[];
@@ -49,7 +49,7 @@ export interface CephPool {
 export interface CrushSelection {
   readonly root: string;
   readonly deviceClass: string | undefined;
-  /** A `count` of 0 or less is relative to the pool's size. */
+  /** The selection steps. A `count` of 0 or less is relative to the pool's size. */
   readonly steps: readonly { readonly count: number; readonly type: string }[];
 }
 
@@ -62,7 +62,7 @@ export interface CephHealthIssue {
   readonly weight: 'Unsafe' | 'Doubtful' | 'Harmless';
   /** The health check, such as `SLOW_OPS`. */
   readonly check?: string;
-  /** A sentence without its period. */
+  /** The description of the issue, without a final period. */
   readonly message: string;
 }
 

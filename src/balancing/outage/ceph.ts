@@ -27,8 +27,8 @@ export function assessCeph(
 }
 
 /**
- * Whether the nodes may hold Ceph data. An OSD host with an unknown name counts, because it may be an alias
- * of a node or a guest on one.
+ * Whether the nodes may hold Ceph data. This is assumed if an OSD's host is not a known Proxmox node, because
+ * that host may be a node's alias or a guest.
  */
 function mayHoldData({ osds }: CephState, nodes: readonly string[]): boolean {
   return osds.some(({ host = '', isOnNode, isIn, isUp }) => (isOnNode ? nodes.includes(host) : isIn || isUp));

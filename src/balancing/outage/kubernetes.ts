@@ -10,8 +10,8 @@ export interface KubernetesCluster {
   /** The operator's pod. Undefined unless it runs on a node that may go down. */
   readonly operator: OperatorPod | undefined;
   /**
-   * Whether only the kubelet on the host itself goes down. It starts again with the host, so downtime that
-   * waiting cannot avoid is only a note.
+   * Whether the only affected kubelet runs directly on the Proxmox host. That kubelet restarts with the host,
+   * so unavoidable downtime is reported as a note and does not block the outage.
    */
   readonly isHostOnly?: boolean;
 }

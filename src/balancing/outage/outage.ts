@@ -1,6 +1,6 @@
 /** The types that all parts of the outage assessment share. */
 
-/** Everything that goes down together. */
+/** A set of nodes that go down together. */
 export interface Outage {
   /** The names of Proxmox nodes. */
   readonly nodes: readonly string[];
@@ -27,7 +27,7 @@ export type OutageSubject = 'Quorum' | 'Ceph' | 'Kubernetes';
 export interface OutageFinding {
   readonly subject: OutageSubject;
   readonly verdict: OutageVerdict;
-  /** A sentence without its period. */
+  /** The description of the finding, without a final period. */
   readonly message: string;
   /** The cheapest known fix, as an imperative in lower case without a period. */
   readonly remedy?: string;

@@ -42,7 +42,7 @@ function countVotes({ members, qdevice }: Quorum, down: readonly string[]) {
   };
 }
 
-/** Tries the possible fixes, the cheapest first. */
+/** Returns the cheapest fix that would preserve the quorum. */
 function findRemedy(quorum: Quorum, down: readonly string[]): Pick<OutageFinding, 'remedy' | 'isPermanent'> {
   const helps = (change: Partial<Quorum>) => {
     const { left, needed } = countVotes({ ...quorum, ...change }, down);

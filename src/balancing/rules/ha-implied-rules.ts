@@ -6,7 +6,8 @@ export type Partners = (vmid: number) => readonly number[];
 const NO_GUESTS: readonly number[] = [];
 
 /**
- * Builds the partner lookup from the positive resource affinities. Like HA, it also follows deleted guests.
+ * Builds the partner lookup from the positive resource affinities. As in HA, two rules that share a guest are
+ * merged even if that guest has been deleted.
  */
 export function partnersByRules(rules: readonly HaRule[]): Partners {
   const groups = new Map<number, ReadonlySet<number>>();

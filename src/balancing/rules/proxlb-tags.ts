@@ -36,13 +36,16 @@ export function parseProxlbTag(tag: string) {
   return tag.startsWith('plb_') ? PREFIXES.find(({ prefix }) => tag.startsWith(prefix)) : undefined;
 }
 
-/** Returns the nodes that pin tags name. Case does not matter, because Proxmox VE stores tags in lower case. */
+/** Returns the nodes named by pin tags. Case is ignored, because Proxmox VE stores tags in lower case. */
 export function pinnedNodes(tags: readonly string[], nodeNames: readonly string[]): readonly string[] {
   const pins = tags.filter((tag) => tag.startsWith(PIN_PREFIX)).map((tag) => tag.toLowerCase());
   return nodeNames.filter((name) => pins.includes(PIN_PREFIX + name.toLowerCase())).sort(compareNames);
 }
 
-/** Groups guests by ProxLB tag, sorted by tag. As in ProxLB, stopped guests do not count, unless a drain moves them. */
+/**
+ * Groups guests by ProxLB tag, sorted by tag. As in ProxLB, stopped guests do not count, unless a drain moves
+ * them.
+ */
 export function findTagGroups(
   { guests, unreadable }: Cluster,
   { placement }: PlacementSettings,

@@ -5,8 +5,8 @@ import type { BoundRule, DomainOfNode } from '../model/placement.ts';
 import type { CountMove } from './skew.ts';
 
 /**
- * Everything that depends on the type of a placement rule. No member is optional, so the compiler makes a new
- * type answer each question.
+ * The behaviour of one type of placement rule. No member is optional, so the compiler checks that a new type
+ * implements all of them.
  */
 export type RuleBehavior = TogetherBehavior | ApartBehavior | NodesBehavior;
 
@@ -33,7 +33,10 @@ export interface ApartBehavior extends CommonBehavior {
 /** A rule type that restricts the nodes of each guest, regardless of where other guests are. */
 export interface NodesBehavior extends CommonBehavior {
   readonly relation: 'Nodes';
-  /** Whether the user vouches for the allowed nodes. That overrides checks which Proxmox cannot answer. */
+  /**
+   * Whether the rule counts as the user's confirmation that its guests can run on the allowed nodes. This
+   * overrides checks for which Proxmox has no data.
+   */
   readonly vouchesForNodes: boolean;
   allowsNode(rule: BoundRule, node: string): boolean;
 }

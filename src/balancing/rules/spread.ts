@@ -61,7 +61,10 @@ function findSkewConflict(rule: BoundRule, context: ConflictContext): string | u
   );
 }
 
-/** Whether the skew can be met if the confined guests share their domains, and the others the rest. */
+/**
+ * Whether `maxSkew` can be met in the best case: the confined guests are spread evenly over their domains,
+ * and all other guests over the remaining domains.
+ */
 function mayBeEven({ vmids, domainOf, maxSkew }: BoundRule, confinement: Confinement): boolean {
   const others = new Set(domainOf.values()).size - confinement.domains;
   if (others <= 0) return true;

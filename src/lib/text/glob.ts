@@ -1,6 +1,6 @@
 /** Whether the whole `text` matches a glob with `*` (any characters, even `/`) and `?` (one character). */
 function matchesGlob(glob: string, text: string): boolean {
-  // Backtrack only to the last star, so no pattern is slow. A regular expression could take exponential time.
+  // Backtrack only to the last star. A regular expression could take exponential time on some patterns.
   let at = 0;
   let pattern = 0;
   let star = -1;
@@ -24,7 +24,7 @@ function matchesGlob(glob: string, text: string): boolean {
   return pattern === glob.length;
 }
 
-/** Whether the glob names one thing only, because it has no `*` or `?`. */
+/** Whether the glob is a literal name, without `*` or `?`. */
 export function isLiteralGlob(glob: string): boolean {
   return !/[*?]/.test(glob);
 }

@@ -16,18 +16,19 @@ import { companionsField } from '../record/companions.ts';
 import { untrackedMigrations } from '../record/in-flight.ts';
 import { MAX_NAME_LENGTH, withAdopted } from '../record/migration-record.ts';
 
-/** A task logs its target within this time, or not at all. */
+/** How long to wait for a migrate task to log its target. */
 const LOG_DELAY_MS = 10_000;
 
-/** The user of the tasks by which Proxmox HA migrates guests, whichever user asked for it. */
+/** The user that runs Proxmox HA's migrate tasks, regardless of who requested the migration. */
 const HA_USER = 'root@pam';
-/** HA picks up a request within two cycles of its managers. */
+/** The maximum time that HA takes to pick up a request: two cycles of its managers. */
 const HA_PICKUP_TIMEOUT_MS = 60_000;
 
 /**
  * Adopts running migrations of our Proxmox user that are in no record, and returns whether there were any.
- * Only an owner that has never planned adopts, because its status may have been wiped or its object
- * recreated. Throws DataIncomplete if such a task has just started and none has logged its target yet.
+ * This happens only before the owner's first plan, when its status may have been wiped or its object
+ * recreated. Throws DataIncomplete if nothing can be adopted yet because a new task has not logged its
+ * target.
  */
 export async function adoptUntrackedMigrations(
   context: MigrationContext,

@@ -8,10 +8,11 @@ import type { Ended, Verdict } from './evaluate-guest.ts';
  */
 
 /**
- * If there is no task after this time, the request never arrived. Proxmox starts the task before it responds.
+ * The time after which a request without a task counts as never received. Proxmox starts the task before it
+ * responds.
  */
 const NOT_STARTED_AFTER_MS = 120_000;
-/** The guest must also be unlocked or absent in two reads this far apart. */
+/** How long the guest must also be seen unlocked or absent before the request counts as never received. */
 const MIN_QUIET_MS = 15_000;
 
 export interface LostResponseFindings {

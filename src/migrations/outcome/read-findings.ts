@@ -17,7 +17,7 @@ export async function readGuestFindings(
   const { proxmox, signal, memory } = context;
   const place = onSource(entry, { vmid, type });
   const source = await proxmox.readGuest(place, signal);
-  // A guest is on only one node, so skip the target. It may be down, which would explain a failed migration.
+  // A guest is on only one node, so do not read the target. After a failed migration, the target may be down.
   if (source.kind === 'Present')
     return { vmid, source, target: { kind: 'Absent', proxmoxTime: source.proxmoxTime }, request };
   const onTarget = { ...place, node: entry.target };

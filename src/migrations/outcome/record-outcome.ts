@@ -54,7 +54,10 @@ export async function recordProgress(
   if (progress.notConverging && !entry.notConverging) context.announce.notConverging({ ...entry, ...change });
 }
 
-/** A migration that does not converge has no progress, because it sends the same memory again and again. */
+/**
+ * Applies the change to the entry. Removes `progress` if the migration is not converging, because it keeps
+ * resending the same memory.
+ */
 function withProgress(entry: MigrationEntry, change: Progress): MigrationEntry {
   const changed = { ...entry, ...change };
   const { progress: _, ...withoutProgress } = changed;

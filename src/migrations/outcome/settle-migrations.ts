@@ -47,8 +47,8 @@ const UNREACHABLE_TIMEOUT_MS = 300_000;
 const GIVE_UP_CHECK_INTERVAL_MS = 60_000;
 
 /**
- * Handles a failed poll, and logs the error once. The entry can still become Overdue, so that a hanging node
- * does not hide it. If a node is dead the migration is given up, because the remaining nodes need balancing.
+ * Handles a failed poll, and logs the error once. The entry can still become Overdue while its node does not
+ * respond. If a node is dead the migration is given up, because the remaining nodes need balancing.
  */
 async function handlePollError(
   context: MigrationContext,
@@ -71,7 +71,10 @@ async function handlePollError(
   else if (entry.state !== 'Overdue') await recordProgress(context, entry, proxmoxTime);
 }
 
-/** Returns why a migration with an unknown outcome cannot be running any more, or undefined if it may be. */
+/**
+ * Returns the reason to stop tracking a migration that cannot be polled, or undefined if it may still be
+ * running.
+ */
 async function giveUpReason(context: MigrationContext, entry: MigrationEntry): Promise<string | undefined> {
   const { source, target } = entry;
   if (await hasLeftSource(context, entry))
@@ -215,7 +218,8 @@ async function pollHaMigration(
   const verdict = evaluateMigration(entry, guests, time - (memory.apartSince ?? time));
   if (verdict.kind === 'Undecided') {
     for (const guest of guests) {
-      // HA may still move a group member that is on the source. A single guest would have a verdict by now.
+      // Forget the arrival of a group member that is back on the source, because HA may move it again. For a
+      // single guest, a return to the source is a failure.
       if (guest.source.kind === 'Present' && guests.length > 1) memory.arrivals.delete(guest.vmid);
       else if (hasArrived(guest) && !memory.arrivals.has(guest.vmid)) memory.arrivals.set(guest.vmid, time);
     }

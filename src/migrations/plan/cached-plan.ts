@@ -14,11 +14,9 @@ import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';
 const MAX_DECISIVE_AGE_MS = 240_000;
 /** How long a plan waits for background reads. A small cluster is fully read by then. */
 const BACKGROUND_TIMEOUT_MS = 2_000;
-/**
- * A plan waits longer if the cache is empty, so that guests are not reported as unreadable after a restart.
- */
+/** The longer timeout for an empty cache, so that guests are not reported as unreadable after a restart. */
 const FIRST_READ_TIMEOUT_MS = 15_000;
-/** How many cached guests one plan reads again, and how often it may be remade because they have changed. */
+/** The per-plan limits on rereading cached guests, and on replanning because those guests have changed. */
 const MAX_REREADS = 100;
 const MAX_REPLANS = 3;
 
@@ -27,8 +25,8 @@ type Context = Pick<MigrationContext, 'proxmox' | 'clock' | 'signal'>;
 interface CachedPlanOptions extends Omit<ExaminedPlanOptions, 'examine'> {
   readonly proxmoxTime: number;
   /**
-   * Whether a user requested this plan, perhaps after changing a guest. If so, decisive guests bypass the
-   * cache.
+   * Whether a user requested this plan, perhaps after changing a guest. If so, the guests that affect the
+   * plan bypass the cache.
    */
   readonly isRequested: boolean;
 }
@@ -60,7 +58,10 @@ export async function makeCachedPlan(
     return examination;
   }
 
-  /** Reads again the guests cached at least `minAgeMs` ago, oldest first. Returns whether any has changed. */
+  /**
+   * Rereads guests whose cache entry is at least `minAgeMs` old, oldest first. Returns whether any guest has
+   * changed.
+   */
   async function reread(guests: readonly Guest[], minAgeMs: number): Promise<boolean> {
     const due = guests
       .filter((guest) => earlier.has(guest.vmid) && ageOf(guest) >= minAgeMs)
@@ -98,8 +99,8 @@ async function awaitBackground({ proxmox, clock, signal }: Context): Promise<voi
 }
 
 /**
- * Returns the guests that the plan moves. If the plan is stuck, adds those that only an examination may be
- * blocking.
+ * Returns the guests that the plan moves. If the plan is stuck, also returns the skipped guests whose only
+ * possible block is their cached examination.
  */
 function decisiveGuests(plan: Plan, cluster: Cluster, settings: BalanceSettings): readonly Guest[] {
   const targets = targetsOf(plan.migrations);

@@ -85,8 +85,8 @@ function unexaminedOf({ migrations }: Plan, { guests }: Cluster): readonly Guest
 }
 
 /**
- * Returns each unexamined guest that is left on its node after examinations have ruled out the others. Cslb never
- * picks a node's last guest, and would report that it may move.
+ * Returns the unexamined guests that are the last candidate on their node. Cslb never picks a node's last
+ * movable guest, so that guest would otherwise be reported as movable without being examined.
  */
 function lastCandidatesOf({ strategy, exhausted, skipped }: Plan, { guests }: Cluster): readonly Guest[] {
   if (strategy !== 'Cslb' || exhausted === undefined) return [];

@@ -21,7 +21,7 @@ export interface PlanRequest {
   readonly loadWindowMs: number;
   readonly restrictions: MigrationRestrictions;
   readonly planner: Planner;
-  /** The namespace that the plan is for (`PlanRequest` of the planner). */
+  /** The owner's namespace, which the planner uses for fair queuing. */
   readonly tenant: string;
   /** Whether a user has asked for this plan. */
   readonly isRequested?: boolean;
@@ -41,7 +41,7 @@ export interface LivePlan {
   readonly coolingUntil: number | undefined;
 }
 
-/** How many guests one plan examines. */
+/** The maximum number of guests that one plan examines. */
 const MAX_EXAMINATIONS = 100;
 
 /**

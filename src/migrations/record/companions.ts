@@ -6,7 +6,7 @@ import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 
 /** Companions are the guests that Proxmox HA moves together with the requested guest. */
 
-// The CRD's bounds.
+// The CRD's limits on companion names and counts.
 const MAX_NAME_LENGTH = 20;
 export const MAX_PLANNED_COMPANIONS = 40;
 export const MAX_IN_FLIGHT_COMPANIONS = 64;

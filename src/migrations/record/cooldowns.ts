@@ -9,10 +9,13 @@ import type { MigrationRecord, Outcome } from './migration-record.ts';
  * survive a restart. Times use the operator's clock.
  */
 
-/** The CRD's limit. No migration starts while the list is full, because its cooldown could not be stored. */
+/**
+ * The CRD's limit on entries. While the list is full, no migration starts, because the guest's cooldown could
+ * not be stored.
+ */
 export const MAX_COOLDOWNS = 1_000;
 
-/** The CRD's limit. The backoff reaches its maximum much earlier. */
+/** The CRD's limit on the failure count. The backoff reaches its maximum much earlier. */
 const MAX_FAILURES = 1_000;
 
 const BACKOFF_BASE_MS = 600_000;

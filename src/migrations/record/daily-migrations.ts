@@ -3,15 +3,15 @@ import type { MigrationRecord } from './migration-record.ts';
 
 /**
  * Counts the migrations that `spec.maxMigrationsPerDay` limits. `status.dailyMigrations` has one entry for
- * each hour, which expires a day after the last migration of that hour. Times are the operator's.
+ * each hour, which expires a day after the last migration of that hour. Times use the operator's clock.
  */
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-/** The CRD's bound. A day touches 25 hours. */
+/** The CRD's limit on entries. A 24-hour period can overlap 25 clock hours. */
 const MAX_ENTRIES = 25;
 
-/** Returns the entries that still count, newest first. If the clock was set back, they count from now. */
+/** Returns the unexpired entries, newest first. Future times become `now`, in case the clock was set back. */
 export function liveDailyMigrations({ dailyMigrations = [] }: MigrationRecord, now: number) {
   return dailyMigrations
     .filter(({ time }) => now - Date.parse(time) < DAY_MS)

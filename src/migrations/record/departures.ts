@@ -10,9 +10,12 @@ import type { MigrationRecord } from './migration-record.ts';
  */
 
 const RETENTION_MS = 86_400_000;
-/** The CRD's bound. */
+/** The CRD's limit on entries. */
 const MAX_DEPARTURES = 64;
-/** Proxmox's clock and ours drift, so the same migration may seem to have ended a little later at the next evaluation. */
+/**
+ * The tolerance for recognizing a recorded departure. The Proxmox and operator clocks drift apart, so a
+ * migration's computed end time varies between evaluations.
+ */
 const CLOCK_DRIFT_TOLERANCE_MS = 60_000;
 
 export function liveDepartures(

@@ -7,7 +7,7 @@ export function formatDowntime(milliseconds: number): string {
   return rounded < 1_000 ? `${rounded}ms` : `${rounded / 1_000}s`;
 }
 
-/** Whether a VM was paused for long. A container's restart is expected, because the policy has allowed it. */
+/** Whether a VM was paused for too long. Containers do not count, as the policy has allowed their restart. */
 export function isLongDowntime(downtime: Downtime | undefined): boolean {
   return downtime?.type === 'qemu' && downtime.milliseconds > LONG_DOWNTIME_MS;
 }
@@ -19,12 +19,15 @@ export function describeNotConverging({
   return `not converging, pause allowed: ${allowedDowntime}`;
 }
 
-/** Describes how far a migration in flight is. Returns undefined if that is unknown. */
+/** Describes the progress of an in-flight migration. Returns undefined if it is unknown. */
 export function describeProgress(entry: MigrationEntry): string | undefined {
   return entry.notConverging ? describeNotConverging(entry) : entry.progress;
 }
 
-/** Combines the impacts on guests that Proxmox HA moves together. A VM's pause takes precedence over a restart. */
+/**
+ * Combines the impacts on guests that Proxmox HA moves together. A VM's pause takes precedence over a
+ * restart.
+ */
 export function worstImpact(impacts: readonly GuestImpact[]): GuestImpact {
   const downtimes = impacts
     .flatMap(({ downtime }) => downtime ?? [])

@@ -6,13 +6,14 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
 
 /**
- * Nodes to which migrations failed. `status.failingTargets` keeps them across restarts. A bad node must not take down one
- * guest after the other, and must not stop the balancing of the others. Times are Proxmox time.
+ * Maintains `status.failingTargets`, the nodes to which migrations have failed. Plans avoid these nodes, so
+ * that one bad node neither takes down more guests nor stops the balancing of other nodes. The list survives
+ * restarts. Times are Proxmox time.
  */
 
 /**
- * The CRD's limit. More failing targets indicate a cluster-wide problem, and `MigrationsFailing` stops the
- * policy.
+ * The CRD's limit on entries. More failing targets indicate a cluster-wide problem, and `MigrationsFailing`
+ * stops the policy.
  */
 const MAX_TARGETS = 16;
 const MAX_FAILURES = 1_000;
@@ -73,7 +74,7 @@ export function stillFailing(
   });
 }
 
-/** Returns the cluster with the nodes marked that may not receive guests for now. */
+/** Returns the cluster with `closedReason` set on the failing nodes that must be avoided. */
 export function withFailingTargets(
   cluster: Cluster,
   targets: readonly FailingTarget[],

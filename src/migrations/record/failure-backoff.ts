@@ -11,7 +11,7 @@ const MAX_BACKOFF_MS = 21_600_000;
 
 export interface FailureBackoff {
   readonly failures: number;
-  /** When the backoff ends, in milliseconds of Proxmox time like the history. */
+  /** When the backoff ends, in epoch milliseconds on the Proxmox clock. */
   readonly until: number;
 }
 

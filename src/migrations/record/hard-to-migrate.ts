@@ -6,15 +6,16 @@ import { isLongDowntime } from './downtime.ts';
 import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
 
 /**
- * Maintains `status.hardToMigrate`: the VMs that balancing leaves alone because a migration hurt them. The
- * history cannot serve for that, since `historyLimit` may be 0. Times are the operator's.
+ * Maintains `status.hardToMigrate`, the VMs that balancing skips because an earlier migration did not
+ * converge or paused them for too long. The list is separate from the history, because `historyLimit` may be
+ * 0. Times use the operator's clock.
  */
 
 export const HARD_TO_MIGRATE_DAYS = 30;
-/** The CRD's bound. */
+/** The CRD's limit on entries. */
 const MAX_ENTRIES = 128;
 
-/** Adds the VMs of a migration that did not converge or paused them for long, whatever its outcome. */
+/** Adds a migration's VMs to the list if it did not converge or had a long downtime, even if it succeeded. */
 export function withHarmedGuests<S extends MigrationRecord>(
   status: S,
   entry: MigrationEntry,
@@ -29,7 +30,9 @@ export function withHarmedGuests<S extends MigrationRecord>(
   return mergeHardToMigrate(status, { hardToMigrate }, now);
 }
 
-/** Adds the entries of another record, keeps the latest one for each VM, and drops those that have expired. */
+/**
+ * Adds the entries of another record, keeps the latest one for each VM, and drops those that have expired.
+ */
 export function mergeHardToMigrate<S extends MigrationRecord>(
   status: S,
   other: Pick<MigrationRecord, 'hardToMigrate'>,

@@ -9,7 +9,7 @@ import { guestMovesOf, movedGuests } from './companions.ts';
  * all users. `entries` must include every policy and maintenance on the cluster.
  */
 
-/** A guest that any user is migrating. Its target may be unknown. */
+/** A guest that is being migrated, by us or by another user. Its target may be unknown. */
 export interface MigratingGuest {
   readonly source: string;
   readonly target: string | undefined;
@@ -76,7 +76,7 @@ export function withIncomingMemory(cluster: Cluster, entries: readonly Migration
   return added.length === 0 ? cluster : { ...cluster, incoming: [...cluster.incoming, ...added] };
 }
 
-/** `perNode` counts a node as source or target. */
+/** The limits on concurrent migrations. `perNode` counts both incoming and outgoing migrations. */
 export type ConcurrencyLimits = BalancePolicySpec['migration']['concurrency'];
 
 /**

@@ -45,7 +45,7 @@ export type MigrationRestrictions = Required<
   Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets'>
 >;
 
-// The CRD's bounds.
+// The CRD's length limits.
 export const MAX_NAME_LENGTH = 64;
 const MAX_REASON_LENGTH = 160;
 const MAX_HISTORY_MESSAGE_LENGTH = 160;
@@ -78,7 +78,7 @@ export interface Intent extends ClusterIdentity {
   readonly migration: PlannedMigration;
   /** The guest's newest migrate task before this one. */
   readonly afterUpid: string | undefined;
-  /** Proxmox time, milliseconds. */
+  /** When the intent was created, in epoch milliseconds on the Proxmox clock. */
   readonly proxmoxTime: number;
 }
 
@@ -128,7 +128,7 @@ export function withTask<S extends MigrationRecord>(
   }));
 }
 
-/** Adds the entry for a running task of ours that was lost when the status was wiped. */
+/** Adds the entry of an adopted task, whose original entry was lost when the status was wiped. */
 export function withAdopted<S extends MigrationRecord>(status: S, entry: MigrationEntry): S {
   const { migrations = [] } = status;
   if (migrations.some(({ upid }) => upid === entry.upid)) return status;
@@ -160,11 +160,11 @@ export interface MigrationEnd extends GuestImpact {
   readonly message: string;
   /** The VMID of a guest that is down on the target because of the migration. */
   readonly downGuest?: number | undefined;
-  /** Proxmox time, milliseconds. */
+  /** When the migration ended, in epoch milliseconds on the Proxmox clock. */
   readonly endTime: number;
 }
 
-/** Moves the entry to the history, newest first, and counts it. A status without the entry stays as it is. */
+/** Moves the entry to the front of the history and updates `totals`. Does nothing if the entry is missing. */
 export function withEnd<S extends MigrationRecord>(
   status: S,
   id: string,

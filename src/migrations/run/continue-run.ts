@@ -68,9 +68,8 @@ function canStartAny(entries: readonly MigrationEntry[], run: Run, limits: Concu
 }
 
 /**
- * Starts the steps in plan order, skipping those that wait for others (`step-order.ts`). Each step passes a
- * preflight check and has its intent stored before its only request is sent
- * (docs/development/architecture.md).
+ * Starts the steps in plan order, skipping those that wait for others (`step-order.ts`). For each step it
+ * runs the preflight check, stores the intent and sends the request once (docs/development/architecture.md).
  */
 async function startMigrations(runContext: RunContext, run: Run): Promise<void> {
   const { context, inventory, settings } = runContext;
@@ -79,7 +78,7 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
   const { proxmoxTime } = inventory;
   let waitReason: string | undefined;
   for (const migration of run.remaining) {
-    // Storing an outcome reads the object again, and it may have changed since the plan was made.
+    // Check before every step, because storing an outcome rereads the object and may reveal a change.
     if (context.signal.aborted || endRunIfStopped(context)) return;
     if (isCooldownListFull(context, migration)) {
       dropRun(context, `${(settings.terms ?? SPEC_TERMS).cooldowns} is full`);
@@ -109,7 +108,7 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
       waitReason ??= `${nameOf(migration)} waits: ${preflight.reason}`;
       continue;
     }
-    // Reading the guest may have taken long.
+    // Check again, because the preflight check may have been slow.
     if (endRunIfStopped(context)) return;
     if (preflight.kind === 'Clear') await requestMigration(context, run.planId, migration, preflight);
     else announce.dropped(1, `${nameOf(migration)}: ${preflight.reason}`);

@@ -141,7 +141,7 @@ async function checkGuest(
   if (guest.lock !== undefined) return `the guest is locked (${guest.lock})`;
   const status = migration.companions.length === 0 ? plannedStatus(migration) : known?.status;
   if (guest.status !== status) return `the guest is ${guest.status}`;
-  // The plan applied HA's rules, or did not, depending on whether HA managed the guest.
+  // A change in HA management invalidates the plan, because HA rules apply only to managed guests.
   const managed = known?.ha !== undefined;
   if (guest.haManaged && !managed) return 'the guest is managed by Proxmox HA';
   if (managed && !guest.haManaged) return 'the guest is not managed by Proxmox HA any more';

@@ -11,8 +11,8 @@ import { sendOnce } from '../send-once.ts';
 import { type PreflightResult, plannedStatus } from './preflight.ts';
 
 /**
- * Proxmox responds within 30 s. After this timeout the operator searches for the task instead, so that a
- * hostile host cannot block other objects.
+ * The timeout of a migrate request, which keeps a hostile host from blocking other objects. Proxmox normally
+ * responds within 30 s. After a timeout, the operator searches for the task.
  */
 const REQUEST_TIMEOUT_MS = 120_000;
 

@@ -5,8 +5,8 @@ import type { EndedMove } from '../migration-memory.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';
 
 /**
- * Orders the migrations of a run. A step depends on an earlier one that frees capacity for it, brings its
- * guest to its source, or moves a conflicting guest away. This file is pure, and uses Proxmox time.
+ * Orders the migrations of a run. A step waits for an earlier migration that frees capacity on the target,
+ * moves the same guest, or moves a conflicting guest away. This file is pure, and uses Proxmox time.
  *
  * A run cannot deadlock. A step waits only for earlier steps, for in-flight migrations and briefly for their
  * statistics, and the first pending step has no earlier one.
@@ -54,7 +54,7 @@ export function readinessOf(step: GuestMove, { before, inFlight, ended, relation
   return { kind: 'Now' };
 }
 
-/** Whether an obstacle may disappear once other migrations have ended, and the statistics show it. */
+/** Whether a blocked step may become possible after other migrations end and the statistics catch up. */
 export function mayStillBecomePossible(step: GuestMove, state: RunState): boolean {
   const { before, inFlight, ended, relations, proxmoxTime } = state;
   const recent = ended.filter(({ endTime }) => proxmoxTime - endTime < STATS_LAG_MS);

@@ -11,14 +11,15 @@ import type { EvaluationContext } from './evaluation-context.ts';
 
 /** How long advice is reused while every guest stays where it is. */
 const MAX_AGE_MS = 3_600_000;
-/** How long advice is reused in any case, so that a cluster that changes all the time stays cheap. */
+/** The minimum time that advice is reused after guests move. It limits CPU use in a busy cluster. */
 const MIN_AGE_MS = 900_000;
-/** How long to wait if Optimize has too little data, as after the operator starts. */
+/** The retry delay if Optimize has too little data, for example right after the operator starts. */
 const UNDECIDED_RETRY_MS = 240_000;
 
 /**
- * Adds what Optimize would do to a plan in which Cslb is stuck. The search costs far more than Cslb, so its
- * result is cached and states its time (docs/development/decisions/policy-defaults.md).
+ * If Cslb is stuck, adds advice to the plan that describes what Optimize would do. Optimize is far more
+ * expensive than Cslb, so the advice is cached and shown with a timestamp
+ * (docs/development/decisions/policy-defaults.md).
  *
  * @param planFor Plans exactly as the evaluation of the given policy would.
  */
@@ -45,7 +46,7 @@ export async function withStrategyAdvice(
     return advised(message);
   };
   try {
-    // Planning replaces the examinations that it carries over, and Cslb still needs its own.
+    // Copy the carried-over examinations, because planning overwrites them and the next Cslb plan needs them.
     const optimizeContext = { ...cycle, memory: { ...memory, examinations: new Map(memory.examinations) } };
     const { plan } = await planFor(
       { ...policy, spec: { ...policy.spec, strategy: 'Optimize' } },
@@ -53,7 +54,8 @@ export async function withStrategyAdvice(
     );
     return remember(describeOptimizePlan(plan, live.settings.terms), maxAgeMsOf(plan));
   } catch (error) {
-    // The failure is cached first, so that a comparison that hits the deadline does not fail the retry too.
+    // Cache the failure before rethrowing. Otherwise a comparison that times out would also fail the next
+    // reconcile.
     const unknown = remember(`Optimize could not be compared: ${messageOf(error)}`, MIN_AGE_MS);
     if (signal.aborted) throw error;
     return unknown;

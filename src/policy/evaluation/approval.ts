@@ -37,8 +37,8 @@ function generationOf({ id }: PlanStatus): number {
 }
 
 /**
- * Returns the migrations of a stored plan. Their memory is only for display: the status stores one rounded
- * total for a guest and its companions.
+ * Returns the migrations of a stored plan. Their `memoryBytes` values are approximate, because the status
+ * stores only one rounded total for a guest and its companions.
  */
 export function movesOf(plan: PlanStatus): readonly PlannedMigration[] {
   return plan.migrations.map(({ memory, companions = [], ...migration }) => ({

@@ -38,7 +38,7 @@ import type { EvaluationContext } from './evaluation-context.ts';
 import { type Proposal, propose } from './propose.ts';
 import { nextEvaluation } from './schedule.ts';
 
-// The CRD's bound.
+// The CRD's length limit for `status.evaluation.notDrained`.
 const MAX_FINDING_LENGTH = 1024;
 
 type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
@@ -247,7 +247,8 @@ function recordForeignMoves(
   { endedMigrations, proxmoxTime }: Inventory,
   now: number,
 ): BalancePolicyStatus {
-  // `cslb balance` shares root@pam with the admins. Its own migrations are recorded already, and add nothing.
+  // `cslb balance` may run as root@pam, like the admins, so that user's migrations count as foreign. This is
+  // harmless for the command's own migrations, which are already recorded.
   const sharesUser = host === undefined && proxmox.user === 'root@pam';
   const moves = endedMigrations
     .filter(({ user }) => sharesUser || user !== proxmox.user)

@@ -18,7 +18,7 @@ export interface EvaluationContext extends MigrationContext {
   readonly host?: PolicyHost;
 }
 
-/** What the operator adds to an evaluation, because it runs many policies and maintenances side by side. */
+/** The operator's services for an evaluation, such as coordination with other policies and maintenances. */
 export interface PolicyHost {
   /** The policy's namespace. Tenants take turns in the planning thread. */
   readonly tenant: string;

@@ -14,7 +14,9 @@ import { movesOf, planAwaitingApproval } from './approval.ts';
 
 /** The result of an evaluation, with the one plan that may be executed. */
 export interface Proposal {
-  /** The state of the cluster, and the plan for it. */
+  /**
+   * The plan that this evaluation made. It differs from the proposed plan if an older one awaits approval.
+   */
   readonly latestPlan: Plan;
   /** The status fields to store, including the proposed plan if there is one. */
   readonly statusFields: PlanStatusFields;
@@ -48,7 +50,7 @@ export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
       latestPlan,
       statusFields: { ...statusFields, plan: withSpecDigest(pending.plan, spec) },
       id: pending.plan.id,
-      // Nothing migrates while too little is known of the cluster, but the next evaluation may know more.
+      // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
       migrations: isUndecided ? [] : moves,
       approved: isApproved(policy, pending.plan),
       expires: pending.expires,

@@ -19,7 +19,8 @@ export function evaluationDelayMs(
   if (status.nextEvaluationTime === undefined) return 0;
   if (status.observedGeneration !== generation || isEvaluationRequested(policy)) return 0;
   const { plan } = status;
-  // If the last evaluation already knew of the approval, something else, such as a window, keeps the plan waiting.
+  // Only a new approval triggers an evaluation. If the last evaluation already saw the approval, the plan is
+  // waiting for something else, such as a window.
   if (plan && isApproved(policy, plan) && plan.id !== knownApproval) return 0;
   const remaining = Date.parse(status.nextEvaluationTime) - now;
   // The time of an evaluation is rounded up to a second.

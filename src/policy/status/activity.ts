@@ -47,7 +47,7 @@ export function reportActivity(activity: Idle, terms = SPEC_TERMS) {
   return { reason: kind, ready: !NOT_READY_ACTIVITIES.includes(kind), message: describe(activity, terms) };
 }
 
-// A user can write anything into the annotation.
+// The maximum length of a plan ID in a message. A user can write anything into the approval annotation.
 const MAX_PLAN_ID_LENGTH = 64;
 
 function describe(activity: Idle, terms: SettingTerms): string {

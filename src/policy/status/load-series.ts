@@ -31,12 +31,15 @@ export interface LoadReading extends Pick<LoadSample, 'timeMs' | 'migrated'> {
   readonly intervalMs: number;
 }
 
-/** The CRD's bound. */
+/** The CRD's limit on entries. */
 const MAX_SAMPLES = 96;
 const RETENTION_MS = 48 * 3_600_000;
 /** A policy with a long interval keeps this many evaluations, even beyond the retention time. */
 const MIN_RETAINED_INTERVALS = 12;
-/** Evaluations pause while guests migrate. A short run should not count as a gap. */
+/**
+ * The extra time allowed between samples. Evaluations pause while guests migrate, and a short pause should
+ * not count as a gap.
+ */
 const GRACE_MS = 300_000;
 
 const RESOURCES = ['memory', 'cpu'] as const;
@@ -97,11 +100,12 @@ function downsample(samples: readonly LoadSample[]): readonly LoadSample[] {
   );
 }
 
-/** The error, in percentage points, that is charged for moving the edge of a gap or of partial data. */
+/** The error assumed for dropping a sample next to a gap or to partial data, in percentage points. */
 const EDGE_ERROR = 100;
 
 /**
- * Returns the area by which the chart would be wrong without a sample. The first and last are never dropped.
+ * Returns the chart's error if the sample is dropped, as time span × percentage points. It is infinite for
+ * the first and last samples.
  */
 function removalCost(before: LoadSample | undefined, sample: LoadSample, after: LoadSample | undefined) {
   if (before === undefined || after === undefined) return Number.POSITIVE_INFINITY;
@@ -115,7 +119,7 @@ function removalCost(before: LoadSample | undefined, sample: LoadSample, after: 
       return Math.abs(sample[resource][name] - interpolated);
     }),
   );
-  // The added point spreads the samples evenly while the load is flat.
+  // Adding 1 keeps the samples evenly spaced if the load is flat and all errors are 0.
   return spanMs * (1 + Math.max(...errors));
 }
 

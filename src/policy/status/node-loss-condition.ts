@@ -50,7 +50,7 @@ export function withUnknownNodeLoss(
   return [...updates, { ...balanced, type: TYPE, status: 'Unknown' }];
 }
 
-/** The CRD's bound. */
+/** The CRD's length limit for `status.nodes[].failover.message`. */
 const MAX_NODE_MESSAGE_LENGTH = 384;
 
 /** Converts the verdict on one node to `status.nodes[].failover`. */

@@ -133,7 +133,7 @@ function balancedCondition(
   return { type: 'Balanced', status: 'False', reason, message };
 }
 
-/** Whether only the CPU history could show if the cluster is balanced. */
+/** Whether more CPU history is needed to decide if the cluster is balanced. */
 export function awaitsCpuHistory({ balanced, cpuSpread }: Plan): boolean {
   return balanced === true && cpuSpread === 'Unknown';
 }
@@ -243,7 +243,7 @@ function describeUnrelieved({ unrelievedNodes, exhausted }: Plan): readonly stri
   ];
 }
 
-/** Reports that planning timed out. For a plan without migrations, `exhausted` already does. */
+/** Returns a note if planning timed out. A plan without migrations reports the timeout in `exhausted`. */
 export function describePlanningTimeout({ cutShort, migrations }: Plan): readonly string[] {
   return cutShort && migrations.length > 0 ? ['Planning timed out, so there may be a better plan.'] : [];
 }

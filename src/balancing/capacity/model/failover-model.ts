@@ -82,7 +82,7 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
   };
 }
 
-/** The running guests of these nodes. Those of an offline node are down already. */
+/** Returns the running guests of these nodes. Offline nodes are skipped, as their guests are already down. */
 export function runningOn({ guests, index }: FailoverModel, nodes: readonly string[]): readonly Guest[] {
   const running: Guest[] = [];
   for (const name of nodes.filter((each) => index.node(each)?.availability !== 'Offline')) {

@@ -15,7 +15,7 @@ export interface Sizing {
   readonly growth?: number;
 }
 
-/** A guest with a shorter uptime has not allocated all of its memory yet. */
+/** The time after boot during which a guest may still be allocating its memory. */
 const BOOTING_SECONDS = 600;
 
 /** Whether the guest has just booted. A live migration also resets a VM's uptime, but does not count. */

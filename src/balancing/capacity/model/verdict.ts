@@ -62,7 +62,7 @@ export interface WaitingGuest {
   readonly why: BoundBy | 'KeptApart';
 }
 
-/** The whole answer for one loss. */
+/** The complete result of the failover check for one loss. */
 export interface LossVerdict extends LossPlacement {
   /** The problems, the most severe first. Empty if and only if the answer is `Yes`. */
   readonly problems: readonly FailoverProblem[];

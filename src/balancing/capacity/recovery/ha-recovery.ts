@@ -148,7 +148,10 @@ function preferredNodes(vmid: number, online: ReadonlySet<string>, index: Cluste
   return others.length > 0 || rule.strict ? others : [...online];
 }
 
-/** Returns the node that runs most of the guest's affinity partners, or all nodes if none runs a partner. */
+/**
+ * Narrows the nodes to the one that runs the most affinity partners. Returns all nodes if none runs a
+ * partner.
+ */
 function preferPartnerNode(
   nodes: readonly string[],
   partners: readonly (string | undefined)[],

@@ -150,7 +150,8 @@ function afterHa(
 ): Cluster {
   const arrived = restarts.map(({ guest, node }) => ({ ...guest, node }));
   const loads = arrived.map((guest) => ({ ...guest, memoryBytes: memoryDemandBytes(guest) }));
-  // The planner ignores guests on nodes without statistics, so such a lost node borrows another node's.
+  // The planner ignores guests on nodes without statistics. If a lost node has none, copy the statistics of
+  // another node.
   const isKnown = (node: ClusterNode) => node.availability === 'Online' && hasCapacity(node);
   const template = onlineNodes({ nodes }).find(hasCapacity);
   const measurable = (node: ClusterNode): ClusterNode =>

@@ -5,7 +5,7 @@ import type { GuestVolume } from '../../model/guest-examination.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import type { BoundBy } from '../model/verdict.ts';
 
-/** Proxmox lists these among a VM's local resources, but every node can provide them. */
+/** The local resources that block a live migration but not a restart, because every node can provide them. */
 const ONLY_BLOCK_MIGRATION = ['clipboard=vnc', 'ivshmem', 'virtiofs'];
 
 /**

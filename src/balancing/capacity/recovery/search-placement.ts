@@ -158,7 +158,10 @@ function findExcessMembers(
   return waiting;
 }
 
-/** Whether no migrations can help: one guest fits on no node, or the total demand exceeds the free memory. */
+/**
+ * Whether placement is impossible even with migrations, because a guest fits on no node or the total demand
+ * exceeds the free memory.
+ */
 function isInfeasible(problem: Problem): boolean {
   const { units, nodes, origin, misplaced, mayReceive, memoryBudget, allowedTargets } = problem;
   const most = Float64Array.from(memoryBudget.free);

@@ -6,8 +6,9 @@ import { isRestarted } from '../search/needless-restarts.ts';
 import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
- * Weighs the benefit of a migration against its cost (docs/development/decisions/cpu-bursts.md). Both are measured in
- * contended intervals: one is five minutes of a node at `SEVERE_LOAD`.
+ * Weighs the benefit of a migration against its cost (docs/development/decisions/cpu-bursts.md). Both are
+ * measured in contended intervals. One contended interval equals a node spending five minutes at
+ * `SEVERE_LOAD`.
  */
 
 /** Guests start to wait for CPU time above this load, because a five-minute average hides shorter peaks. */
@@ -30,7 +31,7 @@ export const FOLLOW_UP_PRICE = 2 * BASE_PRICE;
 /** The price of a container's downtime, which only long contention justifies. */
 const RESTART_PRICE = 10 * BASE_PRICE;
 
-/** Returns how much more contention the node would have had with (1) or without (-1) these guests. */
+/** Returns the change in the node's past contention if these guests are added (1) or removed (-1). */
 export function contentionChange({ day, capacity }: NodeTimeline, use: CpuUse, sign: 1 | -1): number {
   let sum = 0;
   for (let age = 0; age < day.length; age += 1) {
@@ -42,7 +43,10 @@ export function contentionChange({ day, capacity }: NodeTimeline, use: CpuUse, s
   return sum;
 }
 
-/** Contention grows quadratically up to `SEVERE_LOAD`, then linearly, so that no single peak decides. */
+/**
+ * Returns the contention at a load. It grows quadratically up to `SEVERE_LOAD` and then linearly, so that no
+ * single peak dominates.
+ */
 function contentionAt(load: number): number {
   if (load <= HARMLESS_LOAD) return 0;
   const excess = (load - HARMLESS_LOAD) / (SEVERE_LOAD - HARMLESS_LOAD);

@@ -12,7 +12,9 @@ export interface CpuAssessment {
   readonly timeline: Timeline;
   /** Whether the spread calls for migrations, and has lasted. */
   readonly isLasting: boolean;
-  /** Whether the average loads are reliable enough for the search to even them out, as it does with memory. */
+  /**
+   * Whether the average loads are reliable enough for the search to even them out, as it does with memory.
+   */
   readonly isSteady: boolean;
 }
 
@@ -34,10 +36,15 @@ export function assessCpu(cluster: Cluster, settings: BalanceSettings): CpuAsses
   return { timeline, isLasting, isSteady: !hasBursts && (isLasting || spread <= tolerance) };
 }
 
-/** A guest whose burst takes a whole node costs this much more to migrate than a steady one. */
+/**
+ * The extra migration cost of a guest whose bursts use a whole node. Smaller bursts cost proportionally less.
+ */
 const BURST_COST_BYTES = 8 * BYTES_PER_BASE_PRICE;
 
-/** Returns a problem in which the search prefers few and steady guests, and targets that can absorb their peaks. */
+/**
+ * Adjusts the problem so that the search prefers fewer migrations, guests with steady load, and targets that
+ * can absorb a guest's peaks.
+ */
 export function withPeaks(problem: Problem, { nodes, useOf }: Timeline): Problem {
   const timelines = new Map(nodes.map((each) => [each.node, each]));
   const sourceOf = (unit: number) => timelines.get(at(problem.origin, unit));

@@ -168,7 +168,7 @@ function bestNarrowing(state: State, gap: LastingGap): Move | undefined {
   return best;
 }
 
-/** This gain is enough to move a guest off a node that is close to contention. */
+/** The cap on the result of `minGainFor` for a node that is close to contention. */
 const HOT_NODE_GAIN = 0.08;
 
 /**
@@ -203,7 +203,10 @@ function candidatesOn({ assignment, timeline }: State, { node }: NodeTimeline): 
   );
 }
 
-/** A CPU migration may fill its target's memory up to this fraction, or as far as the source was filled. */
+/**
+ * The maximum memory utilisation of the target after a migration for CPU load. If the source's utilisation
+ * was higher, that is the limit instead.
+ */
 const MAX_TARGET_MEMORY = 0.85;
 
 /**

@@ -9,13 +9,13 @@ export interface LastingGap {
   readonly idle: NodeTimeline;
   /** The period in which the gap has lasted. */
   readonly period: 'recent' | 'day';
-  /** The part of the difference that has lasted, as a fraction of a node. */
+  /** The sustained difference in CPU utilisation, as a fraction. */
   readonly size: number;
 }
 
 /** A node that stays above this load is one burst away from contention. */
 const HOT_LOAD = 0.75;
-/** A gap has lasted all day if it was smaller for at most this fraction of the time. */
+/** The fraction of intervals that are ignored as outliers when measuring an all-day gap. */
 const MAX_EXCEPTIONS = 0.1;
 /** The minimum history length for detecting a gap that lasts all day. */
 const MIN_DAY_INTERVALS = 12 * HOUR_INTERVALS;

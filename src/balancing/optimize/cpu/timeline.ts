@@ -15,7 +15,7 @@ import { cpuSpeedOf } from '../problem/resource-load.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Unit, unitGuests } from '../problem/unit.ts';
 
-/** The past CPU use of some guests together, in CPUs of speed 1. Arrays have the newest interval first. */
+/** The combined CPU history of some guests, in CPUs of speed 1. Arrays have the newest interval first. */
 export interface CpuUse {
   /** The usage over the whole history. Intervals before a guest's first sample are filled with its mean. */
   readonly day: Float64Array;
@@ -23,9 +23,9 @@ export interface CpuUse {
   readonly recent: Float64Array;
   /** The largest burst of any guest. A guest whose history was not read yet may burst with all its CPUs. */
   readonly burst: number;
-  /** The largest present surge of one of the guests. */
+  /** The largest current surge of any guest (see `SeriesSummary.surge`). */
   readonly surge: number;
-  /** The largest surge that is expected to end, because it is within the same guest's earlier bursts. */
+  /** The largest surge that is expected to end, because the same guest has had bursts of that size before. */
   readonly passingSurge: number;
 }
 
@@ -44,7 +44,7 @@ export interface Timeline {
   useOf(unit: Unit): CpuUse;
 }
 
-/** A guest, or a node without its guests. */
+/** A source of CPU load: a guest, or a node's own overhead. */
 interface Consumer {
   readonly key: number | string;
   readonly averageCpus: number;

@@ -8,7 +8,10 @@ import { type Unit, unitGuests } from './unit.ts';
 export interface CopiedDisks {
   /** The bytes to copy, by unit and storage. Units without local disks have no entry. */
   readonly bytes: ReadonlyMap<number, ReadonlyMap<string, number>>;
-  /** The node that really holds each unit's disks. Unlike `Problem.origin`, it is the same in every round. */
+  /**
+   * The node that currently stores each unit's disks. Unlike `Problem.origin`, this never changes between
+   * search rounds.
+   */
   readonly home: Int16Array;
   /** Returns how many bytes may be copied to a storage of the node. */
   readonly availableBytes: (storage: string, node: number) => number;

@@ -56,13 +56,13 @@ export interface Problem {
    */
   readonly pressure: readonly (ExcessPressure | undefined)[];
   /**
-   * The utilisation below which spreads are ignored, if all nodes are below it. This is 0 if a node is
-   * currently above the setting, because pushing that node just below it would not last.
+   * Spreads are ignored if every node's utilisation is below this value. It is 0 if a node currently exceeds
+   * the policy's `ignoreBelow`, because moving that node just below the threshold would not be a lasting fix.
    */
   readonly ignoreBelow: number;
   /**
-   * The upper limit for a spread above its target, so that balancing one resource does not unbalance the
-   * other.
+   * The limit to which a spread may widen beyond its target, so that balancing one resource does not
+   * unbalance the other.
    */
   readonly ceiling: number;
   readonly tolerance: number;

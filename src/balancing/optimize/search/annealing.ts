@@ -75,7 +75,8 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
       score = found;
       copyAssignment(assignment, best);
     }
-    // Further runs are unlikely to help, and the operator plans such a cluster again every few minutes.
+    // The gain is too small for a plan, so further runs are unlikely to help. Stop early, because the
+    // operator repeats this search every few minutes.
     if (!isWorthwhile(score, present, problem)) return;
   }
 }

@@ -50,9 +50,9 @@ export function findBestAssignment(
 type SearchResult = Pick<FoundAssignment, 'migrations' | 'reached' | 'isPartial'>;
 
 /**
- * Makes up for dropped container restarts with live migrations. Restarts for marginal gains are removed after
- * the search, so the result may miss its target spread. This searches again, first with only the remaining
- * restarts, then with only the unavoidable ones.
+ * Tries to replace container restarts with live migrations. Restarts with marginal gains are removed after
+ * the search, so the result may miss its target spread. If so, the search runs up to twice more: first
+ * allowing only the remaining restarts, then only the unavoidable ones.
  */
 function withLiveMigrations(problem: Problem, first: SearchResult, isTimeUp: TimeCheck): SearchResult {
   let best = first;

@@ -85,8 +85,8 @@ interface Choice {
 }
 
 /**
- * Numbers the possible nodes of each unit, so that their sum is a unique key for each assignment. The current
- * assignment has the key 0. Returns undefined if there are too many assignments.
+ * Assigns a number to each possible node of each unit. The numbers of an assignment add up to a unique key,
+ * which is 0 for the current assignment. Returns undefined if there are too many assignments.
  */
 function choicesOf(start: Assignment): readonly Choice[] | undefined {
   const { units, nodes, origin, allowedTargets, held } = start.problem;

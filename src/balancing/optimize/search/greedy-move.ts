@@ -92,7 +92,10 @@ function isBeyond(
   return false;
 }
 
-/** Returns the cost for scoring a move. Moving a unit again or back adds no migration, so it costs little. */
+/**
+ * Returns the cost for scoring a move. A unit that has already moved is cheap, because redirecting it or
+ * moving it back adds no migration.
+ */
 function costOf({ problem, place }: Assignment, unit: number, target: number): number {
   const home = at(problem.origin, unit);
   if (target === home) return MIGRATION_COST_BYTES / 16;

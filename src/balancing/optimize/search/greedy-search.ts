@@ -29,7 +29,10 @@ export function searchGreedily(state: GreedyState): void {
   }
 }
 
-/** The timeout takes effect only after the first move, so that a slow machine still makes progress. */
+/**
+ * Whether the search must stop. The timeout applies only after the first move, so that a slow machine still
+ * makes progress.
+ */
 function isInterrupted({ assignment, search }: GreedyState): boolean {
   return search.isStopped() && assignment.cost > 0;
 }

@@ -5,15 +5,15 @@ import { overfullOf } from '../state/full-nodes.ts';
 import { scoreOf } from '../state/objective.ts';
 import { EPSILON, spreadOf } from '../state/spread.ts';
 
-/** Relaxes a problem if solving it fully is not worth the migrations. */
+/** Functions that relax a problem's goals, to avoid migrations that gain little. */
 
 /** How far a spread may exceed the best one found to save migrations, as a fraction of the tolerance. */
 const RELAXATION_FRACTION = 0.1;
 
 /**
- * Relaxes the target spreads that a plan missed while staying within the tolerance. Returns undefined if
- * there are none. Marginal gains below the tolerance are not worth a migration each, and with a few large
- * guests a target may be unreachable.
+ * Raises each target spread that the plan missed, provided that the spread is within the tolerance. Returns
+ * undefined if no target changes. Marginal gains below the tolerance are not worth a migration each, and with
+ * a few large guests a target may be unreachable.
  */
 export function withRelaxedTargets(problem: Problem, reached: Assignment): Problem | undefined {
   const { tolerance } = problem;

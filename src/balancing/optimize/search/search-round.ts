@@ -153,7 +153,8 @@ function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: 
   const wasInterrupted = search.isStopped() && !isSatisfied(scoreOf(greedy));
   const best = cloneAssignment(greedy);
   anneal(best, held, goal, search);
-  // Annealing is guided by the load goal, so it can miss a relief that makes the loads less even.
+  // Annealing is guided by the load goal, so it can miss a move that relieves a full node but makes the loads
+  // less even.
   if (best.cost === 0) relieveOne(best, held);
   const orderTo = (wanted: Assignment): Found => {
     const order = orderMigrations(problem, wanted.place, goal, search);

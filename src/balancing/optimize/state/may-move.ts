@@ -5,7 +5,7 @@ import { type Assignment, mustLeave, unmetChange, unpreferredChange } from './as
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
 import { isFromFullNode, staysWithinThresholds } from './full-nodes.ts';
 
-/** Adding and subtracting the same doubles may leave a remainder smaller than this. */
+/** The rounding tolerance for memory amounts, which accumulate floating-point errors. */
 const SLACK_BYTES = 1;
 
 /**
@@ -106,7 +106,7 @@ export function mayMigrate(reached: Assignment, unit: number, target: number): b
   );
 }
 
-/** Whether the node has memory for the unit. Stopped guests need none, so they may go even where nothing is free. */
+/** Whether the node has enough memory for the unit. Stopped guests need none, so they always fit. */
 function hasFreeMemory(
   { problem: { memoryBudget }, free }: Assignment,
   unit: number,
