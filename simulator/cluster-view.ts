@@ -118,10 +118,10 @@ function viewOfTask(task: Task) {
     /** `source` and `target` are only set for migrations. */
     source: migration?.source,
     target: migration?.target,
-    /** Simulated time, milliseconds since the epoch. */
+    /** When the task started in simulated time, in milliseconds since the epoch. */
     startTime: startedAt,
     endTime: endedAt,
-    /** Undefined while the task is running. */
+    /** The exit status, or undefined while the task is running. */
     exitStatus,
     log: [...log] as readonly string[],
   };

@@ -97,7 +97,10 @@ function createNodeControl(
     freezeStatistics(node: string, frozen: boolean): void {
       nodeOf(node).statisticsFrozen = frozen;
     },
-    /** Opens or closes the node's own port, which needs `listen: perNode`. The port of an offline node is always closed. */
+    /**
+     * Opens or closes the node's own port, which needs `listen: perNode`. The port of an offline node is
+     * always closed.
+     */
     setListening: (node: string, listening: boolean) => setListening(nodeOf(node).name, listening),
   };
 }
@@ -183,7 +186,7 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
 
 function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
   return {
-    /** Makes one of Ceph's health checks warn, such as `OSD_NEARFULL`. Undefined ends the warning. */
+    /** Raises a Ceph health warning, such as `OSD_NEARFULL`. Undefined clears the warning. */
     setCephWarning(check: string | undefined): void {
       settle();
       if (!cluster.ceph) throw new Error('the simulated cluster has no Ceph');
@@ -196,7 +199,7 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
       if ((state === 'none') !== (corosync.qdevice === 'none')) corosync.version += 1;
       corosync.qdevice = state;
     },
-    /** PVE 9.2's `disarm-ha`; undefined arms HA again. */
+    /** Disarms HA like `disarm-ha` in PVE 9.2. Undefined arms HA again. */
     disarmHa(mode: 'freeze' | 'ignore' | undefined): void {
       settle();
       cluster.ha.disarmed = mode;
@@ -206,7 +209,9 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
       settle();
       cluster.options.change(options);
     },
-    /** Starts a task as another client would. It runs for `durationMs` and holds no lock. Returns its UPID. */
+    /**
+     * Starts a task as another client would. It runs for `durationMs` and holds no lock. Returns its UPID.
+     */
     runTask({
       node,
       durationMs,

@@ -56,7 +56,7 @@ export interface Simulator {
   readonly cluster: ClusterView;
   readonly control: Control;
   readonly userConfig: UserConfig;
-  /** Every request so far, oldest first. */
+  /** Returns the most recent requests, oldest first. */
   requests(): readonly RequestRecord[];
   /** Opens or closes the port of one node, or of all. The cluster keeps running behind closed ports. */
   setReachable(reachable: boolean, node?: string): Promise<void>;

@@ -6,7 +6,7 @@ export interface Caller {
   /** `user@realm` */
   readonly user: string;
   readonly token: string | undefined;
-  /** `user@realm` or `user@realm!token`, as in UPIDs. */
+  /** The user or token ID: `user@realm` or `user@realm!token`, as in UPIDs. */
   readonly id: string;
 }
 

@@ -87,7 +87,7 @@ function checkContainer({ cluster, guest, target, options, log }: MigrationWork)
   }
 }
 
-// PVE checks this only after it has shut the container down.
+// Checks that the local volumes can be copied. PVE does so only after shutting the container down.
 function checkVolumes(work: MigrationWork, cleanup: readonly string[]): void {
   const { cluster, guest, log } = work;
   for (const { storage, volumeId } of guest.disks) {
@@ -103,7 +103,7 @@ function checkVolumes(work: MigrationWork, cleanup: readonly string[]): void {
   failWhenFull(work, cleanup);
 }
 
-// The container has moved and is unlocked. When its start fails, it stays stopped there.
+// Starts the moved and unlocked container. If the start fails, the container stays stopped on the target.
 function* startOnTarget({ cluster, guest, target, log }: MigrationWork): Process {
   log.line('start container on target node');
   const options = `-e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target.name}'`;

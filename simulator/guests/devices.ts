@@ -32,7 +32,7 @@ export function localDevices(cluster: Cluster, guest: Guest, running: boolean): 
   return { blocking, mapped };
 }
 
-/** Configuration keys whose mapping a node does not have. */
+/** Returns the configuration keys of the mapped devices that the node lacks. */
 export function missingDevices(devices: LocalDevices, node: string): string[] {
   return [...devices.mapped].filter(([, mapping]) => !mapping.nodes.includes(node)).map(([key]) => key);
 }

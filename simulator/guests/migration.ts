@@ -41,7 +41,7 @@ const LOCK_WAIT_MS = 10_000;
 const CONNECT_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** Tasks that move this guest, or ask HA to, and have not ended. */
+/** Returns the guest's running migration tasks, including requests to HA. */
 export function runningMigrations(cluster: Cluster, vmid: number): readonly Task[] {
   return cluster.tasks.running().filter((task) => task.migration?.vmid === vmid);
 }
@@ -97,7 +97,7 @@ function phaseOf(guest: Guest, { exitStatus, leaves }: InjectedFailure) {
   return early ? 'preparation' : 'transfer';
 }
 
-// The guest is on the target, and only a later step fails (docs/development/proxmox-api.md §6.6).
+// Returns the failure of a step after the guest has moved (docs/development/proxmox-api.md §6.6).
 function failureAtEnd(
   log: MigrationLog,
   guest: Guest,

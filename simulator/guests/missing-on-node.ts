@@ -48,7 +48,7 @@ function pinnedCpus({ config }: Guest): readonly number[] | undefined {
   return config.affinity === undefined ? undefined : String(config.affinity).split(/[,-]/).map(Number);
 }
 
-/** The networks to which the guest's devices are connected, each once. */
+/** Returns the distinct networks that the guest is connected to. */
 function networksOf({ config }: Guest): readonly string[] {
   const devices = Object.entries({ net0: 'bridge=vmbr0', ...config }).filter(([key]) => /^net\d+$/.test(key));
   return [...new Set(devices.flatMap(([, value]) => /(?:^|,)bridge=([^,]+)/.exec(String(value))?.[1] ?? []))];
@@ -63,7 +63,7 @@ export function networkError(cluster: Cluster, guest: Guest, node: string): stri
   return isVnet ? `vnet ${missing} is not allowed on this node` : `bridge '${missing}' does not exist`;
 }
 
-/** The error of a start on a node that lacks a file of the guest's `hookscript` or `cicustom`. */
+/** Returns the start error if the node lacks the guest's `hookscript` or one of its `cicustom` files. */
 export function snippetError(
   cluster: Cluster,
   guest: Guest,

@@ -46,7 +46,7 @@ export function startGuest(cluster: Cluster, guest: Guest): StartFailure | undef
   const missing =
     missingVolume(cluster, guest) ??
     missingDevice(cluster, guest) ??
-    // A live migration keeps the cloud-init image, so only a real start needs its sources.
+    // A live migration reuses the cloud-init image, so only a cold start needs the `cicustom` files.
     snippetError(cluster, guest, node.name, 'cicustom');
   const failure = missing === undefined ? startFailure(cluster, guest, node) : [missing];
   if (failure) return failure;

@@ -32,8 +32,8 @@ const UNKNOWN_OPTION: StartFailure = [
 ];
 
 /**
- * `qmigrate` (docs/development/proxmox-api.md §6.2, §6.6): live when the VM runs, else only its configuration
- * and local disks move.
+ * Runs a `qmigrate` task (docs/development/proxmox-api.md §6.2, §6.6). A running VM migrates live. For a
+ * stopped VM, only the configuration and local disks move.
  */
 export function* migrateVm(work: MigrationWork): Process {
   const { cluster, task, guest, target, log } = work;

@@ -11,7 +11,7 @@ export function localDisks(cluster: Cluster, guest: Guest): readonly DiskSpecifi
   return guest.disks.filter((disk) => !isShared(cluster, disk.storage));
 }
 
-/** The VMID in the volume's name, which is all that PVE checks; 0 when there is none. */
+/** Returns the VMID that owns a volume, or 0 if none does. Like PVE, it goes by the volume's name. */
 function ownerOf({ volumeId }: DiskSpecification): number {
   const name = volumeId.slice(Math.max(0, volumeId.lastIndexOf('/')));
   return Number(/[/:-](?:vm|base|subvol|basevol)-(\d+)-/.exec(name)?.[1] ?? 0);
@@ -30,7 +30,7 @@ export function volumeError(guest: Guest, disk: DiskSpecification): string | und
   return base === undefined ? undefined : `clone of '${base}'`;
 }
 
-/** Bytes a migration to `target` must copy: replicated disks are there already. */
+/** Returns the disk bytes that a migration must copy, excluding disks already replicated to `target`. */
 export function bytesToCopy(cluster: Cluster, guest: Guest, target: string): number {
   const replicated = cluster.replication.targetsOf(guest.vmid).includes(target);
   return localDisks(cluster, guest)

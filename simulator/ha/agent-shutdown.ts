@@ -46,7 +46,7 @@ function agentMode(cluster: Cluster, command: 'reboot' | 'shutdown'): Node['agen
   }
 }
 
-/** Whether the node's agent wants its guests to go to other nodes: for maintenance, or because the node shuts down. */
+/** Whether HA should move all guests off the node, for maintenance or a shutdown. */
 export function isEvacuating({ maintenanceMode, agentMode }: Node): boolean {
   return maintenanceMode || agentMode === 'maintenance';
 }

@@ -14,8 +14,8 @@ import { enterState, haGuests, hasExhaustedRestarts, serviceOf } from './service
 const MAX_RELOCATE = 1;
 
 /**
- * One round of HA's manager. It updates the states of the nodes, handles requests, and then decides the next step of
- * every service (docs/development/proxmox-api.md §6.4, §10). Without quorum it decides nothing.
+ * One round of HA's manager. It updates the states of the nodes, handles requests, and then decides the next
+ * step of every service (docs/development/proxmox-api.md §6.4, §10). Without quorum it decides nothing.
  */
 export function managerRound(cluster: Cluster): void {
   const { ha } = cluster;
@@ -29,7 +29,7 @@ export function managerRound(cluster: Cluster): void {
   updateNodeStates(cluster);
   for (const { guest, target } of ha.requests.splice(0)) queueMove(cluster, guest, target);
   if (ha.disarmed === undefined) rebalance(cluster);
-  // A decision for one service may affect those that were handled before it.
+  // Repeat until nothing changes, because a decision for one service may affect earlier ones.
   while (guests.map((guest) => hasChanged(cluster, guest)).includes(true));
 }
 

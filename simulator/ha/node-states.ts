@@ -6,10 +6,7 @@ import { activeGuests, enterState } from './service.ts';
 const FENCE_DELAY_MS = 60_000;
 const FENCING_MS = 60_000;
 
-/**
- * Updates the manager's state of every node. It fences a node that is gone before it starts the node's guests
- * elsewhere.
- */
+/** Updates every node's HA state. An offline node is fenced before its guests are recovered elsewhere. */
 export function updateNodeStates(cluster: Cluster): void {
   for (const node of cluster.nodes.values()) {
     const state = nextState(cluster, node);

@@ -113,7 +113,7 @@ function nodeWithMostPartners(
   );
 }
 
-// The basic scheduler counts services.
+// Returns the node with the fewest HA services, as the basic scheduler does.
 function leastLoaded(
   cluster: Cluster,
   nodes: readonly string[],

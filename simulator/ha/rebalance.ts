@@ -11,9 +11,9 @@ const DEFAULT_MARGIN = 10;
 const DEFAULT_HOLD_ROUNDS = 3;
 
 /**
- * PVE 9.2's own balancing (docs/development/proxmox-api.md §10.1). When the nodes' loads have been too far
- * apart for some rounds and nothing moves, it queues the one move that helps most. It weighs CPU and memory
- * alike.
+ * Simulates the automatic rebalancing of PVE 9.2 (docs/development/proxmox-api.md §10.1). If the imbalance
+ * exceeds the threshold for several rounds and no move is pending, it queues the best move. CPU and memory
+ * have equal weight.
  */
 export function rebalance(cluster: Cluster): void {
   const { ha } = cluster;
@@ -59,7 +59,7 @@ function loadsOf(cluster: Cluster): Map<string, number> {
   );
 }
 
-/** Standard deviation in percent of the mean. */
+/** Returns the standard deviation of the loads, as a percentage of their mean. */
 function imbalance(loads: ReadonlyMap<string, number>): number {
   const values = [...loads.values()];
   const mean = values.reduce((sum, value) => sum + value, 0) / values.length;

@@ -5,10 +5,10 @@ import type { Guest } from '../world/guest.ts';
 const WEIGHTS = [1, 2, 5, 10];
 
 /**
- * Rates the available nodes for a guest that HA has to start elsewhere; less is better
+ * Scores the available nodes as recovery targets for a guest. Lower is better
  * (docs/development/proxmox-api.md §10.6). The dynamic scheduler is simulated like the static one.
  *
- * @param nodesOf The nodes on which an HA service counts.
+ * @param nodesOf Returns the nodes that an HA service occupies.
  */
 export function recoveryScores(
   cluster: Cluster,
@@ -35,7 +35,7 @@ export function recoveryScores(
           node.guests.reduce((sum, each) => sum + each[resource], node === target ? guest[resource] : 0) /
           node.size[resource],
       );
-      // Sorting makes the rounding the same for equal nodes.
+      // Sort the loads, so that floating-point rounding gives identical nodes identical scores.
       return [1 + Math.hypot(...loads.sort()) / Math.sqrt(loads.length), 1 + Math.max(...loads)];
     }),
   );

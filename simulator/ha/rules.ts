@@ -25,7 +25,7 @@ export function nodeChoice(cluster: Cluster, guest: Guest, available: readonly s
   return { allowed, best: allowed.filter((node) => priorities.get(node) === highest) };
 }
 
-/** Whether HA moves the guest back to better nodes. For a guest in a group, the group decides. */
+/** Whether HA moves the guest back to a higher-priority node. An HA group's setting takes precedence. */
 export function hasFailback({ ha }: Cluster, { service }: Guest): boolean {
   const group = ha.groupsMigrated
     ? undefined

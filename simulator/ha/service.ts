@@ -17,7 +17,7 @@ export function isHaResource(guest: Guest): guest is HaGuest {
   return guest.service !== undefined;
 }
 
-/** All guests that are HA resources, by service ID. */
+/** Returns all guests that are HA resources, sorted by service ID. */
 export function haGuests(cluster: Cluster): HaGuest[] {
   return [...cluster.guests.values()]
     .filter(isHaResource)
@@ -29,7 +29,7 @@ export function activeGuests(cluster: Cluster): HaGuest[] {
   return haGuests(cluster).filter((guest) => isHaManaged(cluster, guest));
 }
 
-/** Whether only HA moves and starts the guest. */
+/** Whether HA manages the guest, in which case all starts and migrations go through HA. */
 export function isHaManaged(cluster: Cluster, guest: Guest): boolean {
   return serviceOf(cluster, guest) !== undefined;
 }

@@ -1,5 +1,5 @@
 export interface RequestRecord {
-  /** Simulated time, milliseconds since the epoch. */
+  /** When the request arrived in simulated time, in milliseconds since the epoch. */
   readonly time: number;
   readonly method: string;
   /** The node whose port received the request. */

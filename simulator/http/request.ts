@@ -34,7 +34,7 @@ export function splitTarget(request: IncomingMessage): {
   return { format, path, query: new URLSearchParams(query) };
 }
 
-/** Reads the parameters from query and body. Throws when the method allows no body, or the body is in an unknown format. */
+/** Reads the query and body parameters. Throws if the body is unexpected, too large or malformed. */
 export async function readParameters(
   request: IncomingMessage,
   query: URLSearchParams,

@@ -11,7 +11,7 @@ export interface ServerOptions extends HandlerOptions {
 
 /** The HTTPS server of one node. The same port redirects plain HTTP to HTTPS. */
 export interface ApiServer {
-  /** Resolves with the port. Does nothing when it listens already. */
+  /** Starts listening, unless the server already is, and resolves with the port. */
   listen(port: number, host: string): Promise<number>;
   /** Closes the port and all connections. `listen` opens the port again. */
   close(): Promise<void>;
@@ -84,7 +84,8 @@ function start(options: ServerOptions): Running {
       socket.pause();
       socket.unshift(first);
       if (first[0] === TLS_HANDSHAKE) {
-        // Do not resume the stream here. TLS reads the socket itself, and takes over the bytes read so far on the next tick.
+        // Do not resume the stream here. TLS reads the socket itself, and takes over the bytes read so far on
+        // the next tick.
         secure.emit('connection', socket);
         return;
       }

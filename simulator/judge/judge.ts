@@ -33,7 +33,10 @@ export function startJudge(cluster: Cluster, { rules, drained, memoryReserve }: 
   cluster.timeline.observe(check);
 }
 
-/** The running migrations. Leaves out requests to HA (`hamigrate`), because their migration has not started yet. */
+/**
+ * The running migrations. Leaves out requests to HA (`hamigrate`), because their migration has not started
+ * yet.
+ */
 function runningMoves(cluster: Cluster): readonly GuestMove[] {
   return cluster.tasks
     .running()
@@ -41,8 +44,8 @@ function runningMoves(cluster: Cluster): readonly GuestMove[] {
 }
 
 /**
- * Checks the memory of a node that receives guests. Other nodes are skipped, because migrations do not cause
- * their growth.
+ * Checks that a migration target has enough memory. Only targets are checked, because a shortage on any other
+ * node is not caused by a migration.
  */
 function checkMemory(cluster: Cluster, node: Node, inFlight: readonly GuestMove[], reserve: number): void {
   const arriving = inFlight

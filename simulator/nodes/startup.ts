@@ -9,7 +9,7 @@ import { waitForTasks } from '../world/task-runner.ts';
 import type { Task } from '../world/tasks/task.ts';
 
 const USER = 'root@pam';
-/** Defaults of `startup`: seconds until the next VM starts, and until a guest that does not stop is killed. */
+/** The `startup` defaults, in seconds: the delay after a VM starts, and the shutdown timeout. */
 const DEFAULT_UP = 3;
 const DEFAULT_DOWN = 180;
 const POLL_MS = 1_000;
@@ -73,7 +73,7 @@ function* startAll(cluster: Cluster, node: Node, task: Task, { user, force, vmid
   }
 }
 
-/** Guests with the same order start together, and guests without an order start last. */
+/** Groups the guests by startup order. Guests without an order come last. */
 function startupGroups(cluster: Cluster, node: Node): Guest[][] {
   const guests = [...cluster.guestsOn(node.name)]
     .filter((guest) => !guest.template && !isHaManaged(cluster, guest))

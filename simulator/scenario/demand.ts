@@ -2,7 +2,7 @@
 export interface Demand {
   /** `steps`: a value holds until the next point. `ramp`: straight lines between the points. */
   readonly shape: 'steps' | 'ramp';
-  /** At least one point, sorted by time. The first and last values extend beyond their times. */
+  /** At least one point, sorted by time. The demand is constant before the first point and after the last. */
   readonly points: readonly { readonly atMs: number; readonly value: number }[];
 }
 

@@ -2,7 +2,7 @@ import type { Disk } from './guest-document.ts';
 
 export type DiskSpecification = ReturnType<typeof volumesOf>[number];
 
-/** Gives every disk a key in the configuration and a volume, with the names that PVE's own tools would choose. */
+/** Assigns each disk a configuration key and a volume ID, following PVE's naming conventions. */
 export function volumesOf(disks: readonly Disk[], type: 'qemu' | 'lxc', vmid: number) {
   const taken = new Set(disks.map((disk) => disk.slot));
   return disks.map(({ volume, ...disk }, index) => {

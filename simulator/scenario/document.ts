@@ -27,7 +27,7 @@ const TOKEN = record(
 );
 
 export const USER = record(
-  /** `user@realm`. `root@pam` may do everything. */
+  /** The name has the form `user@realm`. `root@pam` has every privilege. */
   { name: value({ type: 'string', pattern: '^[^\\s:/@]+@[A-Za-z][A-Za-z0-9._-]+$' }) },
   {
     /** A user without a password can only use tokens. */
@@ -44,7 +44,7 @@ export const USER = record(
 const NODE = record(
   {
     name: NAME,
-    /** Logical CPUs. */
+    /** The number of logical CPUs. */
     cpus: value({ type: 'integer', minimum: 1, maximum: 8192 }),
     memory: SIZE,
   },
@@ -53,7 +53,7 @@ const NODE = record(
     version: RELEASE,
     /** The IP address that the node reports. The default is an address that no real host has. */
     ip: TEXT,
-    /** Physical cores of all sockets together; half of `cpus` when absent. */
+    /** The total number of physical cores. Defaults to half of `cpus`. */
     cores: value({ type: 'integer', minimum: 1, maximum: 8192 }),
     sockets: or(value({ type: 'integer', minimum: 1, maximum: 64 }), 1),
     mhz: or(value({ type: 'number', minimum: 0, maximum: 100_000 }), 2600),
@@ -125,7 +125,9 @@ const NETWORK = record(
   },
 );
 
-/** A job backs up the guests of `pool`, or else `guests`, or else all but `exclude`. */
+/**
+ * A backup job. It selects `pool` if set, then `guests` if set, and otherwise all guests except `exclude`.
+ */
 const BACKUP_JOB = record(
   { id: TEXT },
   {
@@ -139,15 +141,12 @@ const BACKUP_JOB = record(
 );
 
 const POOL = record(
-  /** `prod`, or `prod/edge` for a pool inside another. */
+  /** The pool's name, such as `prod`, or `prod/edge` for a nested pool. */
   { name: value({ type: 'string', pattern: '^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+){0,2}$' }) },
   { comment: ANY_TEXT, storages: or(list(TEXT), []) },
 );
 
-/**
- * A name for the same PCI device, USB device or directory on several nodes. Guests use the name instead of a node's own
- * device.
- */
+/** A resource mapping: a cluster-wide name for a PCI device, USB device or directory on several nodes. */
 const MAPPING = record(
   {
     name: TEXT,
@@ -163,7 +162,7 @@ const REPLICAS = value({ type: 'integer', minimum: 1, maximum: 7 });
 /** A Ceph pool. Each node holds at most one replica of an object, and writes need `minSize` replicas. */
 const CEPH_POOL = record({ name: TEXT, size: REPLICAS, minSize: REPLICAS }, {});
 
-/** Ceph on the cluster's own nodes. Every one of them has two OSDs. */
+/** A Ceph cluster on the Proxmox nodes, with two OSDs per node. */
 const CEPH = record(
   {},
   {
@@ -173,7 +172,7 @@ const CEPH = record(
     monitors: list(NAME, 1),
     /** The Ceph nodes that run a metadata server for the single CephFS. */
     metadataServers: list(NAME),
-    /** A suffix added to the node's name to name its CRUSH bucket, monitor and metadata server. */
+    /** A node's CRUSH bucket, monitor and metadata server are named after the node plus this suffix. */
     nameSuffix: TEXT,
     pools: or(list(CEPH_POOL), [{ name: 'ceph-vm', size: 3, minSize: 2 }]),
     /** How long Ceph takes to recover after a node comes back. */
@@ -262,7 +261,7 @@ export const SCENARIO = record(
     /** The Ceph setup. By default no node runs Ceph. */
     ceph: CEPH,
     options: or(OPTIONS, {}),
-    /** Filled in by `guests.ts`, since their defaults depend on storages and options. */
+    /** The guests. `guests.ts` fills in their defaults, which depend on storages and options. */
     guests: or(unfilled(list(GUEST)), []),
     guestGroups: or(unfilled(list(GUEST_GROUP)), []),
     events: or(list(EVENT), []),

@@ -46,7 +46,7 @@ const FIELDS = record(
     /** The node does not come back from its next reboot, until `nodeOnline`. */
     failBoot: NAME,
     installKernel: record({ node: NAME, release: KERNEL }, {}),
-    /** A health check of Ceph that warns from now on, such as `OSD_NEARFULL`; `none` ends the warning. */
+    /** Raises a Ceph health warning, such as `OSD_NEARFULL`. `none` clears the warning. */
     cephWarning: value({ type: 'string', pattern: '^([A-Z][A-Z0-9_]*|none)$' }),
     quorum: FLAG,
     maintenance: NODE_TOGGLE,
@@ -68,7 +68,7 @@ const FIELDS = record(
     ),
     lock: record({ vmid: VMID, lock: TEXT }, {}),
     unlock: VMID,
-    /** A vzdump task with its lock. */
+    /** Starts a vzdump task, which locks the guest while it runs. */
     backup: record({ vmid: VMID, duration: TIME }, {}),
     demand: record(
       { vmid: VMID },

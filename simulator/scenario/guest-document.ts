@@ -59,7 +59,7 @@ const COMMON_FIELDS = {
   ha: HA_RESOURCE,
   /** The guest's initial HA state. Setting it makes HA manage the guest even without `ha`. */
   haState: TEXT,
-  /** `cpu` in the configuration of a VM; x86-64-v2-AES when absent. */
+  /** The VM's `cpu` option. Defaults to x86-64-v2-AES, or to `host` on ARM. */
   cpuType: TEXT,
   /**
    * Additional configuration lines: `hostpci0: "0000:41:00"`, `usb0: "mapping=key"`, `mp1: "/srv,mp=/srv"`.
@@ -71,7 +71,7 @@ const COMMON_FIELDS = {
     ),
     {},
   ),
-  /** Memory that a VM rewrites faster than any migration copies it, so that it is only copied during the pause. */
+  /** The memory that a VM dirties faster than a migration can copy it. It is sent while the VM is paused. */
   hotMemory: SIZE,
   /** How long the guest takes to shut down. */
   shutdown: or(TIME, '5s'),
@@ -82,7 +82,7 @@ export const GUEST = record(
   {
     ...COMMON_FIELDS,
     name: TEXT,
-    /** `cpu` in busy cores, `memory` in bytes as the guest sees it. */
+    /** The guest's load: `cpu` in busy cores, and `memory` in bytes as seen inside the guest. */
     demand: or(record({}, { cpu: demand(BUSY_CORES), memory: demand(SIZE) }), {}),
     template: or(FLAG, false),
     lock: TEXT,
@@ -115,7 +115,7 @@ export const GUEST_GROUP = record(
   },
   {
     ...COMMON_FIELDS,
-    /** `{n}` becomes the member's number, from 1. */
+    /** The name template. `{n}` becomes the member's number, starting at 1. */
     name: TEXT,
     demand: record({}, { cpu: range(BUSY_CORES), memory: range(SIZE) }),
   },

@@ -7,7 +7,7 @@ import { isList, type OptionsDocument, SIZE, type Size } from './values.ts';
 
 export type GuestSpecification = ReturnType<typeof guestOf>;
 
-/** All guests of a scenario: the individual ones, then the members of groups with random values from their ranges. */
+/** Returns a scenario's individual guests, followed by the generated members of its guest groups. */
 export function expandGuests(
   { guests, guestGroups, storages, options }: FilledScenario,
   random: () => number,
@@ -72,7 +72,7 @@ export function resourceInState(state: string): HaResource {
 }
 
 /**
- * PVE stores each tag once, sorted, and in lower case unless `tag-style` has `case-sensitive`
+ * Normalises tags as PVE does: deduplicated and, unless `tag-style` overrides it, sorted and in lower case
  * (docs/development/proxmox-api.md §4.13).
  */
 function storedTags(tags: readonly string[], options: OptionsDocument): readonly string[] {

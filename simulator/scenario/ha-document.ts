@@ -7,7 +7,7 @@ const AFFINITY = value({ enum: ['positive', 'negative'] });
 const RESOURCES = list(value({ type: 'string', pattern: '^(vm|ct):[0-9]+$' }), 1);
 
 const NODE = value({ type: 'string', pattern: '^[a-zA-Z0-9-]+(:[0-9]+)?$' });
-/** `pve1`, or `pve1:2` with a priority. */
+/** A list of nodes with optional priorities, such as `pve1` or `pve1:2`. */
 const NODES = fieldType(list(NODE, 1).schema, (nodes: readonly string[]): ReadonlyMap<string, number> => {
   const parts = nodes.map((text) => text.split(':'));
   return new Map(parts.map(([node = '', priority = '0']) => [node, Number(priority)]));
@@ -43,7 +43,7 @@ const NODE_AFFINITY = record(
   {
     ...RULE_OPTIONS,
     strict: or(FLAG, false),
-    /** 9.2: `negative` keeps the resources off the nodes. */
+    /** With `negative`, the rule keeps the resources off its nodes (PVE 9.2). */
     affinity: or(AFFINITY, 'positive'),
   },
 );

@@ -13,7 +13,7 @@ export interface Profile {
   readonly features: ReadonlySet<Feature>;
 }
 
-/** Oldest first. Proxmox adds its own revisions (`+pve1`) to QEMU's versions. */
+/** The machine versions, oldest first. Proxmox adds its own revisions (`+pve1`) to QEMU's versions. */
 const MACHINE_VERSIONS = [
   '8.1',
   '8.2',
@@ -36,9 +36,9 @@ export type Feature =
   | 'haRules'
   /** GET .../lxc/{vmid}/migrate (§6.3). */
   | 'containerPreconditions'
-  /** `with-conntrack-state`, `has-dbus-vmstate` (§6.2). */
+  /** Conntrack state can migrate, with `with-conntrack-state` and `has-dbus-vmstate` (§6.2). */
   | 'conntrackState'
-  /** PSI in lists and rrddata, `memhost`, finer rrddata (§4.6, §4.9). */
+  /** Statistics include pressure (PSI) and `memhost`, and rrddata has a finer resolution (§4.6, §4.9). */
   | 'pressure'
   /** `memory.available` of a node (§4.5). */
   | 'availableMemory'
@@ -51,7 +51,7 @@ export type Feature =
    * §10.2).
    */
   | 'haAutoRebalance'
-  /** `cpuinfo.vendor` and `family` (§4.5). */
+  /** A node's `cpuinfo` includes `vendor` and `family` (§4.5). */
   | 'cpuVendor';
 
 const PVE_9_FEATURES: readonly Feature[] = [

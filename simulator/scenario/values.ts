@@ -30,7 +30,7 @@ export const TIME: FieldType<string, number, 'Ms'> = {
 
 type Option = string | number | boolean | readonly string[];
 const OPTION = { type: ['string', 'number', 'boolean', 'array'], items: { type: 'string' } };
-/** Datacenter options, named as in /cluster/options. Numbers may be written as numbers, 1 and 0 also as booleans. */
+/** Datacenter options, named as in /cluster/options. Numbers need no quotes, and flags may be booleans. */
 export const OPTIONS = fieldType(
   {
     type: 'object',

@@ -36,7 +36,7 @@ export interface Guest
 
 export interface GuestStatistics {
   readonly node: string;
-  /** Identifies the process that was measured. CPU use is a difference between two measurements of the same process. */
+  /** The start time of the measured process. CPU use needs two measurements of the same process. */
   readonly startTime: number;
   readonly status: 'running' | 'stopped' | 'paused';
   readonly uptimeSeconds: number;
@@ -47,7 +47,7 @@ export interface GuestStatistics {
   readonly counters: Counters;
 }
 
-/** Bytes since the guest's process started. */
+/** The network and disk traffic since the guest's process started, in bytes. */
 export interface Counters {
   readonly netin: number;
   readonly netout: number;
@@ -68,7 +68,7 @@ export function createGuest(specification: GuestSpecification, node: Node, start
   };
 }
 
-/** How many cores the guest would keep busy if it got them. */
+/** Returns the guest's CPU demand in cores, before any contention. */
 export function demandedCores(guest: Guest, elapsedMs: number): number {
   if (guest.status !== 'running') return 0;
   return Math.min(guest.cpus, demandAt(guest.cpuDemand, elapsedMs));

@@ -61,7 +61,10 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
   };
 }
 
-/** Whether the node has memory for the guest. Guests that are migrating to the node count with all their memory. */
+/**
+ * Whether the node has memory for the guest. Guests that are migrating to the node count with all their
+ * memory.
+ */
 export function hasMemoryFor(cluster: Cluster, node: Node, guest: Guest): boolean {
   let need = nodeLoad(cluster, node).memoryNeedBytes;
   for (const [vmid, arrival] of cluster.arrivals) {

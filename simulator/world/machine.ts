@@ -2,7 +2,8 @@ import { machineVersions } from '../scenario/profile.ts';
 import type { Node } from './node.ts';
 
 /**
- * The machine that a VM gets when it starts on a node. Its version is the newest one unless the configuration names another.
+ * Returns the machine type that a VM gets when it starts on a node. The version is the node's newest, unless
+ * the configuration pins one.
  */
 export function machineOf(
   config: Readonly<Record<string, string | number>>,

@@ -46,7 +46,7 @@ export function createNetwork(timeline: Timeline, linkBandwidth: number): Networ
     return linkBandwidth / Math.max(1, users);
   }
 
-  // Every start and every end of a transfer changes the shares of all others.
+  // Recomputes all transfer rates, which change whenever a transfer starts or ends.
   function redistribute(): void {
     for (const transfer of running) transfer.settle();
     for (const transfer of running) {

@@ -84,7 +84,7 @@ export function createNode(specification: NodeSpecification, number: number, sta
   return {
     ...specification,
     number,
-    // TEST-NET-1 and the range for benchmarks have no real hosts.
+    // The defaults are in reserved ranges (RFC 5737 and RFC 2544), so they never name a real host.
     ip:
       specification.ip ??
       (number <= 200 ? `192.0.2.${10 + number}` : `198.18.${number >> 8}.${number & 255}`),

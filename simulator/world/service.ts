@@ -13,7 +13,7 @@ export interface Service {
   request: MoveRequest | undefined;
   /** The node that the guest left for maintenance, and to which it will return. */
   maintenanceNode: string | undefined;
-  /** The agent's newest task in the present state. */
+  /** The latest task that the HA agent has started since `state` last changed. */
   worker: Task | undefined;
   /** The number of failed starts on the current node since the guest last ran. */
   failedStarts: number;

@@ -8,7 +8,7 @@ export interface TaskRequest {
   readonly node: Node;
   readonly type: string;
   readonly id: string;
-  /** `user@realm` or `user@realm!token` */
+  /** The user or token ID: `user@realm` or `user@realm!token`. */
   readonly user: string;
   readonly migration?: GuestMove;
 }

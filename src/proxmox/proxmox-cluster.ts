@@ -59,7 +59,7 @@ export interface ProxmoxCluster extends NodePower {
    *   counts only while it is being read.
    */
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
-  /** Whether the credentials can see every guest. Proxmox silently omits the other guests from its lists. */
+  /** Whether the credentials can see every guest. Proxmox silently omits inaccessible guests from lists. */
   seesAllGuests(signal: AbortSignal): Promise<boolean>;
   /** Reads votes, Ceph and permissions. Unless `isFresh` is set, they may be up to 15 minutes old. */
   readFailoverFacts(inventory: Inventory, isFresh: boolean, signal: AbortSignal): Promise<FailoverFacts>;
@@ -77,8 +77,8 @@ export interface ProxmoxCluster extends NodePower {
   /** The cached examinations that still hold for the latest inventory, by VMID. Makes no request. */
   cachedExaminations(): ReadonlyMap<number, CachedExamination>;
   /**
-   * Starts a background read of the latest inventory's guests that are uncached or due. Returns the running
-   * batch, if any, as a promise that never rejects. Probes start further batches.
+   * Starts examining, in the background, the guests whose cache entry is missing or due for a refresh.
+   * Returns the running batch, if any, as a promise that never rejects. Probes start further batches.
    */
   refreshExaminations(): Promise<void> | undefined;
   /**
@@ -105,13 +105,11 @@ export interface ProxmoxCluster extends NodePower {
    * history.
    */
   loadHistory(): readonly LoadSample[];
-  /**
-   * Returns the CPU use of the last day. The first calls after a start read the guests' history from Proxmox.
-   */
+  /** Returns the last day's CPU use. After an operator restart, the first calls restore it from Proxmox. */
   readCpuHistory(inventory: Inventory, signal: AbortSignal): Promise<CpuHistory>;
   /** The present Proxmox time. */
   readTime(signal: AbortSignal): Promise<number>;
-  /** `user@realm` or `user@realm!token`, as in UPIDs. */
+  /** The user or token ID: `user@realm` or `user@realm!token`, as in UPIDs. */
   readonly user: string;
   readonly activeEndpoint: string | undefined;
   close(): Promise<void>;

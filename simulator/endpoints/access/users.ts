@@ -122,7 +122,7 @@ function listAcl(call: Call) {
   );
 }
 
-/** PUT /access/acl: grants roles to all named users and tokens, or to none. Repeating it changes nothing. */
+/** PUT /access/acl: grants roles to the named users and tokens. The request is atomic and idempotent. */
 function updateAcl(call: Call) {
   const { userConfig, parameters } = call;
   const path = parameters.text('path') ?? '';
@@ -147,7 +147,9 @@ function updateAcl(call: Call) {
   return null;
 }
 
-/** Takes the cluster-wide lock, which needs quorum. Returns a builder for errors that occur under the lock. */
+/**
+ * Takes the cluster-wide lock, which needs quorum. Returns a builder for errors that occur under the lock.
+ */
 function lockUserConfig({ cluster }: Call, prefix: string): (reason: string) => ApiError {
   const failure = (reason: string) => serverError(`${prefix}: ${reason}`);
   if (!cluster.quorate) throw failure("cfs-lock 'file-user_cfg' error: no quorum!");
@@ -163,7 +165,7 @@ function listParameter({ parameters }: Call, name: string): readonly string[] {
 }
 
 const REQUIRED = { type: 'string' } as const;
-/** A flag that defaults to 1, so that 0 must be distinguishable from an absent value. */
+/** A flag that defaults to 1. It is declared as an integer to distinguish 0 from an absent value. */
 const DEFAULT_ON = { type: 'integer', minimum: 0, maximum: 1, optional: true } as const;
 const TOKEN_PATH = '/access/users/{userid}/token/{tokenid}';
 

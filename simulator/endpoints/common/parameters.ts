@@ -21,7 +21,7 @@ export type Parameter = {
 
 export type ParameterDeclarations = Readonly<Record<string, Parameter>>;
 
-/** The checked values. Throws a plain `Error` when an endpoint asks for a parameter that it has not declared. */
+/** A request's validated parameters. Reading an undeclared parameter throws a plain `Error`. */
 export interface Parameters {
   text(name: string): string | undefined;
   number(name: string): number | undefined;
@@ -37,7 +37,10 @@ export const COUNT: Parameter = { type: 'integer', minimum: 0, optional: true };
 
 const UNKNOWN = 'property is not defined in schema and the schema does not allow additional properties';
 
-/** Throws PVE's 400, which names all invalid parameters (docs/development/proxmox-api.md §3.2). */
+/**
+ * Validates a request's parameters. Throws PVE's 400, which names all invalid ones
+ * (docs/development/proxmox-api.md §3.2).
+ */
 export function checkParameters(
   declared: ParameterDeclarations,
   given: Readonly<Record<string, unknown>>,

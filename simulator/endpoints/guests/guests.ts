@@ -71,7 +71,7 @@ function describe(call: Call, guest: Guest, full: boolean) {
   if (guest.type === 'lxc') {
     return {
       ...common,
-      // A fraction comes from a CPU limit, which PVE reports as text.
+      // A fractional CPU count comes from `cpulimit`, which PVE reports as a string.
       cpus: Number.isInteger(guest.cpus) ? guest.cpus : String(guest.cpus),
       type: 'lxc',
       mem: statistics.memoryBytes,
@@ -91,7 +91,7 @@ function describe(call: Call, guest: Guest, full: boolean) {
   };
 }
 
-/** The parts of a VM's configuration that lists show when they are set. */
+/** Returns the VM options that PVE includes in guest lists, if they are set. */
 function configured(guest: Guest) {
   const { balloon, shares, serial0 } = guest.config;
   return {

@@ -27,7 +27,7 @@ function status(call: Call) {
     uptime: uptimeSeconds(node.bootTime, cluster.now()),
     idle: 0,
     cpu: load.cpu,
-    // PVE measures this since the previous request to the same process, so a new process reports 0.
+    // Each PVE worker measures I/O wait since its previous request, so a new worker reports 0.
     wait: 0,
     loadavg: node.loadAverage.map((value) => value.toFixed(2)),
     kversion: `Linux ${node.kernel} ${kernelVersion}`,

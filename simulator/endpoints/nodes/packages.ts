@@ -2,7 +2,7 @@ import { newestFirst } from '../../world/node.ts';
 import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
 
 /**
- * GET /nodes/{node}/apt/versions: the packages that matter, as `pveversion -v` lists them
+ * GET /nodes/{node}/apt/versions: a subset of the packages that `pveversion -v` lists
  * (docs/development/proxmox-api.md §14.4).
  */
 function versions({ node }: Call) {
@@ -30,7 +30,7 @@ function versions({ node }: Call) {
   ];
 }
 
-/** `Version` is what an update would install, `OldVersion` what is installed. */
+/** Builds a package entry. `OldVersion` is the installed version, and `Version` is the available one. */
 function installed(name: string, version: string, title: string, section = 'admin') {
   return {
     Package: name,

@@ -77,7 +77,7 @@ function nodeRows(call: Call) {
   });
 }
 
-/** The guest's demand since it first started. Rows from before that have only their time. */
+/** Returns a guest's RRD rows, computed from its demand. Rows before its first start have only a time. */
 function guestRows(call: Call, type: GuestType) {
   const { cluster } = call;
   const guest = cluster.guests.get(call.parameters.number('vmid') ?? 0);

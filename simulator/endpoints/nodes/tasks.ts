@@ -34,7 +34,8 @@ function clusterTasks(call: Call) {
   );
 }
 
-// PVE compares the bare user with the token's id here, so without Sys.Audit a token sees nothing.
+// Whether the caller sees the task in /cluster/tasks. A token needs Sys.Audit even for its own tasks, because
+// PVE compares the task's `user@realm` with the full token ID.
 function seesInCluster(call: Call, task: Task): boolean {
   return (
     call.hasPrivilege('/', 'Sys.Audit') ||
@@ -121,7 +122,7 @@ function log(call: Call): Paged {
   return paged(lines, call.parameters.number('start') ?? 0, call.parameters.number('limit') ?? 50);
 }
 
-/** A process that does not end in time is killed and cannot clean up, so the guest may stay locked (§6.7). */
+/** Interrupts a task. If it does not end in time, it is killed and may leave its guest locked (§6.7). */
 function stop(call: Call): Delayed {
   const task = taskOf(call, 'Sys.Modify');
   return { data: null, delayMs: call.cluster.tasks.interrupt(task) };

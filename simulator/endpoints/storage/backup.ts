@@ -14,7 +14,10 @@ function jobs({ cluster }: Call) {
   }));
 }
 
-/** The guests that no job selects on their present node. As in PVE, disabled jobs count. */
+/**
+ * Lists the guests that no backup job covers on their current node. As in PVE, a disabled job still covers
+ * its guests.
+ */
 function notBackedUp(call: Call) {
   const uncovered = visibleGuests(call).filter(
     ({ vmid, node, pool }) =>

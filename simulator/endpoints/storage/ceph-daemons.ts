@@ -5,7 +5,9 @@ import { AUDIT, type Call, get, type Route } from '../common/route.ts';
 export const OSDS_PER_NODE = 2;
 export const AUDIT_CEPH = { permission: { path: '/', anyOf: ['Sys.Audit', 'Datastore.Audit'] } };
 
-/** Throws PVE's error on nodes without Ceph (docs/development/proxmox-api.md §14.5). */
+/**
+ * Returns Ceph's state. Throws PVE's error if the node has no Ceph (docs/development/proxmox-api.md §14.5).
+ */
 export function cephOf({ cluster: { ceph }, node }: Call): Ceph {
   if (ceph?.nodes.includes(node)) return ceph;
   throw serverError('binary not installed: /usr/bin/ceph-mon');
@@ -21,7 +23,7 @@ function monitors(call: Call) {
   }));
 }
 
-/** The first metadata server that is up is the active one. */
+/** Lists the metadata servers. The first one that is up is active. */
 function metadataServers(call: Call) {
   const ceph = cephOf(call);
   const active = ceph.metadataServers.find(({ online }) => online);

@@ -65,7 +65,9 @@ function nodeStorages(call: Call) {
   );
 }
 
-/** GET /nodes/{node}/storage/{storage}/content. Only snippets are simulated, which need Datastore.Allocate. */
+/**
+ * GET /nodes/{node}/storage/{storage}/content. Only snippets are simulated, which need Datastore.Allocate.
+ */
 function snippets(call: Call) {
   const name = call.parameters.text('storage');
   const storage = call.cluster.storagesOn(call.node.name).find((each) => each.name === name);

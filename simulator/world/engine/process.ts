@@ -1,13 +1,15 @@
 import type { Timeline } from './timeline.ts';
 
-/** Starts a wait, which calls `resume` once when it is over, never synchronously. Returns a function that cancels it. */
+/** Starts a wait and returns a cancel function. The wait calls `resume` once, and never synchronously. */
 export type Wait = (resume: () => void) => () => void;
 
 /** Work that takes simulated time. It is a generator that yields whatever it waits for. */
 export type Process = Generator<Wait, void, void>;
 
 export interface RunningProcess {
-  /** Ends the process where it waits. Its `finally` blocks run, but `ended` is not called. */
+  /**
+   * Stops the process at its current wait. Its `finally` blocks run, but its completion callback does not.
+   */
   stop(): void;
 }
 
@@ -34,7 +36,10 @@ export function firstOf(...waits: readonly Wait[]): Wait {
   };
 }
 
-/** Runs the process up to its first wait before it returns. `ended` gets the error that ends the process, or undefined. */
+/**
+ * Starts a process and runs it synchronously up to its first wait. When the process ends, `ended` is called
+ * with its error, if any.
+ */
 export function runProcess(process: Process, ended: (error: unknown) => void): RunningProcess {
   let cancelWait: () => void = () => undefined;
   let running = true;

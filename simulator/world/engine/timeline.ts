@@ -1,14 +1,14 @@
 /**
- * The simulated time, with actions that are due in the future. They run in order when the time is advanced. There are
- * no real timers, so the same scenario always gives the same events at the same simulated times. All times are milliseconds
- * since the epoch.
+ * The simulated time, with actions that are due in the future. They run in order when the time is advanced.
+ * There are no real timers, so the same scenario always gives the same events at the same simulated times.
+ * All times are milliseconds since the epoch.
  */
 export interface Timeline {
   now(): number;
-  /** Runs `action` at `time`, or at the next `advanceTo` when `time` has passed. Returns a function that cancels it. */
+  /** Schedules `action` for `time`, or for now if `time` has passed. Returns a cancel function. */
   at(time: number, action: () => void): () => void;
   after(milliseconds: number, action: () => void): () => void;
-  /** Runs all actions that are due until `time`. Time never goes back. Does nothing when an action calls it. */
+  /** Runs all actions that are due by `time`. Time never goes back, and reentrant calls do nothing. */
   advanceTo(time: number): void;
   /** Calls the listener after each action, and at the end of each `advanceTo`. */
   observe(listener: () => void): void;

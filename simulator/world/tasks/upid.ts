@@ -7,7 +7,7 @@ export interface Upid {
   readonly pid: number;
   /** When the task's process started, in hundredths of a second since the node booted. */
   readonly pstart: number;
-  /** Seconds since the epoch. */
+  /** When the task started, in seconds since the epoch. */
   readonly startTime: number;
   readonly type: string;
   readonly id: string;

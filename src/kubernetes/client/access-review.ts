@@ -4,7 +4,7 @@ import type { ResourceKind } from './resource-kind.ts';
 export interface Permission {
   readonly verb: 'get' | 'list' | 'create' | 'patch';
   readonly kind: ResourceKind;
-  /** Undefined for all namespaces. */
+  /** The namespace to check, or undefined for all namespaces. */
   readonly namespace: string | undefined;
 }
 

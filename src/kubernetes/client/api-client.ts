@@ -16,7 +16,7 @@ export type { ObjectList, WatchEvent } from './api-response.ts';
 export type { ApiClientObserver } from './api-transport.ts';
 
 export interface ListOptions {
-  /** All namespaces when absent. */
+  /** The namespace to list. Defaults to all namespaces. */
   readonly namespace?: string;
   readonly limit?: number;
   /** The token from the previous page. */

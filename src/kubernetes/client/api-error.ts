@@ -36,7 +36,7 @@ const MAX_MESSAGE_LENGTH = 2_000;
  */
 export function statusError(request: RequestSummary, status: number, body: string): ApiError {
   const isWrite = request.method !== 'GET';
-  // `ApiClient.get` does not report the 404 of a missing object, so here the kind is missing.
+  // `ApiClient.get` handles the 404 of a missing object, so a 404 that users see means a missing CRD.
   const hint = status === 404 && !isWrite ? '; is its CustomResourceDefinition installed?' : '';
   const message = `${describe(request)} returned HTTP ${status}: ${statusMessage(body)}${hint}`;
   return new ApiError(codeOfStatus(status, isWrite), message, {
@@ -83,7 +83,7 @@ function statusMessage(body: string): string {
   return text.length > MAX_MESSAGE_LENGTH ? `${text.slice(0, MAX_MESSAGE_LENGTH)}…` : text;
 }
 
-// fetch hides the real error inside a TypeError 'fetch failed' or 'terminated'.
+// Returns the innermost cause, because a network error may be wrapped in a generic one.
 function rootCause(error: unknown): unknown {
   let cause = error;
   while (cause instanceof Error && cause.cause !== undefined) cause = cause.cause;

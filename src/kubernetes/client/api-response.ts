@@ -8,7 +8,7 @@ import type { ResourceKind } from './resource-kind.ts';
 export interface ObjectList<T> {
   readonly items: readonly T[];
   readonly resourceVersion: string;
-  /** Present when there are more pages; the next request must carry it. */
+  /** The token for requesting the next page. Absent on the last page. */
   readonly continue?: string;
 }
 

@@ -93,7 +93,7 @@ export function createApiTransport(options: ApiClientOptions) {
         body: body ? JSON.stringify(body) : null,
         dispatcher,
         signal,
-        // The caller has its own timeout. A watch may be silent for longer.
+        // Disable undici's timeouts. Callers set their own, and a watch may be idle for minutes.
         headersTimeout: 0,
         bodyTimeout: 0,
       });

@@ -29,7 +29,7 @@ export async function applyStatus<T extends KubernetesObject>(
     return toObject<T>(kind, await exchange.send(request, signal));
   }
 
-  /** Returns undefined if the stored status has nothing to remove. */
+  /** Removes stored fields that the new status lacks. Returns undefined if there are none. */
   async function removeLeftovers(stored: T, resourceVersion: string): Promise<T | undefined> {
     const status = cleanupPatch(kind, fieldsOf(fieldsOf(stored).status), fieldsOf(object.status));
     if (!status) return undefined;
@@ -60,7 +60,7 @@ function cleanupPatch({ conditionTypes }: ResourceKind, stored: Fields, wanted: 
     .filter(({ type }) => !conditions.some((condition) => condition.type === type));
   const target = {
     ...wanted,
-    // The CRDs give a new object this field, and clients need it until the first real value is written.
+    // Keep the CRD's default value, which clients need until the first real value is written.
     observedGeneration: wanted.observedGeneration ?? stored.observedGeneration,
     ...(foreign.length > 0 && { conditions: [...conditions, ...foreign] }),
   };

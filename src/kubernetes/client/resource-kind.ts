@@ -10,7 +10,10 @@ export interface ResourceKind {
   readonly kind: string;
   /** If set, the client keeps only these annotations and drops all labels. By default it keeps everything. */
   readonly annotations?: readonly string[];
-  /** Our condition types, set only if we own the kind's whole status. A write keeps all other conditions. */
+  /**
+   * The condition types that we write. Other conditions are preserved. Set this only for kinds whose status
+   * we own.
+   */
   readonly conditionTypes?: readonly string[];
   /** Transforms each received object. It runs before `metadata.managedFields` is dropped. */
   readonly read?: (object: Fields) => Fields;

@@ -23,7 +23,7 @@ interface SentSeries extends Series {
   isStored: boolean;
 }
 
-// An event that repeats after a longer time starts a new series.
+// The longest gap between identical events of one series.
 const SERIES_WINDOW_MS = 600_000;
 const BURST_PER_OBJECT = 25;
 const REFILL_MS = 5_000;
@@ -42,7 +42,7 @@ export type EventRecorder = ReturnType<typeof createEventRecorder>;
 export function createEventRecorder({ client, component, instance, clock, logger }: EventRecorderOptions) {
   const nextSuffix = createSuffixes(clock);
   const takeToken = createRateLimiter(clock);
-  // Keyed by what makes events identical. The most recently seen series is last.
+  // The series by object and event content, with the most recently seen one last.
   const known = new Map<string, SentSeries>();
   const queue = new Set<SentSeries>();
   const stopping = new AbortController();

@@ -47,7 +47,7 @@ export function parseKubeconfig(text: string, path: string): KubeConfig {
   // The loader expects YAML, of which JSON is a subset.
   config.loadFromString(JSON.stringify(root), { onInvalidEntry: 'filter' });
   config.makePathsAbsolute(dirname(file));
-  // Merging throws on duplicate names.
+  // This merge only checks for duplicate names, on which it throws.
   new KubeConfig().mergeConfig(config);
   // Inline data takes precedence over a file path.
   config.clusters = config.clusters.map((cluster) => ({

@@ -29,7 +29,7 @@ export function allowedPlugin(command: string, env: Environment): string {
 function readPreferences(file: string, mustExist: boolean): Fields {
   if (!mustExist && statSync(file, { throwIfNoEntry: false }) === undefined) return {};
   const text = readFileSync(file, 'utf8');
-  // Mistakes in a file without a policy concern only kubectl.
+  // Do not parse a file without a plugin policy, so that unrelated mistakes in it cause no error here.
   if (!text.includes('credentialPlugin')) return {};
   const preferences = parseAllDocuments(text)
     .filter(({ errors }) => errors.length === 0)
@@ -58,7 +58,7 @@ function findInAllowlist(entries: readonly Fields[], command: string, env: Envir
   throw new Error(`if you trust ${path}, add it to credentialPluginAllowlist`);
 }
 
-/** Returns a command's path. Like kubectl, it resolves no symbolic links and runs nothing from a relative PATH entry. */
+/** Finds a command on the PATH. Like kubectl, it does not resolve symbolic links or use relative entries. */
 function lookPath(command: string, { PATH = '' }: Environment): string | undefined {
   if (command.includes('/')) return command;
   return PATH.split(delimiter)

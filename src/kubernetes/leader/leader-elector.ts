@@ -9,7 +9,7 @@ export interface LeaderObserver {
   leadershipChanged(isLeader: boolean): void;
 }
 
-/** The identity must be unique to this process. */
+/** The options of a leader elector. `identity` must be unique to this process. */
 export interface LeaderElectorOptions extends LeaseOptions {
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
@@ -37,7 +37,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
   const lost = new AbortController();
   const stopping = new AbortController();
   let tried = false;
-  // Undefined while this process does not lead.
+  // When the lease was last renewed. Undefined while this process is not the leader.
   let renewedAt: Moment | undefined;
   let renewing: Promise<void> | undefined;
 

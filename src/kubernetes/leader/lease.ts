@@ -15,7 +15,7 @@ export const LEASE_KIND: ResourceKind = {
   kind: 'Lease',
 };
 
-/** Other writers of the Lease may leave out any field. */
+/** The spec of a Lease. Every field is optional, because other clients may omit it. */
 export type LeaseSpec = Json<V1LeaseSpec>;
 
 export interface Lease extends KubernetesObject {
@@ -29,10 +29,10 @@ export type Attempt =
   /** `holder` is undefined if the lease was released. */
   | { readonly kind: 'HeldByOther'; readonly holder: string | undefined };
 
-/** One moment on both clocks. */
+/** A point in time on both the monotonic clock and the wall clock. */
 export interface Moment {
   readonly monotonic: number;
-  /** Wall clock. */
+  /** The wall-clock time, in milliseconds since the epoch. */
   readonly wall: number;
 }
 
@@ -51,7 +51,7 @@ export interface LeaseOptions {
  */
 export function createLeaseRecord({ client, lease: metadata, identity, timing, clock }: LeaseOptions) {
   const { leaseDurationMs, renewDeadlineMs } = timing;
-  // Half the deadline, so that there is time for a second request when the first gets no response.
+  // Each request gets half the renew deadline, which leaves time for a retry after a timeout.
   const timeout = { clock, milliseconds: Math.max(1_000, renewDeadlineMs / 2) };
   let seen: Lease | undefined;
   let changedAt = 0;

@@ -162,7 +162,7 @@ function failureOf(
 function requeue(queue: WorkQueue, key: string, result: ReconcileResult): void {
   if (result.kind === 'Retry') {
     queue.addRateLimited(key);
-    // The earlier time wins.
+    // The queue keeps the earlier of the two timers, so this caps the backoff.
     if (result.withinMs !== undefined) queue.addAfter(key, result.withinMs);
     return;
   }

@@ -1,12 +1,12 @@
 export interface Fairness {
   readonly workers: number;
-  /** The number of extra workers for owners that have no worker while all regular ones are busy. */
+  /** The number of extra workers. They serve owners without a worker when all regular workers are busy. */
   readonly reserve: number;
   /** The owners of a key, from the widest to the narrowest: a namespace, and a cluster in it. */
   readonly ownersOf: (key: string) => readonly string[];
 }
 
-/** One queue for all keys. */
+/** Disables fairness, so that all keys share one FIFO queue. */
 export const NO_FAIRNESS: Fairness = { workers: Number.POSITIVE_INFINITY, reserve: 0, ownersOf: () => [] };
 
 interface Owner {
@@ -19,8 +19,8 @@ interface Owner {
 /**
  * Holds the keys that wait for a worker, and shares the workers fairly among their owners.
  *
- * An owner gets another worker only while it has fewer than are free, so a slow owner cannot take them all.
- * With eight workers, the first owner gets at most four, the second two, and the others one each. The
+ * An owner gets another worker only if the free workers outnumber its own, so a slow owner cannot take them
+ * all. With eight workers, the first owner gets at most four, the second two, and the others one each. The
  * eligible owner with the fewest workers goes first, and ties go to the one that has waited longest. If all
  * workers are busy, an owner that has none gets a reserve worker.
  */
@@ -49,7 +49,10 @@ export function createFairBacklog({ workers, reserve, ownersOf }: Fairness) {
       ownerAt(path).keys.push(key);
       length += 1;
     },
-    /** Takes the next key. Returns undefined if no key is waiting whose owner may have another worker. */
+    /**
+     * Takes the next key. Returns undefined if no key is waiting, or if all waiting owners are at their
+     * limit.
+     */
     take(): string | undefined {
       const free = workers - root.busy;
       // Treat the reserve as one free worker, which only an owner without any worker can get.

@@ -44,7 +44,7 @@ export function createObjectStore<T extends KubernetesObject>() {
       return changes;
     },
 
-    /** Stores an object that exists. Changes nothing if the known version is newer. */
+    /** Stores an added or modified object, unless the known version is newer. */
     set(object: T): ObjectChange<T>[] {
       const known = objects.get(objectKey(object));
       return known && isOlder(object, known) ? [] : put(object);
@@ -56,7 +56,7 @@ export function createObjectStore<T extends KubernetesObject>() {
       const known = objects.get(key);
       if (!known || isOlder(object, known)) return [];
       objects.delete(key);
-      // With another uid, the given state belongs to a different object.
+      // If the UIDs differ, report the stored object, which is the one that the handlers know.
       return [{ kind: 'Deleted', object: known.metadata.uid === object.metadata.uid ? object : known }];
     },
   };

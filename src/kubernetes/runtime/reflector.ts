@@ -14,7 +14,7 @@ export type { ObjectChange } from './object-store.ts';
 export interface ReflectorOptions {
   readonly client: ApiClient;
   readonly kind: ResourceKind;
-  /** All namespaces when absent. */
+  /** The namespace to watch. Defaults to all namespaces. */
   readonly namespace?: string;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -24,9 +24,8 @@ export interface StatusWrite<T extends KubernetesObject> {
  * Writes the whole status with one forced server-side apply. If nothing changes, the `resourceVersion` stays
  * the same.
  *
- * @throws ApiError Conflict: the object has changed and nothing was written. ObjectGone. ApiServerRefused.
- *   ApiServerUnavailable: if it says `mayHaveTakenEffect`, read the object to find out whether it was
- *   written.
+ * Throws an `ApiError` on failure. After `Conflict`, nothing was written. If the error has
+ * `mayHaveTakenEffect`, read the object to find out whether the status was written.
  */
 export async function writeStatus<T extends KubernetesObject>(options: StatusWrite<T>): Promise<T> {
   const { client, kind, object, status, fieldManager, signal } = options;
@@ -56,7 +55,7 @@ export function statusEquals(left: unknown, right: unknown): boolean {
   return [...names].every((name) => statusEquals(left[name], right[name]));
 }
 
-/** The object is identified by name and `uid`. It need not be the latest version. */
+/** A change to an object's status. Only the identity of `object` is used, so it may be stale. */
 export interface StatusChange<T extends KubernetesObject> extends Omit<StatusWrite<T>, 'status'> {
   /**
    * Returns the new status for the current object, or undefined when there is nothing left to store. May be
@@ -72,13 +71,12 @@ export interface StatusChange<T extends KubernetesObject> extends Omit<StatusWri
 const BACKOFF_MS = { base: 200, cap: 15_000 } as const;
 
 /**
- * Reads the object, applies the change and writes it. Repeats this after conflicts and through outages until
- * the change is stored. Returns the changed object, or undefined when the object is gone or another one has
- * its name. If the response to a write was lost, the next attempt reads the object first; so `change` must
- * recognize that it was already made.
+ * Reads the object, applies the change and writes it. Retries after conflicts and outages until the change is
+ * stored. Returns the changed object, or undefined if the object was deleted or replaced. A write may succeed
+ * although its response is lost, so `change` must be idempotent.
  *
- * @throws ApiError ApiServerRefused, except for 401 and 403: the API server will never accept this status.
- *   When aborted, the signal's reason.
+ * Throws `ApiServerRefused` if the API server rejects the status, but retries 401 and 403. Throws the
+ * signal's reason if aborted.
  */
 export async function persistStatusChange<T extends KubernetesObject>(
   options: StatusChange<T>,

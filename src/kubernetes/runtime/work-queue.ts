@@ -119,8 +119,8 @@ export function createWorkQueue({ clock, random, observer, fairness = NO_FAIRNES
     retries: (key: string) => failures.get(key) ?? 0,
 
     /**
-     * The next key whose owners may have another worker. No other worker gets it until `done`. Undefined if
-     * the signal is aborted, or when the queue is empty after `shutDown`.
+     * Waits for the next key that the fairness limits allow. No other worker gets that key until `done`.
+     * Returns undefined if the signal is aborted, or if the queue is empty after `shutDown`.
      */
     async next(signal: AbortSignal): Promise<string | undefined> {
       if (signal.aborted) return undefined;

@@ -153,7 +153,7 @@ export async function missingAdminPrivileges(
   const needs = new Map(changes.flatMap((change) => Object.entries(requestFor(change).needs)));
   const missing = await Promise.all(
     [...needs].map(async ([path, privilege]) => {
-      // For a single path, Proxmox may report a privilege that a token lacks as null.
+      // When queried for one path, Proxmox may list a token's missing privilege with the value null.
       const { data } = await reader.read(record(record(ANYTHING)), '/access/permissions', { path });
       return matches(FLAG, data[path]?.[privilege]) ? [] : [`${privilege} on ${path}`];
     }),

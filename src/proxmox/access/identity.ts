@@ -72,7 +72,9 @@ function isSignedBy(pem: string | undefined, fingerprint: string, { certificate 
   }
 }
 
-/** Parses a certificate from a response, in which line breaks may have been replaced. Throws if it is invalid. */
+/**
+ * Parses a certificate from a response, in which line breaks may have been replaced. Throws if it is invalid.
+ */
 export function parsePem(pem: string): X509Certificate {
   return new X509Certificate(Buffer.from(pem.replace(/-----[A-Z ]+-----/g, ''), 'base64'));
 }

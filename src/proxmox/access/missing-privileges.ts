@@ -42,7 +42,7 @@ type NeededPrivilege = ReturnType<typeof needed>;
 
 /**
  * Declares a required privilege.
- * @param areas The paths other than `/` on or below which a grant is sufficient.
+ * @param areas The ACL subtrees in which any grant is sufficient. A propagating grant on `/` always is.
  * @param purpose Why the operator needs the privilege.
  */
 function needed(privilege: string, on: string, areas: readonly string[], purpose: string) {

@@ -49,7 +49,7 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
   const responses = [versionResponse, permissionsResponse, statusResponse, resourcesResponse];
   const identity = await readIdentity(bound, name, responses);
   if (hostMemory?.isNew()) {
-    // The load history starts with this probe. Later inventories keep the statistics up to date.
+    // The first load sample needs the VMs' host memory. After that, inventories keep it up to date.
     const online = nodes.filter((node) => node.online).map((node) => node.name);
     const limited = bind(reader, AbortSignal.any([signal, AbortSignal.timeout(HOST_MEMORY_TIMEOUT_MS)]));
     await hostMemory

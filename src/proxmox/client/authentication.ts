@@ -14,7 +14,7 @@ export interface Authentication {
   refused(headers: LoginHeaders, error: OperatorError): boolean;
   /** Records that PVE accepted the headers. */
   accepted(): void;
-  /** `user@realm` or `user@realm!token`, as in UPIDs. */
+  /** The user or token ID: `user@realm` or `user@realm!token`, as in UPIDs. */
   readonly user: string;
 }
 
@@ -72,7 +72,7 @@ export function createLoginBackoff(clock: Pick<Clock, 'monotonic'>, random: () =
     refused(error: OperatorError): void {
       // Concurrent requests are all rejected, but count as one failure.
       if (isBackingOff()) return;
-      // 5 s, 20 s, 80 s, 5 minutes.
+      // The delays are 5 s, 20 s, 80 s and then 5 minutes.
       const delayMs = exponentialBackoff(2 * rejections, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
       refusal = { error, until: clock.monotonic() + withJitter(delayMs, JITTER, random) };
       rejections += 1;
@@ -91,7 +91,7 @@ export type TicketResponse = Infer<typeof ticketResponse>;
  * token are sent back in headers, so they must not contain line breaks.
  */
 export const ticketResponse = object(
-  // The name is spelled as in the realm.
+  // `username` has the realm's spelling, which may differ in case from what we sent.
   { username: text(), ticket: text({ pattern: '^PVE:[\\x21-\\x7e]+$', maxLength: 8192 }) },
   {
     CSRFPreventionToken: text({ pattern: '^[\\x21-\\x7e]+$', maxLength: 8192 }),

@@ -49,11 +49,11 @@ export interface ProxmoxClient extends ProxmoxReader {
    * queue may delay the request, so `maySend` is checked right before sending. Never throws.
    */
   post(path: string, form: Query, signal?: AbortSignal, maySend?: () => boolean): Promise<PostOutcome>;
-  /** Sends a PUT, like a POST. */
+  /** Sends a PUT, with the same guarantees as `post`. */
   put(path: string, form: Query, signal?: AbortSignal, maySend?: () => boolean): Promise<PostOutcome>;
-  /** Sends a DELETE, like a POST. */
+  /** Sends a DELETE, with the same guarantees as `post`. */
   delete(path: string, query: Query, signal?: AbortSignal): Promise<PostOutcome>;
-  /** `user@realm` or `user@realm!token`, as in UPIDs. */
+  /** The user or token ID: `user@realm` or `user@realm!token`, as in UPIDs. */
   readonly user: string;
   /** The endpoint in use. Undefined until one has responded. */
   readonly activeEndpoint: string | undefined;
@@ -178,7 +178,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
       headers: {},
       account: openWriteAccount(),
     } as const;
-    // A second factor never fails over, because Proxmox locks a user's TOTP after eight rejected codes.
+    // Never resend a second factor to another endpoint: Proxmox locks TOTP after eight rejected codes.
     const response = await (challenge === undefined ? failover.read : failover.write)(call, closed.signal);
     if (!isSuccess(response)) throw errorOf(response, username, redaction.clean);
     const { data } = contentOf(response);

@@ -153,7 +153,7 @@ function isBeforeConnection(error: unknown, code: string): boolean {
   return roots.length > 0 && roots.every((root) => Object(root).syscall === 'connect');
 }
 
-/** Returns the root causes. A host name with several addresses has several, because Node tries each. */
+/** Returns the root causes. There is one for each address of the host that Node tried. */
 function rootCauses(error: unknown): readonly unknown[] {
   const { cause, errors } = Object(error);
   if (Array.isArray(errors)) return errors.flatMap(rootCauses);

@@ -52,8 +52,8 @@ export function createEndpointSelector(endpoints: readonly string[], clock: Pick
 
   return {
     /**
-     * Returns the endpoints in the order to try. A preferred endpoint that failed comes first again for one
-     * call when its backoff expires.
+     * Returns the endpoints in the order to try. When the backoff of a failed, higher-priority endpoint
+     * expires, one call tries that endpoint first.
      */
     forRead(): readonly string[] {
       const [best] = working();

@@ -26,7 +26,10 @@ export interface FailoverOptions {
   readonly observer?: ProxmoxClientObserver;
 }
 
-/** A pveproxy has three workers (docs/development/proxmox-api.md §1.10). */
+/**
+ * The limit on concurrent requests per endpoint. pveproxy has three workers (docs/development/proxmox-api.md
+ * §1.10).
+ */
 const MAX_IN_FLIGHT = 3;
 /**
  * How long a call waits to reuse the previous call's connection. Opening another connection takes as much CPU

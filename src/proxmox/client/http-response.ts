@@ -19,7 +19,9 @@ export interface HttpResponse extends RequestLine {
   readonly contentType: string | undefined;
   /** `Date` header in milliseconds since the epoch. */
   readonly date: number | undefined;
-  /** The certificate that the endpoint presented. TLS proves that it holds the key, even if untrusted. */
+  /**
+   * The endpoint's certificate. Even if it is untrusted, TLS proves that the endpoint has its private key.
+   */
   readonly certificate?: X509Certificate | undefined;
   readonly body: string;
 }

@@ -50,7 +50,7 @@ function mix(hash: number, next: number): number {
   return product ^ (product >>> 15);
 }
 
-/** Estimates how much memory and time the values of a JSON text will take, while the text arrives. */
+/** Creates a streaming estimator of the memory and time needed to parse a JSON text. */
 export function createJsonMeter() {
   let depth = 0;
   /** The number of keys in the open object at each depth. */
@@ -61,7 +61,7 @@ export function createJsonMeter() {
   /** The hash of the last string. */
   let hash = 0;
   let isWide = false;
-  /** The length of the text charged at one byte per character. It is charged again if the text is wide. */
+  /** The bytes charged at the Latin-1 rate so far. They are charged again if a wide character appears. */
   let narrowBytes = 0;
   /** Whether the scanner is inside a string, and whether the next character is escaped. */
   let state: 'Outside' | 'String' | 'Escaped' = 'Outside';

@@ -30,7 +30,7 @@ export class ProxmoxError extends OperatorError {
   }
 }
 
-/** `Permission check failed (/vms/100, VM.Migrate)`, also with several privileges: `A|B`. */
+/** Matches the path and privileges in `Permission check failed (/vms/100, VM.Migrate|VM.Audit)`. */
 const PERMISSION = /\((\/[^,()]*), ([^()]+)\)/;
 
 /**
@@ -50,7 +50,7 @@ export function errorOf(
 ): OperatorError {
   const { status, endpoint, method, path } = response;
   const envelope = envelopeOf(response);
-  // Before http-server 5.2.0, only the status line has the text.
+  // Before pve-http-server 5.2.0, the error message is only in the HTTP status line.
   const text = sanitize(envelope?.message ?? (plainText(response) || response.reason)) || `status ${status}`;
   const fields = Object.fromEntries(
     Object.entries(envelope?.errors ?? {}).map(([field, problem]) => [sanitize(field), sanitize(problem)]),
@@ -98,8 +98,8 @@ export function errorOf(
 }
 
 /**
- * Errors from below PVE's API layer are plain text without a content type (docs/development/proxmox-api.md
- * §3.5).
+ * Returns the body if it is plain text without a content type, and '' otherwise. Errors from below PVE's API
+ * layer have that form (docs/development/proxmox-api.md §3.5).
  */
 function plainText(response: HttpResponse): string {
   return response.contentType === undefined && !/^\s*[<{[]/.test(response.body) ? response.body : '';

@@ -12,7 +12,7 @@ export interface TlsTrust {
    * Its chain, name and dates are then verified only if there are `caCertificates` too.
    */
   readonly fingerprints?: readonly string[] | undefined;
-  /** Accepts any certificate, but only if neither of the other two is given. */
+  /** Accepts any certificate. Ignored if `caCertificates` or `fingerprints` is set. */
   readonly insecureSkipVerify?: boolean | undefined;
 }
 
@@ -47,7 +47,7 @@ export function verifiesChain({ caCertificates, fingerprints = [], insecureSkipV
   return caCertificates !== undefined || (fingerprints.length === 0 && insecureSkipVerify !== true);
 }
 
-/** SHA-256 in hex, with colons between the bytes, as `pvenode cert info` shows it. */
+/** Whether the text is a SHA-256 fingerprint in colon-separated hex, as `pvenode cert info` prints it. */
 export function isFingerprint(text: string): boolean {
   return /^([0-9A-F]{2}:){31}[0-9A-F]{2}$/i.test(text);
 }
@@ -71,13 +71,13 @@ export class FingerprintError extends Error {
 /** The peer certificate of each socket. A closed socket no longer exposes its certificate. */
 const peerCertificates = new WeakMap<object, X509Certificate>();
 
-/** Returns the certificate that the peer presented. TLS proves that it holds the key, even if untrusted. */
+/** Returns the peer's certificate. Even if it is untrusted, TLS proves that the peer has its private key. */
 export function peerCertificate(socket: object): X509Certificate | undefined {
   return peerCertificates.get(socket);
 }
 
-// Requests are written only after `secureConnect`. Destroying the socket in that event keeps the credentials
-// from being sent.
+// Makes the agent check pinned fingerprints. Requests are written only after `secureConnect`, so destroying
+// the socket in that handler keeps the credentials from being sent.
 function pinned(agent: Agent, pins: ReadonlySet<string>): Agent {
   const createConnection = agent.createConnection.bind(agent);
   agent.createConnection = (options, callback) => {

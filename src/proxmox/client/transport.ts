@@ -51,7 +51,8 @@ const MAX_CONNECT_TIMEOUT_MS = 10_000;
 /** Creates a transport that uses HTTP/1.1 over TLS, without retries or redirects. */
 export function createHttpsTransport(options: ConnectionOptions, clean: (text: string) => string): Transport {
   const { requestTimeoutMs, idleSocketMs = 4_000, settingNames = PVE_CLUSTER_SETTINGS } = options;
-  // Each write gets a new connection. If PVE closed a reused one just then, the outcome would be unknown.
+  // Each write gets a new connection. PVE may close an idle one just as it is reused, which would leave the
+  // write's outcome unknown.
   const { kept, single } = createTlsAgents(options, idleSocketMs, options.proxy);
   // A much shorter connect timeout distinguishes an unreachable host from a slow one.
   const connectTimeoutMs = Math.min(MAX_CONNECT_TIMEOUT_MS, requestTimeoutMs / 3);

@@ -61,7 +61,7 @@ export function createExaminationCache(
   let running: Promise<void> | undefined;
 
   const isCurrent = (entry: Entry) => entries.get(entry.guest.vmid) === entry;
-  // An admin may set the cluster's clock back.
+  // A due time too far in the future means that the cluster's clock was set back.
   const isDue = ({ dueTime }: Entry) => dueTime <= now || dueTime > now + REFRESH_INTERVAL_MS;
 
   function advance(time: number): void {
@@ -121,7 +121,7 @@ export function createExaminationCache(
       for (const guest of guests) {
         const old = entries.get(guest.vmid);
         const fingerprint = fingerprintOf(guest);
-        // A restart applies the pending changes of a configuration.
+        // A lower uptime means a restart, which applies any pending configuration changes.
         const isSame = old?.fingerprint === fingerprint && guest.uptimeSeconds >= old.uptimeSeconds;
         if (isSame && (old.nodes === nodes || coversOnline(old.nodes))) {
           old.uptimeSeconds = guest.uptimeSeconds;
@@ -173,7 +173,7 @@ function clear(entry: Entry): void {
   entry.cached = undefined;
 }
 
-/** Charges an examination to the tenant's memory. Returns false if none is left. */
+/** Reserves memory for an examination. Returns false if the memory budget is exhausted. */
 function reserve(entry: Entry, examination: ExaminedGuest, openAccount: OpenAccount | undefined): boolean {
   entry.reservation = reserveMemory(openAccount, JSON.stringify(examination).length, MAX_RESPONSE_BYTES);
   return entry.reservation !== undefined;

@@ -17,7 +17,7 @@ import { refusalsOf } from './node-refusals.ts';
 import { machineVersion } from './start-requirements.ts';
 import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
-/** GET .../status/current. Only a running VM has a machine: `pc-q35-10.1+pve0`. */
+/** GET .../status/current. Only a running VM reports its machine type, such as `pc-q35-10.1+pve0`. */
 const vmMachine = partial({ 'running-machine': text() });
 
 /**
@@ -33,7 +33,7 @@ export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
     reader.read(vmPrecondition, guestPath(guest, 'migrate')),
     reader.read(vmMachine, guestPath(guest, 'status', 'current')),
   ]);
-  // A running VM keeps the machine that it was started with.
+  // A running VM keeps the machine type that it was started with.
   const machine = status['running-machine'] ?? String(config.machine ?? '');
   return {
     config,
@@ -136,7 +136,7 @@ function hardwareNeeds(config: GuestConfig): HardwareRequirements {
  * number of GiB.
  */
 function fillsGigabytePages(config: GuestConfig, sockets: number): boolean {
-  // Hot-pluggable memory starts with 1 GiB, and its DIMMs grow to that size.
+  // Hot-pluggable memory always includes 1 GiB blocks: the base memory and the larger DIMMs.
   if (/\bmemory\b/.test(String(config.hotplug))) return true;
   const customMib = Object.entries(config).flatMap(([key, value]) =>
     /^numa\d+$/.test(key) ? (/\bmemory=(\d+)/.exec(String(value))?.[1] ?? []) : [],

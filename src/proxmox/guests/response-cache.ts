@@ -38,7 +38,7 @@ export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAcc
     if (entries.get(path) === entry) entries.delete(path);
   }
 
-  // The clock of the cluster may be set back.
+  // Compare the absolute difference, because an admin may set the cluster's clock back.
   const isUsable = ({ time, ttlMs }: CacheEntry, now: number, maxAgeMs: number) =>
     Math.abs(now - time) < Math.min(ttlMs, maxAgeMs);
 

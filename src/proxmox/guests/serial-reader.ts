@@ -1,8 +1,6 @@
 import type { ProxmoxReader } from '../responses/reader.ts';
 
-/**
- * A reader with one request in flight at most, so that a hanging node leaves connections for other callers.
- */
+/** Wraps a reader to send one request at a time, so that a hanging node cannot tie up all connections. */
 export function serialReader(reader: ProxmoxReader): ProxmoxReader {
   let previous: Promise<void> = Promise.resolve();
   const ignore = () => undefined;

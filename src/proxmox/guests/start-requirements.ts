@@ -19,7 +19,7 @@ export interface StartRequirements {
    * without a pinned version.
    */
   readonly machine: string | undefined;
-  /** Bridges and VNets. */
+  /** The bridges and VNets that the guest is connected to. */
   readonly networks: readonly string[];
   /** The node that the guest is about to migrate to. Its responses may be at most five minutes old. */
   readonly target: string | undefined;
@@ -59,7 +59,10 @@ export function createRequirementChecks(responses: ResponseCache) {
       );
       return found.flat();
     },
-    /** The nodes that may lack one of the guest's networks: they did not respond, or the VNet is hidden. */
+    /**
+     * Returns the nodes on which one of the guest's networks could not be verified, because a request failed
+     * or the user may not see the VNet.
+     */
     async findUnverified({ node: source, networks }: StartRequirements, now: number, signal: AbortSignal) {
       const get: CachedGet = (path, query = {}) => responses.get(path, query, now, LONG_TTL_MS, signal);
       async function isVerified(node: string, network: string): Promise<boolean> {

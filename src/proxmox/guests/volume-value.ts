@@ -71,8 +71,8 @@ export function whyNotCopyable(volume: string, vmid: number): GuestVolume['fixed
 
 /**
  * Parses values such as `ceph-vm:vm-200-disk-0,size=8G`, `file=local:iso/x.iso,media=cdrom` and
- * `/srv/data,mp=/data`. Undefined for an empty drive (`none`), and for a path that its owner declares to be
- * the same on every node (`shared=1`).
+ * `/srv/data,mp=/data`. Returns undefined for an empty drive (`none`), and for a host path marked as
+ * available on every node (`shared=1`).
  */
 export function parseVolumeValue(value: string): VolumeValue | undefined {
   const [first = '', ...options] = value.split(',');

@@ -13,7 +13,8 @@ import { readHa, withoutStaleStates } from './ha-state.ts';
 export type ClusterReads = Awaited<ReturnType<typeof readClusterWide>>;
 
 /**
- * Makes eight calls, or nine when HA has groups. Throws when one fails or its response has the wrong shape.
+ * Reads the cluster-wide state in eight calls, or nine if HA has groups. Throws if a call fails or its
+ * response is malformed.
  */
 export async function readClusterWide(reader: BoundReader) {
   const managed = reader.read(haResources, '/cluster/ha/resources');
@@ -54,9 +55,9 @@ export function hasCaseSensitiveTags(options: unknown): boolean {
 }
 
 /**
- * Reads the rules of PVE 9, and the groups of PVE 8 if a guest uses one. Both may exist until the last node
- * has PVE 9. The rules then include the groups, but not their `nofailback` (docs/development/proxmox-api.md
- * §4.11, §9).
+ * Reads the HA rules (PVE 9), and the HA groups (PVE 8) if a guest uses one. Both may exist during an
+ * upgrade. Proxmox then also lists each group as a rule, but omits its `nofailback`
+ * (docs/development/proxmox-api.md §4.11, §9).
  */
 async function readPlacement(
   reader: BoundReader,

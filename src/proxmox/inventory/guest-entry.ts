@@ -82,7 +82,7 @@ function missingStat(entry: GuestResource): string | undefined {
 
 function guestOf(entry: GuestResource, context: GuestContext): Guest | UnreadableGuest {
   const { vmid } = entry;
-  // The node of a guest that is listed twice is unknown.
+  // If a guest is listed twice, we cannot know which node it is on.
   if (context.entries.get(vmid)?.length !== 1) {
     return unreadable(entry, 'the cluster lists its VMID more than once');
   }
@@ -102,7 +102,8 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     tags: splitTags(entry.tags ?? ''),
     pool: entry.pool || undefined,
     ha: context.ha.serviceOf(vmid, entry.hastate),
-    // Proxmox rejects the target of a job that is being removed, yet the job still rules out all other nodes.
+    // A job that is being removed still restricts the guest to replication targets, but Proxmox rejects that
+    // job's own target.
     replicationTargets: context.replications
       .get(vmid)
       ?.flatMap(({ target, remove_job }) => (typeof target === 'string' && !remove_job ? [target] : [])),
@@ -120,8 +121,8 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
 }
 
 /**
- * Guests whose migration has just ended. An end in the near future counts too, because the nodes' clocks
- * differ.
+ * Returns the guests whose migration has just ended. End times slightly in the future count too, to allow for
+ * clock skew between nodes.
  */
 function justMigrated(tasks: readonly TaskEntry[], proxmoxTime: number): ReadonlySet<number> {
   const recent = tasks.filter(({ type, endtime }) => {
@@ -162,7 +163,9 @@ function unreadable(entry: Partial<ResourceEntry>, detail: string): UnreadableGu
 
 const MAX_ATTRIBUTE_LENGTH = 65_536;
 
-/** Reads a text field of an unvalidated entry. Returns '' if it is absent, and undefined if it is malformed. */
+/**
+ * Reads a text field of an unvalidated entry. Returns '' if it is absent, and undefined if it is malformed.
+ */
 function readAttribute(value: unknown): string | undefined {
   if (value === undefined || value === null) return '';
   return typeof value === 'string' && value.length <= MAX_ATTRIBUTE_LENGTH ? value : undefined;

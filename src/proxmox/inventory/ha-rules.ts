@@ -8,9 +8,9 @@ export interface HaPlacement {
   readonly rules: readonly HaRule[];
   /** Why a guest's rule could not be read, by VMID. Each value is a clause for use in a message. */
   readonly errorsByVmid: ReadonlyMap<number, string>;
-  /** Set if not even the guests of a rule could be read, so the rule may affect any HA guest. */
+  /** The error of a rule whose guest list is unreadable. Such a rule may affect any HA guest. */
   readonly globalError: string | undefined;
-  /** Guests whose group has `nofailback`. Groups exist until the last node has PVE 9. */
+  /** The guests whose group has `nofailback`. Groups exist until all nodes run PVE 9. */
   readonly withoutFailback: ReadonlySet<number>;
   /** Whether the endpoint supports HA rules. PVE 8 supports only groups. */
   readonly supportsRules: boolean;

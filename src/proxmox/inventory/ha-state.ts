@@ -157,7 +157,7 @@ function schedulerOf({ crs }: DatacenterOptions, nodes: readonly ClusterNode[]):
 }
 
 /**
- * Parses the `crs` option. Older endpoints return it as a string, which may be empty:
+ * Parses the `crs` option. Older endpoints return it as a possibly empty string, such as
  * `ha=static,ha-rebalance-on-start=1`.
  */
 function schedulerOptions(crs: unknown): Fields {
@@ -214,8 +214,8 @@ function timestampOf(status: unknown): number | undefined {
 }
 
 /**
- * Describes a node whose state may make HA move guests at any moment, as a clause for a message. A node stays
- * `unknown` as long as it is off, but is ignored once HA has recovered its guests.
+ * Returns a message clause about a node whose state may make HA move guests at any moment. An offline node
+ * stays `unknown` indefinitely, so it is ignored once HA has recovered its guests.
  *
  * @param nodesWithHaGuests The nodes that still have guests which HA would recover.
  */

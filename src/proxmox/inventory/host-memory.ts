@@ -8,9 +8,9 @@ import { anyOf, BYTES, DIGITS, list, matches, object, VMID } from '../responses/
  */
 const vmList = list(object({ vmid: anyOf(VMID, DIGITS) }, { mem: BYTES }));
 
-/** How long a value is reused. QEMU rarely frees memory, and growth also shows in the guest's own value. */
+/** How long a value is reused. QEMU rarely frees memory, and any growth shows in the guest-reported `mem`. */
 const MAX_AGE_MS = 240_000;
-/** Windows touches all its memory while it boots, so the value of a VM with less uptime is not reused. */
+/** The uptime below which a VM's value is never reused, because Windows touches all its memory on boot. */
 const MIN_UPTIME_SECONDS = 300;
 
 interface NodeReading {
@@ -22,8 +22,8 @@ interface NodeReading {
 export type HostMemory = ReturnType<typeof createHostMemory>;
 
 /**
- * Supplies `memhost` for Proxmox VE 8 and older. There, /cluster/resources has only the guest's own view of
- * its memory, which for Windows or a large page cache is a fraction of what a target must provide.
+ * Supplies `memhost` for Proxmox VE 8 and older, whose /cluster/resources reports only the memory use seen
+ * inside the guest. With Windows or a large page cache, the VM needs far more than that on a target.
  */
 export function createHostMemory() {
   const byNode = new Map<string, NodeReading>();
@@ -73,7 +73,9 @@ export function createHostMemory() {
       await Promise.all(nodes.map(read));
       return failures;
     },
-    /** Adds the known `memhost` values. They tend to be low, so the guest's own value is the minimum. */
+    /**
+     * Adds the known `memhost` values. They tend to be low, so each is raised to at least the guest's `mem`.
+     */
     apply(resources: readonly ResourceEntry[]): readonly ResourceEntry[] {
       if (byNode.size === 0) return resources;
       return resources.map((entry) => {

@@ -33,8 +33,8 @@ export interface Inventory {
 }
 
 /**
- * The request budget, excluding the per-node calls. What the cluster-wide reads leave of it is spent on
- * migration logs.
+ * The request budget, excluding per-node calls. Requests left over after the cluster-wide reads are used to
+ * read migration logs.
  */
 const MAX_CLUSTER_CALLS = 9;
 
@@ -173,8 +173,8 @@ export function onlineNodes({ cluster }: Inventory): readonly string[] {
 }
 
 /**
- * The limit on anti-affinity comparisons, which amounts to a few seconds. 100 nodes with 1,000 guests in
- * rules of ten need 1% of the limit.
+ * The limit on anti-affinity comparisons, which corresponds to a few seconds of planning. A cluster with 100
+ * nodes and 100 rules of ten guests each uses 1% of the limit.
  */
 const MAX_COMPARISONS = 100_000_000;
 

@@ -100,8 +100,7 @@ function unavailabilityOf(
     const byRequest = isMaintenanceRequested(name, ha);
     return { availability: 'Maintenance', detail, ...(byRequest && { byRequest }) };
   }
-  // HA may fence a node at any moment if it does not consider it online (docs/development/proxmox-api.md
-  // §4.12).
+  // HA may at any moment fence a node whose HA state is not `online` (docs/development/proxmox-api.md §4.12).
   for (const state of [resource?.hastate, ownValue(ha.manager_status?.node_status, name)]) {
     if (state === undefined || state === null || state === '' || state === 'online') continue;
     const words = typeof state === 'string' ? `as '${state.slice(0, 40)}'` : 'in a way that cannot be read';
@@ -191,7 +190,7 @@ function statsOf(status: NodeStatus, cpuUsedShare: number): NodeStats {
     ksmSharedBytes: status.ksm?.shared ?? 0,
     ...(swapTotal > 0 && swapUsed > FULL_SWAP_FRACTION * swapTotal && { fullSwapBytes: swapUsed }),
   };
-  // This is only a fallback for a node without history: `wait` has no defined window, and is 0 through pvesh.
+  // `wait` is only a fallback for a node without history. It covers no fixed period, and pvesh reports 0.
   return withIoWait(stats, Number(status.wait ?? 0));
 }
 

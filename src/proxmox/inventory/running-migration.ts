@@ -46,8 +46,8 @@ export function activeTasks(running: readonly TaskEntry[]): ReadonlyMap<number, 
 }
 
 /**
- * The running migrations, without their targets. `hamigrate` does not name the type of its guest, so that is
- * looked up.
+ * Returns the running migrations, without their targets. A `hamigrate` task does not indicate the guest type,
+ * so the type comes from `resources`.
  */
 export function runningMigrations(running: readonly TaskEntry[], resources: readonly ResourceEntry[]) {
   return running.flatMap((task) => {

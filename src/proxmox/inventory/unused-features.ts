@@ -2,10 +2,13 @@ import { listOf } from '../../lib/fields.ts';
 import type { ProxmoxReader, ProxmoxResponse } from '../responses/reader.ts';
 import { hasCaseSensitiveTags } from './cluster-reads.ts';
 
-/** The maximum age is below a policy's default interval, so only frequent evaluations reuse a response. */
+/**
+ * How long a response is reused. This is shorter than a policy's default interval, so the cache only affects
+ * policies that are evaluated more often.
+ */
 const MAX_AGE_MS = 240_000;
 
-/** A Proxmox feature whose response can be cached while another response shows that the feature is unused. */
+/** An optional Proxmox feature. Its response is cached for as long as the feature is unused. */
 interface Feature {
   /** The path that shows whether the feature is used. An inventory requests it first and never caches it. */
   readonly evidence: string;

@@ -27,7 +27,7 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
   /** The interval at index 0 of every series, counted from the epoch. */
   let newest = 0;
 
-  /** Returns undefined if the tenant has no memory left for another series. */
+  /** Gets or creates the series of a guest or node. Returns undefined if the memory budget is exhausted. */
   function seriesOf(owner: LoadKey): CpuSeries | undefined {
     const known = stored.get(owner);
     if (known) return known.values;
@@ -38,7 +38,10 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
     return values;
   }
 
-  /** Shifts all series. This drops the oldest values, or the future ones after the clock was set back. */
+  /**
+   * Makes `interval` the newest one in all series. This drops the oldest values, or the newest values if the
+   * clock was set back.
+   */
   function moveTo(interval: number): void {
     if (interval === newest) return;
     for (const [owner, { values, reservation }] of stored) {
@@ -51,9 +54,7 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
   }
 
   return {
-    /**
-     * Records the samples of the intervals that are not complete yet. The samples are sorted oldest first.
-     */
+    /** Records samples, given oldest first. Skips those of intervals that are already fully recorded. */
     record(samples: readonly LoadSample[]): void {
       const first = Math.min(newest, intervalOf(samples.at(-1)?.time ?? 0));
       for (const [interval, group] of Map.groupBy(samples, ({ time }) => intervalOf(time))) {

@@ -13,12 +13,14 @@ const guestRows = list(object({ time: integer(0, 1e11) }, { cpu: CPU_FRACTION, m
 });
 
 const MAX_ROW_PERIOD_MS = 1_800_000;
-/** A response has up to 460 kB, so only this many guests are read: those with the most CPUs. */
+/** How many guests are restored, starting with those with the most CPUs. Each response is up to 460 kB. */
 const MAX_GUESTS = 256;
 /** One evaluation makes at most `MAX_REQUESTS` requests, and starts none after `MAX_READ_MS`. */
 const MAX_REQUESTS = 64;
 const MAX_READ_MS = 30_000;
-/** Each failed request may have run into the timeout, so an evaluation gives up after this many nodes. */
+/**
+ * An evaluation stops reading once this many nodes have failed, because each failure may take a full timeout.
+ */
 const MAX_FAILED_NODES = 2;
 /**
  * After this time, the operator's own samples suffice to detect sustained load. Guests are then no longer
@@ -57,7 +59,7 @@ export function createHistoryRestorer(recorder: CpuRecorder) {
         if (response.proxmoxTime - now > MAX_READ_MS) break;
         continue;
       }
-      // The guest goes to the end of the queue.
+      // Retry the guest later, after the other pending guests.
       if (!isOverdue) pending.add(guest.vmid);
       if (failedNodes.add(guest.node).size >= MAX_FAILED_NODES) break;
     }
@@ -77,13 +79,16 @@ function readRows({ node, type, vmid }: Guest, reader: BoundReader) {
   return ifReadable(reader.read(guestRows, path, { timeframe: 'day', cf: 'AVERAGE' }), reader.signal);
 }
 
-/** Each row has its own period, because a response can join coarse and fine rows after an upgrade to 9. */
+/**
+ * Converts RRD rows to CPU readings. The period is computed per row, because a response can mix resolutions
+ * after an upgrade to PVE 9.
+ */
 function readingsOf(rows: Infer<typeof guestRows>, { cpuCount }: Guest): readonly CpuReading[] {
   return rows.flatMap(({ time, cpu, maxcpu = cpuCount }, position) => {
     const previous = rows[position - 1];
     if (cpu === undefined || previous === undefined) return [];
     const periodMs = Math.min(MAX_ROW_PERIOD_MS, (time - previous.time) * 1_000);
-    // The guest may have had more CPUs, or its VMID may have belonged to a larger one.
+    // Cap at the current CPU count, because the guest may have been resized or its VMID reused.
     return [{ time: time * 1_000, periodMs, busyCpus: cpu * Math.min(maxcpu, cpuCount) }];
   });
 }

@@ -62,7 +62,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
 
   async function readHistories(nodes: readonly string[], now: number, signal: AbortSignal) {
     const histories = new Map<string, readonly NodeMinute[]>();
-    // An admin may set the clock of the cluster back.
+    // Compare the absolute difference, because an admin may set the cluster's clock back.
     const due = nodes.filter(
       (node) => Math.abs(now - (readTimes.get(node) ?? Number.NEGATIVE_INFINITY)) >= HISTORY_INTERVAL_MS,
     );

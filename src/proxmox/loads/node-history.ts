@@ -7,7 +7,7 @@ import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '
 /** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
 export type NodeMinute = Infer<typeof nodeMinutes>[number];
 
-/** An average may exceed 100 a little. */
+/** A percentage. Averaged values may slightly exceed 100. */
 const PERCENT = number(0, 101);
 const STATS = {
   cpu: CPU_FRACTION,

@@ -20,7 +20,7 @@ export const cephStatus = object(
     monmap: object({ mons: list(object({ name: TEXT }), { minItems: 1 }) }),
   },
   {
-    /** The placement groups, such as 128 that are `active+clean`. */
+    /** The number of placement groups in each state, such as `active+clean`. */
     pgmap: partial({ pgs_by_state: list(object({ state_name: TEXT, count: integer(0) })) }),
   },
 );

@@ -75,7 +75,7 @@ const WITHOUT_CEPH =
 const UNREACHABLE = /^rados_|timeout|timed out/;
 
 /**
- * Reads Ceph's daemons, pools and health through one node. Undefined if that node has no part in Ceph.
+ * Reads Ceph's daemons, pools and health through one node. Returns undefined if that node has no Ceph.
  *
  * @param nodes The names of all nodes of the Proxmox cluster.
  */
@@ -148,8 +148,8 @@ export async function readCephForShutdown(
 }
 
 /**
- * Reads a value that changes whenever Ceph's daemons, pools or health do, in one request. Undefined if the node
- * has no part in Ceph.
+ * Returns a fingerprint that changes whenever Ceph's daemons, pools or health change. It costs one request.
+ * Returns undefined if the node has no Ceph.
  */
 export async function readCephRevision(reader: BoundReader, node: string): Promise<string | undefined> {
   const status = await readStatus(reader, node);
@@ -166,7 +166,9 @@ async function readStopCheck(reader: BoundReader, node: string, daemon: string):
   return { isSafe: Boolean(data.safe), detail: (data.status ?? '').trim().slice(0, 200) };
 }
 
-/** Matches `TYPE ID` of a task: `srvstop osd.3`, `srvrestart cluster-mon`, `cephdestroyosd 3`. */
+/**
+ * Matches the tasks that stop Ceph daemons: `srvstop osd.3`, `srvrestart cluster-mon`, `cephdestroyosd 3`.
+ */
 const STOPS_DAEMONS =
   /^srv(?:restart|stop) (?:(?:ceph|mon|mgr|mds|osd)(?:\.|$)|.+-(?:mon|mgr|mds|osd)$)|^cephdestroy(?:mon|mds|osd) /;
 
@@ -214,7 +216,8 @@ async function readStatus(reader: BoundReader, node: string): Promise<CephStatus
 }
 
 /**
- * Whether Ceph has a Proxmox storage or an enabled monitor. A Ceph for ceph-csi or S3 has only the latter.
+ * Whether Ceph backs a Proxmox storage or has an enabled monitor. Monitors are checked because a Ceph cluster
+ * that only serves ceph-csi or S3 has no Proxmox storage.
  */
 async function isInUse(reader: BoundReader, node: string): Promise<boolean> {
   if (await hasStorage(reader)) return true;

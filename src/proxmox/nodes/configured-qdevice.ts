@@ -8,8 +8,8 @@ import { text, unexpectedResponse } from '../responses/schema.ts';
 import { toReading } from './reading.ts';
 
 /**
- * Finds a QDevice whose daemon is stopped. Only a node's system report shows corosync.conf, and a report takes
- * seconds, so it is read as rarely as possible (docs/development/decisions/stopped-qdevice.md).
+ * Finds a QDevice whose daemon is stopped. Only a node's system report shows corosync.conf, and a report
+ * takes seconds, so it is read as rarely as possible (docs/development/decisions/stopped-qdevice.md).
  */
 
 /** Returns the configured QDevice, if any, for a cluster whose endpoint runs no QDevice daemon. */
@@ -30,7 +30,8 @@ export function createQDeviceLookup(): QDeviceLookup {
     const { data, proxmoxTime } = await readClusterStatus(reader);
     const { name, version } = fieldsOf(data.find(({ type }) => type === 'cluster'));
     const nodes = data.filter((entry) => entry.type === 'node');
-    // Creating the cluster and each join increase the version by one. Adding a QDevice would have too.
+    // The corosync.conf version starts at 1 and grows with each join or other change. If it equals the node
+    // count, no QDevice was ever added.
     if (version === nodes.length) return undefined;
     const key = JSON.stringify([name, version]);
     if (
@@ -67,7 +68,7 @@ function parseAlgorithm(report: string): 'none' | 'lms' | 'ffsplit' | undefined 
   // Guest descriptions come earlier in the report, and may contain the heading.
   const start = report.lastIndexOf(HEADING);
   if (start < 0) return undefined;
-  // The client replaces the line breaks of a response, so only the words count.
+  // The client replaces line breaks in responses, so parse the report by words instead of lines.
   const [config = ''] = report
     .slice(start)
     .replace(/[^!-~]+/g, ' ')

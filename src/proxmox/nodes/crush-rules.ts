@@ -3,7 +3,7 @@ import type { CrushSelection } from '../../balancing/outage/ceph-state.ts';
 /** Parses the rules of a decompiled CRUSH map, by their ID. A rule with an unknown step is left out. */
 export function parseCrushRules(map: string): ReadonlyMap<number, readonly CrushSelection[]> {
   const rules = new Map<number, readonly CrushSelection[]>();
-  // The client replaces the line breaks and tabs of a response, so only the words count.
+  // The client replaces line breaks and tabs in responses, so parse the map by words instead of lines.
   const words = ` ${map.replace(/[^!-~]+/g, ' ')}`;
   for (const block of words.split(/ rule \S+ \{/).slice(1)) {
     const [head = '', ...steps] = (block.split('}')[0] ?? '').split(' step ');

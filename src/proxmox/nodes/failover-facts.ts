@@ -10,7 +10,7 @@ import { createQDeviceLookup, type QDeviceLookup } from './configured-qdevice.ts
 import { readQuorum, readRunningQDevice } from './quorum.ts';
 import { toReading } from './reading.ts';
 
-/** The node through which Ceph was read, and Ceph's revision just before that. */
+/** The node through which Ceph was read, and the result of `readCephRevision` just before the read. */
 interface CephSource {
   readonly node: string;
   readonly revision: string;
@@ -73,8 +73,8 @@ async function findCeph(
 const MAX_AGE_MS = 900_000;
 
 /**
- * Caches the facts of a healthy cluster until a node joins or leaves. Each use revalidates what can fail by
- * itself, with one request for a QDevice and one for Ceph.
+ * Caches a healthy cluster's facts for `MAX_AGE_MS`, or until a node's availability changes. The QDevice and
+ * Ceph can fail at any time, so every cache hit checks them again, with one request each.
  */
 export function cacheFailoverFacts(findStoppedQDevice: QDeviceLookup) {
   let cached: (FactsWithSource & { readonly key: string; readonly time: number }) | undefined;

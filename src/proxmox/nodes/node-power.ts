@@ -23,9 +23,9 @@ export interface NodePower {
    * Proxmox creates no task for a reboot.
    */
   rebootNode(node: string, signal: AbortSignal, maySend: () => boolean): Promise<WriteResult>;
-  /** Whether the credentials may create and see the lock. */
+  /** Whether the credentials may create and read the reboot lock. */
   mayLockReboots(signal: AbortSignal): Promise<boolean>;
-  /** Takes the cluster's one lock for drains and reboots, or updates it if the holder has it already. */
+  /** Acquires the cluster-wide lock for drains and reboots, or updates it if `holder` already owns it. */
   takeRebootLock(holder: RebootHolder, signal: AbortSignal, maySend: () => boolean): Promise<LockResponse>;
   /** Returns the lock's comment, or undefined if the lock is free. */
   readRebootLock(signal: AbortSignal): Promise<string | undefined>;
@@ -67,7 +67,7 @@ export interface ShutdownImpact extends ClusterServices {
   readonly tasks: readonly string[];
   /** The tasks that have run for more than a day and may be hanging. */
   readonly oldTasks: readonly { readonly name: string; readonly upid: string }[];
-  /** Whether HA evacuates the node on shutdown, by the datacenter option `ha: shutdown_policy=migrate`. */
+  /** Whether HA evacuates the node on shutdown (datacenter option `ha: shutdown_policy=migrate`). */
   readonly haMovesGuests: boolean;
 }
 

@@ -2,7 +2,7 @@ import type { Reading } from '../../balancing/outage/outage.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 
-/** Turns a failed read into `Unreadable`. Errors of the whole connection are thrown. */
+/** Turns a failed read into `Unreadable`. Rethrows errors that affect the whole connection. */
 export async function toReading<T>(read: Promise<T>): Promise<Reading<T>> {
   try {
     return { kind: 'Read', value: await read };

@@ -23,7 +23,7 @@ export function mayLockReboots(permissions: Permissions): boolean {
   );
 }
 
-/** Creates the lock, or updates its comment if the holder has it already. */
+/** Creates the lock, or updates its comment if `holder` already owns it. */
 export async function takeRebootLock(
   client: ProxmoxClient,
   holder: RebootHolder,
@@ -52,8 +52,8 @@ export async function takeRebootLock(
 }
 
 /**
- * Whether Proxmox responded with a server error. It does if the pool exists or has members, if there is no
- * quorum, or while another client changes users or pools.
+ * Whether Proxmox responded with a server error. Creating a pool fails that way if the pool exists, if there
+ * is no quorum, or while another client changes users or pools.
  */
 function isServerError(outcome: PostOutcome): boolean {
   return outcome.kind === 'Refused' && isOperatorError(outcome.error, 'ServerError');
@@ -76,7 +76,7 @@ export function parseLock(by: string): RebootHolder | undefined {
   return { id, name, cluster, node, time, guests, ...(phase !== 'reboots' && { isLease: true }) };
 }
 
-/** Whether the lock with the comment `by` has this ID. */
+/** Whether the lock's comment names the holder with this ID. */
 export function isLockOf(id: string, by: string): boolean {
   return by.endsWith(id);
 }
@@ -90,7 +90,7 @@ export async function readRebootLock(reader: ProxmoxReader, signal: AbortSignal)
   return typeof pool.comment === 'string' ? pool.comment : '';
 }
 
-/** Removes the lock if the holder with this id has it. Returns whether it is free afterwards. */
+/** Removes the lock if the holder `id` owns it. Returns whether the lock is free afterwards. */
 export async function releaseRebootLock(client: ProxmoxClient, id: string, signal: AbortSignal) {
   const by = await readRebootLock(client, signal);
   if (by === undefined) return true;

@@ -6,7 +6,7 @@ import { anyOf, FLAG, list, object, text } from '../responses/schema.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import type { NodeInterfaces, NodeKernels } from './node-power.ts';
 
-/** Sends the request at most once (docs/development/proxmox-api.md §14.1). Never throws. */
+/** Requests a node reboot, at most once (docs/development/proxmox-api.md §14.1). Never throws. */
 export async function rebootNode(post: Post, node: string): Promise<WriteResult> {
   const outcome = await post(apiPath('nodes', node, 'status'), { command: 'reboot' });
   return toWriteResult(outcome, `the reboot of ${node}`, (data) =>

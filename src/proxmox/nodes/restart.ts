@@ -36,7 +36,7 @@ export async function readRestarts(
     return newestFirst(tasks, [type], since / 1_000);
   };
   const [stopAll, [start]] = await Promise.all([read('stopall'), read('startall')]);
-  // Users can run `stopall` too, so the shutdown's task is taken to be root's earliest one.
+  // Users can run `stopall` too, so assume that the earliest one run by root belongs to the shutdown.
   const shutdown = stopAll.findLast(({ upid }) => parseUpid(upid)?.user === 'root@pam');
   const restarts = await Promise.all(
     guests.map(async (guest) => {

@@ -1,7 +1,8 @@
 import { quoted } from './node-shell.ts';
 
 /**
- * The script's exit code if the request's outcome is unknown. It is above the errnos that `pvesh` exits with.
+ * The script's exit code if the request's outcome is unknown. It cannot be confused with the errno values
+ * that `pvesh` exits with, which are lower.
  */
 export const UNKNOWN_EXIT_CODE = 200;
 
@@ -52,7 +53,7 @@ while [ $tries -lt 100 ]; do
     code=$(cat "$dir/exit")
     [ "$code" -eq 0 ] && exec tail -n 1 "$dir/out"
     cat "$dir/err" >&2
-    # Neither when a signal killed it.
+    # The outcome is unknown if pvesh printed task output or was killed by a signal.
     [ -s "$dir/out" ] || [ $((code >> 6)) -eq 2 ] && exit ${UNKNOWN_EXIT_CODE}
     exit "$code"
   fi

@@ -23,7 +23,7 @@ export interface ScriptResult {
   readonly stdout: string;
   readonly stderr: string;
   readonly exitCode: number;
-  /** The node's clock at the end, in milliseconds since the epoch. */
+  /** When the script ended by the node's clock, in milliseconds since the epoch. */
   readonly time: number;
 }
 

@@ -16,8 +16,8 @@ import { createReadBatches } from './read-batches.ts';
 const WRITE_COMMANDS = { POST: 'create', PUT: 'set', DELETE: 'delete' } as const;
 
 /**
- * Creates a client that runs `pvesh` as root on a node, and so needs no API credentials. The endpoints are
- * passed to the shell.
+ * Creates a client that runs `pvesh` as root on a node, and so needs no API credentials. Each endpoint names
+ * a host that `shell` can reach.
  */
 export function createPveshClient(options: ClientOptions & { readonly shell: NodeShell }): ProxmoxClient {
   return createClient({

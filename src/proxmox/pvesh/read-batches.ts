@@ -133,7 +133,7 @@ sub finish {
 
 sub begin {
   my ($number) = @_;
-  # In memory, for a full disk must not matter.
+  # Keep temporary files in memory, so that reads work on a full disk.
   local $ENV{TMPDIR} = "/dev/shm" if -w "/dev/shm";
   open my $out, "+>", undef or die "no temporary file: $!\\n";
   open my $err, "+>", undef or die "no temporary file: $!\\n";

@@ -35,9 +35,7 @@ const OPTIONS = [
 
 /** Keeps the connection open until stdin closes, so that it never outlives this process. */
 const KEEP_OPEN = `${CHECK_NODE}; cat >/dev/null`;
-/**
- * Runs a command with a temporary directory for the socket, and removes it even if this process is killed.
- */
+/** Runs a command with a temporary socket directory, which is removed even if cslb is killed. */
 const WITH_TEMP_DIRECTORY = 'trap : TERM; dir=$1; shift; mkdir -m 700 "$dir" || exit; "$@"; rm -rf "$dir"';
 
 /**
@@ -91,7 +89,7 @@ function logIn(destination: string, env: Environment, keyFile: string | undefine
   process.stderr.setEncoding('utf8').on('data', (text: string) => {
     output.stderr += text;
   });
-  /** Settles once it is known whether commands can run. */
+  /** Resolves with the login's error, or with undefined once commands can run. */
   const loginError = new Promise<OperatorError | undefined>((resolve) => {
     process.stdout.setEncoding('utf8').on('data', (text: string) => {
       output.stdout += text;

@@ -34,7 +34,7 @@ export function isGuest({ type }: ResourceEntry): boolean {
 
 const NODE_IDENTITY = { node: NODE_NAME, status: text() };
 
-/** A node whose name cannot be read makes the whole response unusable. */
+/** The fields that every node entry must have. Without them, the whole response is rejected. */
 export const nodeIdentity = object(NODE_IDENTITY);
 
 export type NodeResource = Infer<typeof nodeResource>;
@@ -66,7 +66,7 @@ const GUEST_IDENTITY = {
 
 export const guestIdentity = object(GUEST_IDENTITY);
 
-/** A bounded string. Proxmox VE sends no longer values, and some of them are cached for a long time. */
+/** A string with a length limit, because some values are cached for a long time. Real values always fit. */
 const SHORT_TEXT = textOrNull({ maxLength: 1_000 });
 
 export type GuestResource = Infer<typeof guestResource>;

@@ -94,9 +94,7 @@ export const taskList = list(
   ),
 );
 
-/**
- * A finished task has an end time and an exit status. A running task has neither, or the status `RUNNING`.
- */
+/** Whether a task is running: it has no end time, and its status is absent or `RUNNING`. */
 export function isRunning(task: TaskEntry): boolean {
   return task.endtime === undefined && (task.status === undefined || task.status === 'RUNNING');
 }

@@ -60,7 +60,7 @@ export function networksOf(config: GuestConfig): readonly string[] {
   ].sort();
 }
 
-/** The reasons against each node. An empty object means that the node is allowed. */
+/** The reasons for rejecting each target node. An empty object means that the node is allowed. */
 const REFUSALS = record(record(ANYTHING));
 const DEPENDENTS = anyOf(list(text()), NULL);
 
@@ -72,7 +72,7 @@ export type VmPrecondition = Infer<typeof vmPrecondition>;
  */
 export const vmPrecondition = object(
   {
-    /** The volumes on storage that is not shared. `referenced_in_snapshot` has snapshots by name. */
+    /** The volumes on local storage. `referenced_in_snapshot` is keyed by snapshot name. */
     local_disks: list(
       object(
         { volid: text({ minLength: 1 }) },

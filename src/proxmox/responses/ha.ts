@@ -65,7 +65,7 @@ export const haRule = byType({
   'resource-affinity': object({ rule: NAME, resources: RESOURCES, affinity: AFFINITY }),
 });
 
-/** The guests of a rule. Readable even if the rest of the rule is not. */
+/** Only the guests of a rule, for use when the rule's other fields are malformed. */
 export const haRuleResources = object({ resources: RESOURCES });
 
 /** A group of PVE 8 (docs/development/proxmox-api.md §4.11). */

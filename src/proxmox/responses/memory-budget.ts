@@ -45,7 +45,8 @@ export function createMemoryBudget(
 
   return {
     /**
-     * Opens an account for a tenant, which is a PveCluster. No tenant may hold more memory than remains free.
+     * Opens an account for a tenant, which is a PveCluster. A tenant may use at most half of the memory that
+     * the other tenants leave free.
      */
     open(tenant: string, maxBytes: number): MemoryAccount {
       let own = 0;

@@ -24,7 +24,7 @@ export const nodeStatus = object(
     loadavg: list(DECIMAL, { minItems: 3, maxItems: 3 }),
     cpuinfo: object(
       { cpus: integer(1, 8192), cores: COUNT, sockets: COUNT },
-      // `flags` are names, separated by spaces. `mhz` is 0 or missing where PVE does not know it.
+      // `flags` is a space-separated list. `mhz` is 0 or missing if PVE does not know the clock speed.
       { model: text(), flags: text(), mhz: anyOf(DECIMAL, NULL) },
     ),
     memory: object({ total: schema<number>({ ...BYTES, exclusiveMinimum: 0 }), used: BYTES, free: BYTES }),
@@ -34,9 +34,9 @@ export const nodeStatus = object(
     /** The fraction of CPU time spent waiting for I/O, from 0 to 1. */
     wait: anyOf(DECIMAL, NULL),
     swap: partial({ total: BYTES, used: BYTES }),
-    /** `pve-manager/9.1.2/c0ffee1234567890` */
+    /** The PVE version, such as `pve-manager/9.1.2/c0ffee1234567890`. */
     pveversion: text({ maxLength: 128 }),
-    /** `Linux 6.17.2-1-pve #1 SMP ...` */
+    /** The kernel version, such as `Linux 6.17.2-1-pve #1 SMP ...`. */
     kversion: text({ maxLength: 1_000 }),
     'current-kernel': partial({ machine: text({ maxLength: 32 }), release: text({ maxLength: 128 }) }),
   },

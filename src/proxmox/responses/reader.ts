@@ -12,8 +12,8 @@ export interface ProxmoxReader {
    * Sends a GET. Throws an `OperatorError` if there is no usable response.
    *
    * @param path The path below `/api2/json`, with a leading slash and URL-encoded parts (see `apiPath`).
-   * @param account Is charged for the response until the caller closes it. By default, the response counts
-   *   against the memory budget only while it is being read.
+   * @param account The memory account that holds the response until the caller closes the account. By
+   *   default, the response counts against the memory budget only while it is being read.
    */
   get(path: string, query?: Query, signal?: AbortSignal, account?: MemoryAccount): Promise<ProxmoxResponse>;
 }

@@ -25,7 +25,7 @@ export function parseUpid(text: string) {
     type,
     /** The VMID if the task is about a guest. May be empty. */
     id,
-    /** `user@realm` or `user@realm!token`. */
+    /** The user or token ID: `user@realm` or `user@realm!token`. */
     user,
   };
 }

@@ -82,7 +82,7 @@ const nodesWithPriorities = text((value, rename) =>
   }),
 );
 
-/** Rules of PVE 9 and groups of PVE 8. */
+/** Scrubs an HA rule (PVE 9) or an HA group (PVE 8). */
 const haRule = record({
   ...keep('type', 'affinity', 'resources'),
   rule: nameOf('rule'),
@@ -152,8 +152,8 @@ const qemuArguments = text((args) => {
 });
 
 /**
- * Keeps the raw options that tie a container to its node. Values may contain paths, so only those of ID maps
- * are kept.
+ * Keeps the raw LXC options that tie a container to its node. Their values may contain paths, so all except
+ * `lxc.idmap` values are replaced.
  */
 const rawOptions: Scrubber = (pairs) =>
   [pairs].flat().flatMap((pair) => {

@@ -135,7 +135,7 @@ function resourcesOf(responses: Snapshot['responses']): unknown {
   return [...resources, ...added];
 }
 
-/** The responses of a cluster without any obstacle to migrations. */
+/** The defaults for missing responses. They describe a cluster in which nothing blocks a migration. */
 const DEFAULT_RESPONSES: Readonly<Record<string, unknown>> = {
   '/cluster/tasks': [],
   '/cluster/ha/resources': [],

@@ -19,7 +19,7 @@ export interface GuestImpact {
   readonly allowedDowntimeMs?: number;
 }
 
-/** `migration active, transferred 1.1 GiB of 16.0 GiB VM-state, 1.1 GiB/s` */
+/** Matches `migration active, transferred 1.1 GiB of 16.0 GiB VM-state, 1.1 GiB/s`. */
 const TRANSFERRED = /transferred (\d+(?:\.\d+)?) ([KMGTP]i)?B of (\d+(?:\.\d+)?) ([KMGTP]i)?B VM-state/;
 const INITIAL_LIMIT = /migration downtime limit: (\d{1,9}(?:\.\d{1,20})?) ms/;
 const RAISED_LIMIT = /auto-increased downtime to continue migration: (\d{1,9}(?:\.\d{1,20})?) ms/;

@@ -84,8 +84,9 @@ export function createTargetCache() {
 }
 
 /**
- * `starting migration of VM 102 to node 'pve3' (198.51.100.13)`, `Requesting HA migration for VM 100 to node
- * pve3`.
+ * Matches the target node in log lines such as:
+ * - `starting migration of VM 102 to node 'pve3' (198.51.100.13)`
+ * - `Requesting HA migration for VM 100 to node pve3`
  */
 const TARGET = /\b(?:to|on remote) node ['"]?([A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)/gi;
 

@@ -26,9 +26,9 @@ export interface MigrateTask {
   readonly upid: string;
   readonly vmid: number;
   readonly node: string;
-  /** `user@realm` or `user@realm!token`. */
+  /** The user or token ID: `user@realm` or `user@realm!token`. */
   readonly user: string;
-  /** Proxmox time, in milliseconds since the epoch. */
+  /** When the task started by Proxmox's clock, in milliseconds since the epoch. */
   readonly startTime: number;
   readonly running: boolean;
 }
@@ -77,7 +77,7 @@ export async function readTask(reader: BoundReader, upid: string) {
   }
 }
 
-/** Whether the lines name the downtimeout, or the limit does not matter because the migration converges. */
+/** Whether enough of the log was read: either the migration converges, or its downtime limit is known. */
 function hasRelevantLimit(lines: readonly string[]): boolean {
   const { notConverging, allowedDowntimeMs } = impactOf(lines);
   return !notConverging || allowedDowntimeMs !== undefined;

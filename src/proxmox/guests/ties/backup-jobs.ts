@@ -42,7 +42,7 @@ export async function backupTies({ guest, targets, storages, get }: TieContext):
   function worksOn(job: BackupJob, node: string): boolean {
     if (job.node !== undefined) return job.node === node;
     const reachedFrom = storages.find(({ name }) => name === job.storage)?.nodes ?? [];
-    // A backup server that is switched off between its jobs is unavailable on every node.
+    // Ignore a storage that no node can reach: its backup server may just be switched off between jobs.
     return reachedFrom.length === 0 || reachedFrom.includes(node);
   }
 

@@ -4,12 +4,13 @@ import { listOf } from '../../../lib/fields.ts';
 import type { GuestConfig } from '../../responses/guest-responses.ts';
 
 /**
- * How something ties a guest to a node. The kinds of `NodeTie` are those that Proxmox does not check.
+ * The ways in which a guest can depend on its node:
  *
- * - `Device`: a device of the node is passed through, so the guest stays;
+ * - `Device`: a host device is passed through, so the guest cannot move;
  * - `Volume`: the target needs the storage, or a copy or replica of the volume;
  * - `Hardware`: the target needs a suitable CPU, NUMA layout, memory or QEMU version;
- * - `HaRule`: Proxmox HA limits the guest's nodes.
+ * - `HaRule`: Proxmox HA limits the guest's nodes;
+ * - any kind of `NodeTie`: a dependency that Proxmox does not check.
  */
 type Dependency = 'None' | 'Device' | 'Volume' | 'Hardware' | 'HaRule' | NodeTie['kind'];
 
@@ -52,7 +53,7 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ],
     // Only later snapshots and hibernation write to this storage, and they fail visibly.
     ['None', 'vmstatestorage'],
-    // These describe a snapshot or a hibernated VM, which is locked.
+    // These options appear only in snapshots and in hibernated VMs, which are locked anyway.
     ['None', 'runningcpu runningmachine running-nets-host-mtu snaptime'],
     ['None', 'cipassword citype ciupgrade ciuser ipconfig[n] nameserver searchdomain sshkeys'],
     ['None', 'acpi agent audio0 bios boot bootdisk hotplug keyboard kvm localtime ostype scsihw smbios1'],
@@ -142,7 +143,7 @@ export function hasDependency(
   );
 }
 
-/** The options of a configuration, raw ones included, that have the dependency. Sorted by key. */
+/** Returns the configured options that cause the dependency, including raw LXC options, sorted by key. */
 export function optionsOf(type: GuestType, config: GuestConfig, wanted: Dependency) {
   const select = (scope: GuestType | 'rawLxc', pairs: readonly (readonly unknown[])[]) =>
     pairs.flatMap(([key, value]) =>

@@ -2,8 +2,8 @@ import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
 import type { GuestOnNode } from '../../responses/guest-responses.ts';
 
 /**
- * Remembers the ties that would certainly cause an outage. A failed request yields only an uncertain tie,
- * which a drain overrides, so it must not replace the result of an earlier check.
+ * Remembers the ties that would certainly cause an outage. Otherwise, one failed request could downgrade such
+ * a tie to an uncertain one, which a drain ignores.
  */
 export function createKnownOutages() {
   const outages = new Map<string, readonly NodeTie[]>();

@@ -55,7 +55,7 @@ async function bridgeTies(context: TieContext, name: string): Promise<readonly N
 
 function hasNoPorts({ method, bridge_ports, ovs_ports }: Bridge): boolean {
   const ports = bridge_ports ?? ovs_ports;
-  // Older anonymised snapshots have neither the ports nor the method, which Proxmox always sends.
+  // Proxmox always sends `method`. If it is missing, this is an older anonymised snapshot with unknown ports.
   return ports === undefined ? method !== undefined : ['', 'none'].includes(ports.trim());
 }
 

@@ -10,7 +10,7 @@ const storageContent = list(object({ volid: text() }));
 /** A guest has at most one hookscript and four cloud-init files. */
 const MAX_SNIPPETS = 5;
 
-/** The targets that are not known to have a guest's hookscript and custom cloud-init files. */
+/** Returns ties for the targets that may lack a guest's hookscript or custom cloud-init files. */
 export async function snippetTies(context: TieContext): Promise<readonly NodeTie[]> {
   const snippets = optionsOf(context.guest.type, context.config, 'Snippet').flatMap(({ key, value }) =>
     value.split(',').map((part) => ({ key, volume: part.replace(/^\w+=/, '') })),
