@@ -12,7 +12,7 @@ import { NO_PLACEMENT, type Placement } from '../../../src/balancing/model/place
 import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 import { gib } from './cluster-model.ts';
 
-/** Figures as clusters have them, or anything that the model allows: finite and not negative. */
+/** Generates statistics: either realistic values, or any finite, non-negative value. */
 export interface StatsArbitraries {
   readonly number: (realistic: fc.Arbitrary<number>) => fc.Arbitrary<number>;
 }
@@ -28,7 +28,7 @@ export const extreme: StatsArbitraries = {
     ),
 };
 
-// Evenly spread, which `fc.double` is not.
+// A uniformly distributed decimal, unlike `fc.double`.
 const decimal = (max: number): fc.Arbitrary<number> =>
   fc.integer({ min: 0, max: 10_000 }).map((part) => (part * max) / 10_000);
 const bytes = (maxGib: number): fc.Arbitrary<number> => fc.integer({ min: 0, max: gib(maxGib) });
@@ -255,7 +255,7 @@ const placementRule = fc.record({
   enforcement: mostly(fc.constant('Required' as const), fc.constant('Preferred' as const)),
 });
 
-/** Rules that overlap, contradict each other, or mean nobody; nodes to be drained, and a reserve. */
+/** Placements with drained nodes, a reserve, and rules that may overlap, conflict or match no guest. */
 export const anyPlacement: fc.Arbitrary<Placement> = fc.record({
   rules: fc
     .array(placementRule, { maxLength: 4 })

@@ -90,7 +90,7 @@ export const NO_HARDWARE_NEEDS: HardwareRequirements = {
   hugepages: undefined,
 };
 
-/** A closer look that has found nothing in the way. */
+/** An examination that found nothing to block a migration. */
 export function examined(traits: Partial<ExaminedGuest> = {}): ExaminedGuest {
   return {
     kind: 'Examined',
@@ -144,7 +144,10 @@ export interface SettingsTraits extends Partial<Omit<BalanceSettings, 'exclusion
   readonly exclusions?: Partial<BalanceSettings['exclusions']>;
 }
 
-/** The defaults of a policy, but with tolerance 5 %, which plans also aim at, any plan that gains something, and no node too full. */
+/**
+ * Returns a policy's default settings, but with a tolerance and target spread of 5 %, no minimum gain and no
+ * node thresholds.
+ */
 export function settings({ exclusions, ...traits }: SettingsTraits = {}): BalanceSettings {
   return {
     strategy: 'Cslb',

@@ -13,7 +13,10 @@ export interface CslbVector {
     readonly excludeTypes: readonly GuestType[];
   };
   readonly expected: {
-    /** The shares it used in effect; not always those it was given (docs/guides/coming-from-pve-cslb.md). */
+    /**
+     * The weights that pve-cslb actually used, which can differ from its settings
+     * (docs/guides/coming-from-pve-cslb.md).
+     */
     readonly percentCpu: number;
     readonly percentMem: number;
     readonly nodeWeights: Readonly<Record<string, number>>;
@@ -41,12 +44,12 @@ export function vectorNamed(name: string): CslbVector {
   return vector;
 }
 
-/** Its answers, for a test to change. */
+/** Returns a mutable copy of the vector's API responses. */
 export function responsesOf(vector: CslbVector): Responses {
   return structuredClone(vector.snapshot.responses);
 }
 
-/** The BalancePolicy that asks for the same. As in pve-cslb, containers may move, and no plan gains too little. */
+/** Returns the equivalent BalancePolicy. As in pve-cslb, containers may move and there is no minimum gain. */
 export function policyOf({ settings, expected }: CslbVector): object {
   return {
     apiVersion: 'pve-cslb.io/v1alpha1',
@@ -70,7 +73,7 @@ export function policyOf({ settings, expected }: CslbVector): object {
   };
 }
 
-/** pve-cslb makes one move more than it was told to; the rest are the same. */
+/** Returns pve-cslb's moves, without the extra one that it makes beyond its limit. */
 export function expectedMoves({ settings, expected }: CslbVector): CslbVector['expected']['proposals'] {
   return expected.proposals.slice(0, settings.maxMigrations);
 }

@@ -1,7 +1,7 @@
 import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
 import { cluster, gib, guest, node } from './cluster-model.ts';
 
-/** A VM of so many GiB and busy CPUs. */
+/** A VM with the given memory in GiB and number of busy CPUs. */
 export function vm(
   vmid: number,
   on: string,

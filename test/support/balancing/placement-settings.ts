@@ -6,7 +6,7 @@ export interface OptimizeTraits extends Omit<SettingsTraits, 'placement'> {
   readonly placement?: Partial<Placement>;
 }
 
-/** Settings of the strategy Optimize: both resources within 10 points, as many migrations as it takes. */
+/** Returns Optimize settings with a tolerance of 10 points for both resources, and ample migrations. */
 export function optimize({ placement, ...traits }: OptimizeTraits = {}): BalanceSettings {
   return settings({
     strategy: 'Optimize',

@@ -4,12 +4,12 @@ import type { BalanceSettings, PlannedMigration } from '../../../src/balancing/m
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 
-/** With a round every five minutes, an hour. */
+/** One hour, at one round every five minutes. */
 const COOLDOWN_ROUNDS = 12;
 
 export interface Rounds {
   readonly rounds: number;
-  /** By which share the loads of each guest vary at random from round to round, at most. */
+  /** The maximum fraction by which a guest's loads vary randomly between rounds. */
   readonly noise: number;
   readonly seed: number;
 }
@@ -18,7 +18,7 @@ export interface RoundMigration extends PlannedMigration {
   readonly round: number;
 }
 
-/** Plans again and again, and carries each plan out at once. A guest that has moved rests for an hour. */
+/** Plans repeatedly and applies each plan immediately. A migrated guest has a cooldown of one hour. */
 export function planRounds(
   start: Cluster,
   settings: BalanceSettings,
@@ -42,7 +42,7 @@ export function planRounds(
   return done;
 }
 
-/** Migrations that bring a guest back to a node that it has left, as sentences. */
+/** Describes each migration that returns a guest to a node it has left. */
 export function returnsOf(migrations: readonly RoundMigration[]): readonly string[] {
   return migrations
     .filter(({ vmid, target, round }) =>

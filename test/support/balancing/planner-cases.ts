@@ -4,7 +4,7 @@ import { FAMILIES } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';
 import { anyCluster, anyPlacement, anySettings, realistic } from './cluster-arbitraries.ts';
 
-/** Likely clusters, each of a family of the benchmark. */
+/** Realistic clusters from the benchmark's families. */
 export const plannerCase: fc.Arbitrary<PlannerCase> = fc
   .record({
     family: fc.constantFrom(...FAMILIES),
@@ -18,15 +18,18 @@ export const plannerCase: fc.Arbitrary<PlannerCase> = fc
     return shownByName({ ...made, settings: { ...made.settings, maxMigrations } });
   });
 
-/** A counterexample is made again from its name; printed whole it fills a screen. */
+/**
+ * Makes a counterexample print as its name, which is enough to regenerate it. The full case would fill a
+ * screen.
+ */
 export function shownByName(made: PlannerCase): PlannerCase {
   const text = `${made.name}, at most ${made.settings.maxMigrations} migrations`;
   return Object.assign(made, { [fc.toStringMethod]: () => text });
 }
 
 /**
- * Anything that the model allows: guests that may not move, nodes that are away, rules of HA and of the policy that have
- * nothing to do with each other, local disks.
+ * Any case that the model allows, with unmovable guests, unavailable nodes, unrelated HA and policy rules,
+ * and local disks.
  */
 export const strangeCase: fc.Arbitrary<PlannerCase> = fc
   .record({ cluster: anyCluster(realistic), settings: anySettings, placement: anyPlacement })

@@ -4,8 +4,8 @@ import { evaluatePlan, type OracleMigration } from '../../../bench/planner/oracl
 import { isWithinTolerance } from '../../../bench/planner/score.ts';
 
 /**
- * Migrations that lead within the tolerance, with everything asked for met, and none of which the judge objects to; undefined
- * when there are none. It tries them all, so it is for a handful of guests only.
+ * Returns migrations that the oracle accepts and that meet the tolerance and all other goals, or undefined if
+ * none exist. The search is exhaustive, so it only suits a handful of guests.
  */
 export function wayToTolerance(plannerCase: PlannerCase): readonly OracleMigration[] | undefined {
   const { cluster, settings } = plannerCase;

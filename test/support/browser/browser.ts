@@ -4,7 +4,7 @@ import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 
 const PROGRAMS = ['chromium', 'chromium-browser', 'google-chrome'];
-/** The browser speaks to nobody but the page. */
+/** Flags that keep the browser from contacting anything but the web UI. */
 const ARGUMENTS = [
   '--disable-background-networking',
   '--disable-component-update',
@@ -13,7 +13,7 @@ const ARGUMENTS = [
   '--disable-quic',
 ];
 
-/** Starts a browser with an empty profile. Undefined where there is none. */
+/** Starts a browser with an empty profile. Returns undefined if none is installed. */
 export async function findBrowser(): Promise<Browser | undefined> {
   const executablePath = (process.env.PATH ?? '')
     .split(delimiter)
@@ -22,7 +22,7 @@ export async function findBrowser(): Promise<Browser | undefined> {
   return executablePath === undefined ? undefined : chromium.launch({ executablePath, args: ARGUMENTS });
 }
 
-/** Starts a browser, or skips the test where there is none. */
+/** Starts a browser, or skips the test if none is installed. */
 export async function startBrowser(context: Mocha.Context): Promise<Browser> {
   const browser = await findBrowser();
   if (browser) return browser;
@@ -30,7 +30,7 @@ export async function startBrowser(context: Mocha.Context): Promise<Browser> {
   return context.skip();
 }
 
-/** What a check for accessibility finds: each rule with the first element that breaks it. */
+/** Returns each violated accessibility rule, with the first element that violates it. */
 export async function accessibilityFaults(page: Page): Promise<readonly string[]> {
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate<axe.AxeResults>('axe.run()');

@@ -7,7 +7,10 @@ import { demoPolicy } from '../policies/demo-policy.ts';
 const TIME = '2026-01-01T00:00:00Z';
 const percent = (share: number) => `${share.toFixed(1)}%`;
 
-/** What the page shows of a cluster of 100 nodes, of which the first five are too busy. Its operator has been gone since. */
+/**
+ * Returns the web UI's state for 100 nodes, of which the first five are overloaded. The operator has since
+ * stopped.
+ */
 export function largeState(): PageState {
   const nodes = Array.from({ length: 100 }, (_, index): NodeEntry => {
     const name = `pve${String(index + 1).padStart(3, '0')}`;

@@ -4,10 +4,10 @@ import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { recordedIo } from '../commands/command-io.ts';
 import { waitFor } from '../processes/wait-for.ts';
 
-/** A command that shows the page until it is closed. */
+/** A command that serves the web UI until it is closed. */
 export interface ShownPage {
   readonly address: string;
-  /** Ctrl-C. Gives the exit code. */
+  /** Interrupts the command as Ctrl-C does, and returns its exit code. */
   close(): Promise<number>;
 }
 

@@ -12,14 +12,14 @@ import { createReaper, type Reaper } from '../processes/reaper.ts';
 import type { CommandResult } from '../processes/run-command.ts';
 import { helmOnCluster } from './helm-on-cluster.ts';
 
-/** What a test of installed charts works in: a control plane of its own, on which nothing is installed, and helm. */
+/** The environment for chart installation tests: helm and a dedicated, empty control plane. */
 export interface ChartLab {
   readonly controlPlane: ControlPlane;
   readonly directory: string;
   readonly reaper: Reaper;
-  /** Gives helm's stdout, throws where it fails. */
+  /** Runs helm and returns its stdout. Throws on failure. */
   helm(args: readonly string[], values?: object): Promise<string>;
-  /** As the administrator; gives kubectl's stdout, throws where it fails. */
+  /** Runs kubectl as the administrator and returns its stdout. Throws on failure. */
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Runs kubectl as a ServiceAccount, whatever its exit code. */
   kubectlAs(
@@ -84,7 +84,7 @@ export async function openChartLab(): Promise<ChartLab> {
   };
 }
 
-/** Values of the operator's chart by which several may run on one host. */
+/** Returns chart values with free ports, so that several operators can run on one host. */
 export async function portValues(): Promise<object> {
   const metrics = await freePort();
   return { health: { port: await freePort() }, metrics: { port: metrics, service: { port: metrics } } };

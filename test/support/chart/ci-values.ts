@@ -8,7 +8,7 @@ export interface ValuesFile {
   readonly path: string;
 }
 
-/** The files of values that a chart has as examples of what it can do. */
+/** Returns the example values files in a chart's `ci` directory. */
 export function ciValues(chart: string): readonly ValuesFile[] {
   const folder = join(chartFolder(chart), 'ci');
   return readdirSync(folder).map((name) => ({ name, path: join(folder, name) }));

@@ -1,6 +1,6 @@
 import { runHelm } from './helm.ts';
 
-/** Runs helm against the cluster of a kubeconfig and gives what it wrote to stdout. Throws where it fails. */
+/** Runs helm against a kubeconfig's cluster and returns its stdout. Throws on failure. */
 export async function helmOnCluster(
   kubeconfig: string,
   args: readonly string[],

@@ -18,8 +18,8 @@ export function chartTool(name: 'helm' | 'kubeconform'): Promise<string> {
 }
 
 /**
- * Runs helm to its end, whatever its exit code, with settings of nobody: no repositories, plugins or cluster but the one
- * of `kubeconfig`.
+ * Runs helm without the user's repositories and plugins, and with no cluster other than `kubeconfig`.
+ * Resolves for any exit code.
  */
 export async function runHelm(
   args: readonly string[],

@@ -23,8 +23,8 @@ interface GroupVersionKind {
 }
 
 /**
- * The JSON Schema of a kind: of ours from crds/, of those of the Prometheus Operator from a small one of our own, and of the
- * others as a real API server publishes it. Undefined where nobody knows the kind.
+ * Returns a kind's JSON Schema, or undefined for an unknown kind. Our kinds come from crds/, the Prometheus
+ * Operator's from small local schemas, and all others from a real API server.
  */
 export async function kindSchema(kind: Kind): Promise<SchemaNode | undefined> {
   const group = kind.apiVersion.split('/')[0];
@@ -70,7 +70,7 @@ function kindsOf(schema: unknown): readonly GroupVersionKind[] {
 
 const documents = new Map<string, Promise<SchemaNode>>();
 
-/** What the API server publishes of a group and version, read once. */
+/** Returns the API server's OpenAPI document for a group and version, cached. */
 function openApi(apiVersion: string): Promise<SchemaNode> {
   const begun = documents.get(apiVersion) ?? readOpenApi(apiVersion);
   documents.set(apiVersion, begun);

@@ -6,7 +6,7 @@ import { runCommand } from '../processes/run-command.ts';
 import { chartTool } from './helm.ts';
 import { isKind, type Kind, kindSchema } from './kind-schemas.ts';
 
-/** As kubeconform looks them up: the group of `v1` is `v1`, too. */
+/** The template for schema paths. kubeconform treats `v1` as both the group and the version of core kinds. */
 const LOCATION = '{{ .Group }}/{{ .ResourceAPIVersion }}/{{ .ResourceKind }}.json';
 
 interface Answer {
@@ -15,8 +15,8 @@ interface Answer {
 }
 
 /**
- * What kubeconform finds wrong with manifests: unknown fields, keys given twice, types, and kinds that nobody knows.
- * It is given the text itself, so that nothing is lost by reading it first.
+ * Returns kubeconform's findings: unknown fields, duplicate keys, wrong types and unknown kinds. The
+ * manifests are passed as text, because parsing could hide errors.
  */
 export async function kubeconformProblems(manifests: string): Promise<readonly string[]> {
   const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-schemas-'));

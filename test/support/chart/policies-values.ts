@@ -1,7 +1,10 @@
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 import type { LabCluster } from '../lab/lab-cluster.ts';
 
-/** Values of the chart pve-cslb-policies for a simulated cluster and a policy that balances it, both of this name. */
+/**
+ * Values of the chart pve-cslb-policies for a simulated cluster and a policy that balances it, both of this
+ * name.
+ */
 export function policiesValues(name: string, { proxy }: LabCluster, spec: object = {}): object {
   return {
     clusters: {

@@ -3,10 +3,10 @@ import { documentedMetrics } from '../documentation/documented-metrics.ts';
 
 type SyntaxNode = ReturnType<typeof parser.parse>['topNode'];
 
-/** What an expression selects. */
+/** A series selector in a PromQL expression. */
 export interface Selector {
   readonly metric: string;
-  /** Those that are matched. */
+  /** The names of the matched labels. */
   readonly labels: readonly string[];
 }
 
@@ -15,9 +15,10 @@ const TARGET_LABELS = ['namespace', 'job', 'instance', 'pod'];
 const HISTOGRAM_SUFFIX = /_(bucket|sum|count)$/;
 
 /**
- * Every selector in an expression of PromQL, by Prometheus' own grammar. Grafana's variables may stand in for durations.
+ * Returns every selector in a PromQL expression, using Prometheus' own grammar. Durations may be Grafana
+ * variables.
  *
- * @throws Error where it is not PromQL
+ * @throws Error if the expression is not valid PromQL.
  */
 export function selectorsOf(expression: string): readonly Selector[] {
   const text = withDurations(expression);
@@ -37,11 +38,14 @@ export function selectorsOf(expression: string): readonly Selector[] {
   return selectors;
 }
 
-/** The labels of what an expression gives, where something in it says so (`sum by`, `absent`); undefined: those of each series. */
+/**
+ * Returns the result's labels if `sum by` or `absent` determines them, or undefined if each series keeps its
+ * own.
+ */
 export function resultLabels(expression: string): readonly string[] | undefined {
   const text = withDurations(expression);
   let node: SyntaxNode | null = parser.parse(text).topNode.firstChild;
-  // What is compared, or is there unless something else is, comes first and keeps its labels.
+  // In a comparison or `unless`, the left operand determines the labels.
   while (node?.name === 'BinaryExpr') node = node.firstChild;
   const modifier = node?.getChild('AggregateModifier');
   const grouped = modifier?.getChild('By') ? modifier.getChild('GroupingLabels') : undefined;
@@ -55,7 +59,7 @@ function withDurations(expression: string): string {
   return expression.replaceAll('$__rate_interval', '5m');
 }
 
-/** What an expression selects that docs/reference/metrics.md does not have: metrics, and labels they do not carry. */
+/** Returns the metrics and labels in an expression that docs/reference/metrics.md does not list. */
 export function undocumentedIn(expression: string): readonly string[] {
   const metrics = documentedMetrics();
   return selectorsOf(expression).flatMap(({ metric, labels }) => {

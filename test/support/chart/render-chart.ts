@@ -2,7 +2,7 @@ import { parseAllDocuments, stringify } from 'yaml';
 import type { CommandResult } from '../processes/run-command.ts';
 import { chartFolder, runHelm } from './helm.ts';
 
-/** An object of Kubernetes as a chart renders it; tests look into it as they like. */
+/** A rendered Kubernetes object, loosely typed so that tests can inspect any field. */
 export interface RenderedObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -18,7 +18,7 @@ export interface RenderedObject {
 export interface Rendering {
   readonly chart: string;
   readonly values?: object;
-  /** Files of values, before `values`. */
+  /** Values files, which `values` overrides. */
   readonly files?: readonly string[];
   readonly release?: string;
   readonly namespace?: string;
@@ -28,7 +28,7 @@ export interface Rendering {
 
 const renderings = new Map<string, Promise<CommandResult>>();
 
-/** What `helm template` prints, or why it refuses; the same question is asked once. */
+/** Runs `helm template`, and caches the result for identical input. */
 export function helmTemplate(rendering: Rendering): Promise<CommandResult> {
   const question = JSON.stringify(rendering);
   const answer = renderings.get(question) ?? runTemplate(rendering);
@@ -49,7 +49,7 @@ function runTemplate(rendering: Rendering): Promise<CommandResult> {
       '--values=-',
       ...args,
     ],
-    // As helm reads it, to which a bare `no` is false.
+    // Write YAML 1.1, because helm reads an unquoted `no` as false.
     { input: stringify(values, { version: '1.1' }) },
   );
 }
@@ -63,14 +63,14 @@ export async function renderChart(rendering: Rendering): Promise<readonly Render
     .filter((object) => object !== null);
 }
 
-/** The sentence with which a chart refuses the values. */
+/** Returns the message with which a chart rejects the values. */
 export async function refusal(rendering: Rendering): Promise<string> {
   const { code, stdout, stderr } = await helmTemplate(rendering);
   if (code === 0) throw new Error(`helm template accepts the values and renders:\n${stdout.slice(0, 500)}`);
   return stderr;
 }
 
-/** The one object of a kind, or the one of that name. */
+/** Returns the only object of a kind, optionally filtered by name. */
 export function objectOf(objects: readonly RenderedObject[], kind: string, name?: string): RenderedObject {
   const found = objects.filter(
     (object) => object.kind === kind && (name === undefined || object.metadata.name === name),

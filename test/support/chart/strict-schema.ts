@@ -1,12 +1,12 @@
-/** A node of a schema of OpenAPI v3 or of a CRD; no more of it is looked at than is changed. */
+/** A loosely typed node of an OpenAPI v3 or CRD schema. */
 export type SchemaNode = Readonly<Record<string, unknown>>;
 
 const COMPONENTS = '#/components/schemas/';
 const DEFINITIONS = '#/definitions/';
 
 /**
- * A schema of Kubernetes as JSON Schema, in which no field may stand that it does not name. What JSON Schema cannot say
- * (rules in CEL, lists with keys) is lost.
+ * Converts a Kubernetes schema to a JSON Schema that rejects unknown fields. CEL rules and list map keys have
+ * no equivalent and are lost.
  */
 export function strictSchema(node: SchemaNode): SchemaNode {
   const strict = Object.fromEntries(
@@ -22,7 +22,7 @@ export function strictSchema(node: SchemaNode): SchemaNode {
 
 function strictValue(key: string, value: unknown): unknown {
   if (key === '$ref' && typeof value === 'string') return value.replace(COMPONENTS, DEFINITIONS);
-  // The names of properties are no keywords: one may be called `properties`.
+  // Property names are not keywords: a property may be called `properties`.
   if (key === 'properties' && isNode(value))
     return mapValues(value, (child) => (isNode(child) ? strictSchema(child) : child));
   // Defaults and the like are data.

@@ -1,6 +1,6 @@
 import { objectOf, type Rendering, renderChart } from './render-chart.ts';
 
-/** Values of the operator chart with which it renders everything that it can. */
+/** Values that enable every optional object of the operator chart. */
 export const EVERYTHING_ON = {
   metrics: {
     serviceMonitor: { enabled: true, renderMode: 'alwaysRender' },
@@ -12,7 +12,7 @@ export const EVERYTHING_ON = {
   networkPolicy: { enabled: true },
 };
 
-/** What tests look at in a Deployment. */
+/** The Deployment fields that tests inspect. */
 export interface DeploymentSpec {
   readonly replicas: number;
   readonly strategy: { readonly type: string };
@@ -46,7 +46,7 @@ export interface Container {
   readonly [field: string]: unknown;
 }
 
-/** The Deployment of the operator chart, and in it the container of the operator. */
+/** Renders the operator chart, and returns its Deployment and the operator's container. */
 export async function renderOperator(rendering: Omit<Rendering, 'chart'> = {}) {
   const objects = await renderChart({ chart: 'pve-cslb-operator', ...rendering });
   const deployment = objectOf(objects, 'Deployment');

@@ -9,7 +9,9 @@ export const TAGS = { installed: 'before', upgraded: 'after' } as const;
 /** An image that only waits. It is every pod's sandbox, and the workload. */
 export const PAUSE_IMAGE = 'localhost/pause:1';
 
-/** Writes the archives that each node imports. It needs npm's registry, so it runs outside of the namespaces. */
+/**
+ * Writes the archives that each node imports. It needs npm's registry, so it runs outside of the namespaces.
+ */
 export async function saveImages(directory: string): Promise<void> {
   const image = await buildImage();
   const { registry, repository } = OPERATOR_IMAGE;

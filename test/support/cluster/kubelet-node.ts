@@ -18,7 +18,7 @@ export interface KubeletNode {
 }
 
 interface NodeOptions {
-  /** From 1 on. It gives the node its name and its addresses. */
+  /** The node's number, starting at 1, which determines its name and addresses. */
   readonly number: number;
   readonly systemUuid: string;
   readonly kubeconfig: string;
@@ -38,7 +38,7 @@ function ip(command: string): void {
 /** Creates the network of the control plane and the nodes. It has no route to anywhere else. */
 export function createNetwork(): void {
   ip('link set lo up');
-  // Without an address of its own, a bridge changes it when a node goes down.
+  // Fix the bridge's MAC address, which would otherwise change when a node goes down.
   ip(`link add ${BRIDGE} address 02:00:00:00:00:01 type bridge`);
   ip(`address add ${SERVICE_ADDRESS}/16 dev ${BRIDGE}`);
   ip(`link set ${BRIDGE} up`);
@@ -117,7 +117,7 @@ function configurationFiles(directory: string, subnet: string): Readonly<Record<
       makeIPTablesUtilChains: false,
       resolvConf: '',
       volumePluginDir: '/run/volume-plugins',
-      // The disk and the memory are those of the machine, whose usage must evict nothing.
+      // The kubelet sees the host's disk and memory usage, which must not trigger evictions.
       localStorageCapacityIsolation: false,
       imageGCHighThresholdPercent: 100,
       evictionHard: { 'memory.available': '1Mi' },

@@ -34,7 +34,7 @@ export function findProgram(name: string): string | undefined {
     .find(existsSync);
 }
 
-/** What this machine lacks to run kubelets, as sentences. */
+/** Returns a message for each missing prerequisite for running kubelets. */
 export function missingForCluster(): readonly string[] {
   const forImage = missingForImage();
   if (forImage !== undefined) return [forImage];

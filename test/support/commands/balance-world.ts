@@ -16,19 +16,19 @@ import {
 import { SKEWED_NODES, skewedCluster } from '../proxmox-cluster/skewed-cluster.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 
-/** The skewed cluster, and what the runs of `cslb balance` on it have stored. Each run is a process of its own. */
+/** The skewed cluster and the state that `cslb balance` has stored for it. Each run acts as a new process. */
 export interface BalanceWorld {
   readonly proxmox: FakeProxmoxCluster;
-  /** Those of Proxmox and of the file. */
+  /** The calls to Proxmox and to the state file. */
   readonly calls: KillableCalls;
-  /** Migrate requests without their stored intent, or for a guest that is under way. */
+  /** Migrate requests without a stored intent, or for a guest that is already migrating. */
   readonly violations: readonly string[];
-  /** As it is stored. */
+  /** The status in the state file. */
   readonly status: BalancePolicyStatus;
   /** What was printed as a warning. */
   readonly warnings: readonly string[];
   advance(milliseconds: number): Promise<void>;
-  /** What came of a run; undefined when it was killed. Throws what the run throws. */
+  /** Runs the command once. Returns undefined if it was killed, and rethrows its errors. */
   run(): Promise<BalanceResult | undefined>;
 }
 

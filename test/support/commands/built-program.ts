@@ -25,8 +25,8 @@ const DAY_MS = 86_400_000;
 let built: Promise<string> | undefined;
 
 /**
- * The path of `cslb.mjs`, built from the sources as they are now. It starts with a tenth of the CPU time that `src/main.ts` takes. All
- * test processes of a checkout share it.
+ * The path of `cslb.mjs`, built from the sources as they are now. It starts with a tenth of the CPU time that
+ * `src/main.ts` takes. All test processes of a checkout share it.
  */
 export function builtMain(): Promise<string> {
   built ??= build();
@@ -42,7 +42,7 @@ async function build(): Promise<string> {
     removeOldBuilds();
     const scratch = mkdtempSync(join(CACHE, 'build-'));
     await bundleProgram(scratch);
-    // As a plugin, kubectl starts it by its name.
+    // kubectl executes a plugin directly.
     chmodSync(join(scratch, 'cslb.mjs'), 0o755);
     renameSync(scratch, folder);
   };
@@ -50,7 +50,7 @@ async function build(): Promise<string> {
   return main;
 }
 
-/** Of earlier sources, which no test still runs. */
+/** Removes old builds that no test still uses. */
 function removeOldBuilds(): void {
   for (const name of readdirSync(CACHE)) {
     const path = join(CACHE, name);

@@ -9,16 +9,16 @@ export interface RecordedIo extends CommandIo {
 
 export interface RecordedIoOptions {
   readonly stdin?: string;
-  /** What is typed where a secret is asked for. Undefined when nobody is there. */
+  /** The input for a password prompt. Undefined simulates a non-interactive run. */
   readonly secret?: string;
   /** The lines typed at successive prompts. They take precedence over `secret`. */
   readonly typed?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly isTerminal?: boolean;
-  /** Shows both streams. */
+  /** The terminal that receives stdout and stderr. */
   readonly terminal?: TestTerminal;
   readonly signal?: AbortSignal;
-  /** The system's by default. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
 }
 

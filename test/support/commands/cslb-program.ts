@@ -3,22 +3,22 @@ import { fileURLToPath } from 'node:url';
 /** A `cslb` that can be started as a process. */
 export interface CslbProgram {
   readonly binary: string;
-  /** Come before the arguments of `cslb`. */
+  /** The arguments that precede those of `cslb`. */
   readonly args: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
-  /** Where it finds the files that it was to be given, in their order. */
+  /** The paths at which the program sees the requested files, in the same order. */
   readonly files: readonly string[];
 }
 
-/** @param files of this machine that it must be able to read */
+/** @param files Host files that the program must be able to read. */
 export type CslbProgramFor = (files: readonly string[]) => CslbProgram;
 
 const MAIN = fileURLToPath(new URL('../../../src/main.ts', import.meta.url));
 
 /**
- * This checkout, run by the Node that runs us.
+ * Returns this checkout's program, run by the current Node.
  *
- * @param main another entry point than that of the sources, such as a built one
+ * @param main An alternative entry point, such as the built one.
  */
 export function checkoutProgram(
   files: readonly string[],
@@ -28,7 +28,7 @@ export function checkoutProgram(
   return {
     binary: process.execPath,
     args: [...nodeFlags, main],
-    // Nothing of the caller's environment decides what it does.
+    // The caller's environment must not affect the program.
     environment: { PATH: process.env.PATH },
     files,
   };

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { StrategyName } from '../../../src/balancing/model/plan.ts';
 import { runPlan } from './plan-folder.ts';
 
-/** What `cslb plan` answers to a case of `test/fixtures/field`. */
+/** The output of `cslb plan` for a case in `test/fixtures/field`. */
 export interface FieldResponse {
   /** The form of `cslb plan --output json`. */
   readonly report: {
@@ -18,7 +18,7 @@ export interface FieldResponse {
     readonly problems: readonly { readonly subject: string; readonly reason: string }[];
     readonly skipped: readonly { readonly vmid: number; readonly reason: string }[];
   };
-  /** All notes beside it, in one line. */
+  /** All notes that accompany the report, joined into one line. */
   readonly notes: string;
 }
 

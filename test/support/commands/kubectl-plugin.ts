@@ -5,7 +5,7 @@ import { ensureControlPlane } from '../../../scripts/tools/control-plane.mjs';
 import { type CommandResult, runCommand } from '../processes/run-command.ts';
 import { builtMain } from './built-program.ts';
 
-/** The shell of somebody who has kubectl and its plugin `cslb`. */
+/** A shell with kubectl and the `cslb` plugin. */
 export interface PluginShell {
   readonly environment: NodeJS.ProcessEnv;
   /** Runs a command line as it would be pasted. */

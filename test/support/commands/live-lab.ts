@@ -16,23 +16,26 @@ export interface LiveLab {
   /** Lets time pass in the cluster. */
   advance(milliseconds: number): Promise<void>;
   /**
-   * For a command: `sleep` is what happens when it sleeps, by default that time passes in the cluster. A time limit is no sleep: the
-   * requests that it is for need real time.
+   * Returns a clock for a command. Sleeping calls `sleep`, which by default advances the cluster's time.
+   * Timeouts do not call it, because the requests that they guard need real time.
    */
   clock(sleep?: (milliseconds: number) => Promise<void>): Clock;
 }
 
-/** As long as that of a migrate request. No command sleeps for so long. */
+/**
+ * Waits of this length are timeouts. It equals the migrate request's timeout, and no command sleeps that
+ * long.
+ */
 const MIN_TIMEOUT_MS = 120_000;
 
 export interface LiveLabs {
-  /** For the files of one test. */
+  /** A directory for the current test's files. */
   readonly folder: string;
   save(name: string, text: string): string;
   start(changes?: Partial<ScenarioDocument>, options?: Partial<SimulatorOptions>): Promise<LiveLab>;
 }
 
-/** Simulated clusters whose statistics have settled, one for each test, and a folder. */
+/** Provides each test with a directory and with simulated clusters whose statistics have settled. */
 export function liveLabs(): LiveLabs {
   const simulators = runningSimulators();
   let folder = '';

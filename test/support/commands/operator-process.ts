@@ -8,20 +8,20 @@ export interface OperatorProcess {
   isRunning(): boolean;
   /** Everything it wrote, to stdout and stderr. */
   output(): string;
-  /** Its log lines. Throws where it wrote anything that is not one. */
+  /** Returns the parsed log lines. Throws if the process printed anything else. */
   logs(): readonly LogLine[];
-  /** With SIGTERM, as Kubernetes does; gives its exit code. */
+  /** Sends SIGTERM, as Kubernetes does, and returns the exit code. */
   stop(): Promise<number | null>;
-  /** With SIGSTOP: time goes on without it. */
+  /** Sends SIGSTOP. */
   pause(): void;
   resume(): void;
-  /** With SIGTERM, without waiting. */
+  /** Sends SIGTERM without waiting for the exit. */
   interrupt(): void;
-  /** Its exit code once it has ended. */
+  /** Waits for the process to exit, and returns its exit code. */
   ended(): Promise<number | null>;
-  /** The port on which it serves a path, by its log. */
+  /** Returns the port that serves a path, according to the log. */
   portOf(path: string): number;
-  /** With SIGKILL: not one instruction more. */
+  /** Sends SIGKILL. */
   kill(): Promise<void>;
 }
 
@@ -33,21 +33,21 @@ export interface LogLine {
 }
 
 export interface OperatorProcessOptions {
-  /** Tells its log from those of other runs. */
+  /** Distinguishes this run's log from the others. */
   readonly name: string;
   readonly kubeconfig: string;
   readonly namespace: string;
   readonly directory: string;
   readonly reaper: Reaper;
-  /** Besides those that every run has. */
+  /** Flags in addition to the defaults. */
   readonly flags?: readonly string[];
-  /** For Node itself, where it runs the checkout. */
+  /** Flags for Node, used if the checkout is run. */
   readonly nodeFlags?: readonly string[];
-  /** The checkout where absent. */
+  /** Defaults to the checkout. */
   readonly program?: CslbProgramFor | undefined;
 }
 
-/** Where a test asks for more, what comes later wins. */
+/** The default flags. A test's flags come later and override them. */
 const ALONE = ['--leader-elect=false', '--health-address', '0', '--metrics-address', '0'];
 
 export function startOperatorProcess(options: OperatorProcessOptions): OperatorProcess {
@@ -87,7 +87,7 @@ export function startCslb(options: {
     args: [...args, ...options.args],
     environment,
   });
-  // A line is one once it is complete; of a killed process the last one may never be.
+  // Skip the incomplete last line, which a killed process may never finish.
   const logs = () => child.log().split('\n').slice(0, -1).map(parseLine);
   return {
     pid: child.pid,

@@ -24,13 +24,13 @@ metadata: {name: lab}
 spec: {endpoints: []}
 `;
 
-/** A snapshot of which one guest is to move. */
+/** A snapshot whose plan moves one guest. */
 export const SKEWED = vectorNamed('skew-1001');
 
 /** A folder for the files that `cslb plan` reads. */
 export interface PlanFolder {
   readonly path: string;
-  /** The name of the file. */
+  /** Writes a file and returns its path. */
   save(name: string, content: unknown): string;
   /** Plans the skewed snapshot, or another, with the policy of `planPolicy`. */
   planOf(

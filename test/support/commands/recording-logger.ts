@@ -7,7 +7,7 @@ export interface LogLine {
 }
 
 export interface RecordingLogger extends Logger {
-  /** Of this logger and all its children, each with the bindings of its ancestors. */
+  /** The lines of this logger and its children, including inherited bindings. */
   readonly lines: LogLine[];
 }
 

@@ -1,4 +1,4 @@
-/** The samples of Prometheus' text format: `name{label="value"}`, labels in alphabetical order, to its value. */
+/** Parses Prometheus' text format into a map from `name{label="value"}`, with sorted labels, to the value. */
 export function parseSamples(text: string): ReadonlyMap<string, number> {
   const samples = new Map<string, number>();
   for (const line of text.split('\n')) {

@@ -2,10 +2,10 @@ import xterm from '@xterm/headless';
 import type { TextSink } from '../../../src/commands/command.ts';
 import type { ScreenSize } from '../../../src/commands/terminal/live-screen.ts';
 
-/** A terminal without a window. */
+/** A headless terminal emulator. */
 export interface TestTerminal extends TextSink {
   size(): ScreenSize;
-  /** Wraps the lines anew, as most terminals do. */
+  /** Resizes and rewraps the lines, as most terminals do. */
   resize(size: ScreenSize): Promise<void>;
   /** Everything that can be seen or scrolled to, without the empty lines at the end. */
   lines(): Promise<readonly string[]>;

@@ -1,9 +1,9 @@
 import type { ControlPlane, ServiceAccountName } from './control-plane.ts';
 
 /**
- * Whether a ServiceAccount may do something in a namespace; in all of them where that is empty.
+ * Whether a ServiceAccount has a permission in a namespace. An empty namespace means all namespaces.
  *
- * @param right `verb resource.group/subresource name`, the last three as far as there are any: `get leases.coordination.k8s.io mine`
+ * @param right `verb resource[.group][/subresource] [name]`, such as `get leases.coordination.k8s.io mine`.
  */
 export async function isAllowed(
   { api }: ControlPlane,

@@ -5,19 +5,19 @@ import { Agent, request } from 'node:https';
 import { text } from 'node:stream/consumers';
 
 /**
- * The API server as the administrator sees it, for objects of every kind. One call takes a hundredth of the CPU time that a `kubectl`
- * takes, so tests use kubectl only where it is the subject.
+ * An administrator's API client for objects of any kind. A call takes a hundredth of kubectl's CPU time, so
+ * tests only use kubectl when they test it.
  */
 export interface AdminApi {
-  /** Resolves whatever the answer is. */
+  /** Sends a request, and resolves for any response status. */
   ask(question: ApiQuestion): Promise<AdminApiResponse>;
-  /** Gives what a successful answer without warnings holds, and throws any other. */
+  /** Returns the response body. Throws if the response is an error or has warnings. */
   call<T>(question: ApiQuestion): Promise<T>;
   /** Throws when there is no such object. */
   read<T>(apiVersion: string, kind: string, namespace: string, name: string): Promise<T>;
-  /** Gives the object as the server stored it. */
+  /** Returns the object as the server stored it. */
   create<T>(object: ApiObject): Promise<T>;
-  /** A server-side apply. Gives the object as the server stored it, or would store it. */
+  /** A server-side apply. Returns the object as the server stored it, or would store it. */
   apply<T>(object: ApiObject, options: ApplyOptions): Promise<T>;
   /** A finalizer may keep the object for a while. */
   delete(apiVersion: string, kind: string, namespace: string, name: string): Promise<void>;
@@ -40,11 +40,11 @@ export interface ApiQuestion {
 export interface AdminApiResponse {
   readonly status: number;
   readonly text: string;
-  /** Such as of a deprecated field. kubectl writes them to stderr. */
+  /** Warnings, such as for a deprecated field, which kubectl would print to stderr. */
   readonly warnings: readonly string[];
 }
 
-/** What it takes to create an object; there may be more. */
+/** The minimum fields needed to create an object. */
 export interface ApiObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -53,7 +53,7 @@ export interface ApiObject {
 
 export interface ApplyOptions {
   readonly fieldManager: string;
-  /** Takes fields that others hold. Without it that is a conflict. */
+  /** Takes ownership of other managers' fields instead of reporting a conflict. */
   readonly force?: boolean;
   /** Stores nothing. */
   readonly dryRun?: boolean;
@@ -65,7 +65,7 @@ interface ApiResource {
   readonly namespaced: boolean;
 }
 
-/** The sentence of a refusal, which kubectl prints as well. */
+/** Returns an error response's message, as kubectl would print it. */
 export function messageOf({ text }: AdminApiResponse): string {
   return text.startsWith('{') ? (JSON.parse(text).message ?? text) : text;
 }

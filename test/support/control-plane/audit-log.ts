@@ -7,19 +7,21 @@ export interface AuditFiles {
   readonly log: string;
 }
 
-/** A request as kube-apiserver judged it: what RBAC looks at, and the answer. */
+/** An audited request: the attributes that RBAC checks, and the response status. */
 export interface AuditedRequest {
   readonly verb: string;
   /** Empty for the core group. */
   readonly group: string;
-  /** With its subresource, such as `balancepolicies/status`; for what is no resource its path, such as `/api`. */
+  /**
+   * The resource and subresource, such as `balancepolicies/status`, or a non-resource path such as `/api`.
+   */
   readonly resource: string;
   readonly namespace: string;
   readonly name: string;
   readonly code: number;
 }
 
-/** ServiceAccounts alone: what administrators and the API server itself do would fill the log. */
+/** Audits only ServiceAccounts, because administrators and the API server itself would flood the log. */
 const POLICY = {
   apiVersion: 'audit.k8s.io/v1',
   kind: 'Policy',
@@ -31,17 +33,17 @@ const POLICY = {
 export async function writeAuditPolicy(directory: string): Promise<AuditFiles> {
   const files = { policy: join(directory, 'audit-policy.json'), log: join(directory, 'audit.log') };
   await writeFile(files.policy, JSON.stringify(POLICY));
-  // kube-apiserver writes it with the first request that matters.
+  // kube-apiserver would only create the log on the first audited request.
   await writeFile(files.log, '');
   return files;
 }
 
-/** A watch is there twice, when it begins and when it has ended. */
+/** Returns a user's requests. A watch appears twice: at its start and at its end. */
 export function readAuditLog(path: string, user: string): readonly AuditedRequest[] {
   return (
     readFileSync(path, 'utf8')
       .split('\n')
-      // The last one may be about to be written.
+      // The last line may be incomplete.
       .slice(0, -1)
       .map((line) => JSON.parse(line))
       .filter((event) => event.user.username === user)

@@ -55,7 +55,7 @@ export function apiServerArguments(server: {
     `--audit-policy-file=${server.files.audit.policy}`,
     `--audit-log-path=${server.files.audit.log}`,
     '--service-cluster-ip-range=10.0.0.0/24',
-    // A loopback address is refused as an endpoint of the service `kubernetes`, which nobody here uses.
+    // A loopback address is not a valid endpoint for the `kubernetes` Service, whose endpoints no test needs.
     '--endpoint-reconciler-type=none',
     '--profiling=false',
   ];

@@ -20,7 +20,7 @@ import {
 import { kubeconfigText } from './kubeconfig.ts';
 import { writeServiceAccountKeys } from './service-account-keys.ts';
 
-/** Who a kubeconfig speaks for: a user named in `startControlPlane`, or a ServiceAccount that exists. */
+/** A kubeconfig's identity: a user named in `startControlPlane`, or an existing ServiceAccount. */
 export type Subject = { readonly user: string } | { readonly serviceAccount: ServiceAccountName };
 
 export interface ServiceAccountName {
@@ -28,51 +28,63 @@ export interface ServiceAccountName {
   readonly name: string;
 }
 
-/** etcd and kube-apiserver on loopback: no controllers, so nothing collects garbage or finishes deleting a namespace. */
+/**
+ * etcd and kube-apiserver on loopback: no controllers, so nothing collects garbage or finishes deleting a
+ * namespace.
+ */
 export interface ControlPlane {
   /** Path of a kubeconfig in group `system:masters`. */
   readonly adminKubeconfig: string;
   readonly serverUrl: string;
-  /** Path of the PEM file by which the API server is known. */
+  /** The path of the PEM file that verifies the API server's certificate. */
   readonly certificateAuthority: string;
-  /** What a ServiceAccount asked the API server so far, and what it was answered. */
+  /** Returns a ServiceAccount's requests so far, with their response codes. */
   requestsOf(account: ServiceAccountName): readonly AuditedRequest[];
   readonly api: AdminApi;
   /** Runs kubectl as the administrator, `input` on its standard input. Resolves whatever its exit code. */
   kubectl(args: readonly string[], input?: string): Promise<CommandResult>;
-  /** Puts an object into etcd as it is, its uid and managed fields too, as if an earlier API server had stored it. */
+  /**
+   * Writes an object directly to etcd, including its UID and managed fields, as if an earlier API server had
+   * stored it.
+   */
   store(plural: string, object: KubernetesObject): Promise<void>;
-  /** Path of a new kubeconfig that speaks for `subject` and nobody else; a ServiceAccount's token lasts a day. */
+  /** Writes a kubeconfig for `subject` and returns its path. A ServiceAccount's token is valid for a day. */
   kubeconfigFor(subject: Subject): Promise<string>;
-  /** With SIGKILL: clients see connections reset, then refused. etcd and so every object stays. */
+  /** Kills kube-apiserver with SIGKILL, so connections are reset and then refused. etcd keeps all objects. */
   killApiServer(): Promise<void>;
   /** Starts a killed kube-apiserver on its old port, with its old certificate; resolves when it is ready. */
   restartApiServer(): Promise<void>;
-  /** Kills etcd with SIGKILL and starts it again with its data. kube-apiserver stays and answers errors meanwhile. */
+  /**
+   * Kills etcd with SIGKILL and starts it again with its data. kube-apiserver keeps running and returns
+   * errors meanwhile.
+   */
   restartEtcd(): Promise<void>;
-  /** Kills both and removes their files. Happens by itself when this process ends, however it ends. */
+  /** Kills both servers and removes their files. This also happens whenever this process exits. */
   stop(): Promise<void>;
 }
 
 export interface ControlPlaneOptions {
-  /** Users without any right, for `kubeconfigFor`. */
+  /** Users without any permissions, for `kubeconfigFor`. */
   readonly users?: readonly string[];
-  /** Aborted while it starts, it is given up; afterwards there is `stop`. */
+  /** Cancels the startup. After that, use `stop`. */
   readonly signal?: AbortSignal;
-  /** Listens at the Service's own address, so pods need no kube-proxy. Only in a private network namespace. */
+  /**
+   * Listens at the Service's own address, so pods need no kube-proxy. Only in a private network namespace.
+   */
   readonly servesPods?: boolean;
 }
 
-/** With more memory than by default, Go needs a fifth less CPU time until they are ready. */
+/** Less frequent garbage collection saves a fifth of the servers' startup CPU time. */
 const ENVIRONMENT = { ...process.env, GOGC: '400' };
 
 const DAY_SECONDS = 86_400;
 
 /**
- * Builds the control plane first where it is neither in the cache nor in `KUBEBUILDER_ASSETS`; then takes about 3 s.
+ * Starts a control plane in about 3 s. The binaries are downloaded or built first, unless they are cached or
+ * in `KUBEBUILDER_ASSETS`.
  *
- * Everything is killed with SIGKILL: after SIGTERM a kube-apiserver goes on serving open watches, and without its
- * etcd it does not exit at all.
+ * The servers are stopped with SIGKILL. After SIGTERM, kube-apiserver keeps serving open watches, and never
+ * exits if etcd is gone.
  */
 export async function startControlPlane(options: ControlPlaneOptions = {}): Promise<ControlPlane> {
   const binaries = await ensureControlPlane(process.env);
@@ -162,7 +174,7 @@ async function startIn(
 
   function kubectl(args: readonly string[], input?: string): Promise<CommandResult> {
     const common = ['--kubeconfig', adminKubeconfig, '--cache-dir', join(directory, 'kubectl-cache')];
-    // A person's own kuberc must not change what a test's kubectl does.
+    // The user's own kuberc must not change what a test's kubectl does.
     const environment = { ...process.env, KUBERC: 'off' };
     return runCommand(join(binaries, 'kubectl'), [...common, ...args], environment, input);
   }

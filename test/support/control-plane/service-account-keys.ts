@@ -7,7 +7,9 @@ export interface ServiceAccountKeyFiles {
   readonly publicKey: string;
 }
 
-/** Writes the key pair with which kube-apiserver signs and checks ServiceAccount tokens; returns their paths. */
+/**
+ * Writes the key pair with which kube-apiserver signs and checks ServiceAccount tokens; returns their paths.
+ */
 export async function writeServiceAccountKeys(directory: string): Promise<ServiceAccountKeyFiles> {
   const pair = generateKeyPairSync('ec', {
     namedCurve: 'P-256',

@@ -4,8 +4,8 @@ let shared: Promise<ControlPlane> | undefined;
 let namespaces = 0;
 
 /**
- * The one control plane of this mocha run, started by whoever asks first. Tests that kill its API server must leave
- * it running and ready.
+ * Returns this mocha run's shared control plane, and starts it on first use. Tests that kill its API server
+ * must leave it running and ready.
  */
 export function sharedControlPlane(): Promise<ControlPlane> {
   shared ??= startControlPlane();
@@ -24,7 +24,7 @@ export async function createTestNamespace(prefix: string): Promise<string> {
 export async function stopSharedControlPlane(): Promise<void> {
   const started = shared;
   shared = undefined;
-  // Where it never came up there is nothing to stop, and the tests that asked for it have said so.
+  // If the startup failed, there is nothing to stop, and the tests have already reported the error.
   const controlPlane = await started?.catch(() => undefined);
   await controlPlane?.stop();
 }

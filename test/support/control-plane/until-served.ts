@@ -2,7 +2,7 @@ import { waitFor } from '../processes/wait-for.ts';
 import type { AdminApi } from './admin-api.ts';
 import type { ControlPlane } from './control-plane.ts';
 
-/** The kinds of all groups in one answer: what kubectl reads to know a kind. */
+/** The media type of aggregated discovery, which kubectl uses to find kinds. */
 const DISCOVERY = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 interface DiscoveredGroup {
@@ -16,8 +16,8 @@ interface DiscoveredVersion {
 }
 
 /**
- * Waits until kubectl finds these kinds, each by its plural and group. An API server does not serve a kind yet at the moment when
- * it says that its CustomResourceDefinition is established.
+ * Waits until discovery lists these kinds, given by plural and group. A CRD becomes Established shortly
+ * before its kind is served.
  */
 export async function untilServed({ api }: ControlPlane, kinds: readonly string[]): Promise<void> {
   await waitFor(

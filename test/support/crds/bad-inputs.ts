@@ -4,17 +4,17 @@ import type { Lab } from '../lab/lab.ts';
 import type { LabCluster } from '../lab/lab-cluster.ts';
 import { authority, CREDENTIALS_TYPE, credentials } from '../lab/lab-objects.ts';
 
-/** What users get wrong about a PveCluster, and how they put it right. */
+/** A common PveCluster misconfiguration and its fix. */
 export interface BadInput {
-  /** Of the PveCluster and its policy; its Secret and ConfigMap end in `-pve` and `-ca`. */
+  /** The name of the PveCluster and its policy. The Secret and the ConfigMap add `-pve` and `-ca`. */
   readonly name: string;
   readonly title: string;
   readonly reason: string;
   /** What is wrong and what to do. */
   readonly message: RegExp;
-  /** Whether only a person can mend it. */
+  /** Whether the error needs a user's intervention. */
   readonly stalled: boolean;
-  /** Makes Secret and ConfigMap, or leaves them out, before the PveCluster is there. */
+  /** Creates or omits the Secret and the ConfigMap, before the PveCluster is created. */
   readonly begin: (place: Place) => Promise<void>;
   readonly mend: (place: Place) => Promise<void>;
 }
@@ -117,7 +117,7 @@ export const BAD_INPUTS: readonly BadInput[] = [
     stalled: true,
     begin: async (place) => {
       await createSecret(place);
-      // The CA of the simulated cluster; its proxy's is another one.
+      // This is the simulator's CA, but the proxy uses a different one.
       await createAuthority(place, place.cluster.simulator.caCertificate);
     },
     mend: setAuthority,

@@ -2,10 +2,13 @@ import type { StructuralSchema } from '../../../src/api/validation/structural-sc
 import { isRecord } from '../../../src/lib/is-record.ts';
 import { fullest } from './fullest.ts';
 
-/** Of all domains together. */
+/** The limit across all domains. */
 const MAX_DOMAIN_NODES = 64;
 
-/** The largest spec of a kind that its rules allow: they refuse equal names, a node in two domains, and fields of another type of rule. */
+/**
+ * Returns a kind's largest valid spec. Validation rejects duplicate names, a node in two domains, and fields
+ * of another rule type.
+ */
 export function fullestSpec(schema: StructuralSchema): unknown {
   const property = schema.properties?.spec;
   const spec = property && fullest(property);

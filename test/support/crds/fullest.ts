@@ -1,13 +1,13 @@
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 
 const MAX_LENGTH_TIMESTAMP = '2026-12-31T23:59:59.999999999+00:00';
-// As we write times: to the second.
+// A timestamp in whole seconds, as the operator writes them.
 const TIME = '2026-12-31T23:59:59Z';
 
 /**
- * The largest value that a schema takes: every field there, every list at its maximum, every string as long as may be,
- * every number as large. A string that a rule binds to a form has its default, is an https URL or a fingerprint where
- * the rule wants one, or else the example of the rule's message.
+ * Returns the largest value that a schema accepts: all fields are set, and all lists, strings and numbers are
+ * at their maximum. A string with a format rule gets its default, an https URL, a fingerprint, or the example
+ * from the rule's message.
  */
 export function fullest(schema: StructuralSchema, index = 0): unknown {
   switch (schema.type) {
@@ -38,7 +38,7 @@ function longest(schema: StructuralSchema): string {
   return exampleOf(schema) ?? ''.padEnd(schema.maxLength ?? 0, 'x');
 }
 
-/** The messages of our rules give one. */
+/** Extracts the example from a validation rule's message. */
 function exampleOf(schema: StructuralSchema): string | undefined {
   const [rule] = schema['x-kubernetes-validations'] ?? [];
   return rule && /such as '([^']+)'/.exec(rule.message)?.[1];
@@ -63,8 +63,8 @@ function fullList(schema: StructuralSchema): readonly unknown[] {
 const COMPANIONS_SUM = /has\(each\.companions\) \? size\(each\.companions\) : 0\)\.sum\(\) <= (\d+)/;
 
 /**
- * The fullest value, with no more `companions` in the entries of a list than its rule lets them have together, spread as they
- * take most room: over as many entries as there are.
+ * Trims the `companions` in a list's entries to the total that validation allows. They are spread over all
+ * entries, which takes the most space.
  */
 export function withinSums(schema: StructuralSchema, value: unknown): unknown {
   if (Array.isArray(value)) {

@@ -11,14 +11,14 @@ interface Crd extends ApiObject {
 
 const installed = new WeakMap<ControlPlane, Promise<void>>();
 
-/** Makes the API server serve the project's kinds; once for each control plane, however often it is asked. */
+/** Installs the project's CRDs, at most once per control plane. */
 export function installCrds(controlPlane: ControlPlane): Promise<void> {
   const begun = installed.get(controlPlane) ?? applyCrds(controlPlane);
   installed.set(controlPlane, begun);
   return begun;
 }
 
-/** Replaces the kinds that the API server serves: by those of this checkout, unless others are given. */
+/** Replaces the installed CRDs, by default with this checkout's. */
 export async function applyCrds(
   controlPlane: ControlPlane,
   crds: readonly Crd[] = CRD_FILES.map(({ path }) => parse(readFileSync(path, 'utf8'))),

@@ -1,4 +1,4 @@
-/** The begin of a BalancePolicy in YAML, for a spec to follow. */
+/** The start of a BalancePolicy in YAML, up to the spec. */
 export const POLICY_HEAD = 'apiVersion: pve-cslb.io/v1alpha1\nkind: BalancePolicy\nmetadata: {name: lab}\n';
 
 export function policyManifest(spec: object, metadata: object = {}): string {

@@ -24,7 +24,7 @@ const SCHEMA = {
   },
 };
 
-/** Makes the API server serve widgets; does nothing where it does already. */
+/** Installs the Widget CRD unless it is already installed. */
 export async function serveWidgets(controlPlane: ControlPlane): Promise<void> {
   const crd = {
     apiVersion: 'apiextensions.k8s.io/v1',

@@ -35,7 +35,7 @@ function failed(code: ErrorCode): readonly ConditionUpdate[] {
   return failedProbeConditions(new OperatorError(code, 'It is so.'), false);
 }
 
-/** What kstatus and Argo CD make of a PveCluster in each situation. */
+/** The health that kstatus and Argo CD report for a PveCluster in each situation. */
 export const CLUSTER_SITUATIONS: readonly (readonly [
   string,
   readonly ConditionUpdate[],

@@ -2,7 +2,10 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import type { AclDocument, UserDocument } from '../../../simulator/scenario/document.ts';
 
-/** What the commands under some headings of docs/guides/proxmox.md and docs/guides/maintenance.md give, to one user and its one token. */
+/**
+ * The privileges that the commands in docs/guides/proxmox.md and docs/guides/maintenance.md grant to a user
+ * and its token.
+ */
 export interface DocumentedAccess {
   readonly user: string;
   readonly token: string;
@@ -14,7 +17,7 @@ const SECTIONS = ['proxmox', 'maintenance'].flatMap((page) =>
   readFileSync(new URL(`../../../docs/guides/${page}.md`, import.meta.url), 'utf8').split(/^(?=##+ )/m),
 );
 
-/** A row of the table of privileges: `VM.Migrate on /vms`, and what for. */
+/** A row of the privileges table, such as `VM.Migrate on /vms` with its purpose. */
 export interface DocumentedPrivilege {
   readonly name: string;
   readonly purpose: string;
@@ -27,7 +30,7 @@ export const DOCUMENTED_PRIVILEGES: readonly DocumentedPrivilege[] = sectionOf('
     return row?.[1] && row[2] ? [{ name: row[1], purpose: row[2].trim() }] : [];
   });
 
-/** @param headings those under which the commands are, in their order */
+/** @param headings The sections whose commands are applied, in order. */
 export function documentedAccess(headings: readonly string[]): DocumentedAccess {
   const roles = new Map<string, readonly string[]>();
   const acls: { readonly users: string; readonly tokens: string; readonly acl: AclDocument }[] = [];
@@ -54,13 +57,13 @@ export function documentedAccess(headings: readonly string[]): DocumentedAccess 
   };
 }
 
-/** The user as the simulator has it. */
+/** Converts the documented access to a simulator user. */
 export function userWith(access: DocumentedAccess, secret: string): UserDocument {
   const { user, token, userAcl, tokenAcl } = access;
   return { name: user, acl: userAcl, tokens: [{ id: token, secret, acl: tokenAcl }] };
 }
 
-/** Without this privilege, for the user or for the token. */
+/** Removes a privilege from the user or from the token. */
 export function withoutPrivilege(
   access: DocumentedAccess,
   privilege: string,

@@ -9,7 +9,7 @@ export interface DocumentedManifest {
   readonly page: string;
   /** `docs/guides/policy.md, line 12` */
   readonly place: string;
-  /** Its documents. One that shows only a change, from `spec:` on, is completed by the first policy of the page. */
+  /** The YAML documents. A fragment that starts at `spec:` is merged into the page's first policy. */
   readonly objects: readonly unknown[];
   /** The documents as the page has them. */
   readonly shown: readonly unknown[];
@@ -20,7 +20,7 @@ const PAGES = globSync(['README.md', 'docs/**/*.md', 'helm/*/README.md', 'exampl
   cwd: ROOT,
 }).toSorted();
 
-/** Blocks of YAML that are no objects of Kubernetes, such as settings, are left out. */
+/** All documented manifests. YAML blocks without Kubernetes objects are skipped. */
 export const DOCUMENTED_MANIFESTS: readonly DocumentedManifest[] = PAGES.flatMap(manifestsOf).filter(
   ({ objects }) => objects.some((object) => isRecord(object) && 'apiVersion' in object),
 );

@@ -12,7 +12,7 @@ export interface DocumentedValues {
 
 const PAGE = 'docs/guides/install.md';
 
-/** In blocks marked as values, and in the releases of Flux and Argo CD. */
+/** The values from blocks marked as values, and from the Flux and Argo CD examples. */
 export const DOCUMENTED_VALUES: readonly DocumentedValues[] = [
   ...valuesIn(PAGE),
   ...DOCUMENTED_MANIFESTS.flatMap(({ place, objects }) =>

@@ -1,6 +1,6 @@
 import { isRecord } from '../../../src/lib/is-record.ts';
 
-/** What `kubectl patch --type merge` makes of an object (RFC 7386). */
+/** Applies a JSON merge patch (RFC 7386), as `kubectl patch --type merge` does. */
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (!isRecord(patch)) return patch;
   const before = isRecord(target) ? target : {};

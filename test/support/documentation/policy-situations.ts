@@ -55,13 +55,16 @@ export const CONFLICT = {
   reason: 'has 4 guests for 3 nodes',
 } as const;
 const unnamed = { subject: "rule 'web'", kind: 'NoGuests', reason: 'names no guest' } as const;
-/** With a rule that cannot be kept. */
+/** A plan with a rule that cannot be satisfied. */
 export const contradictory: Plan = { ...imbalanced, problems: [CONFLICT] };
 const STALLED = describeConflicts(contradictory);
 
 export const WORK = { inFlight: 2, pending: 1, overdue: [], specChanged: false };
 
-/** What people and tools read in each situation: Ready, Balanced, DataComplete, and in one word what kstatus and Argo CD make of it. */
+/**
+ * The expected Ready, Balanced and DataComplete conditions in each situation, and the health in kstatus and
+ * Argo CD.
+ */
 export const POLICY_SITUATIONS: readonly (readonly [
   string,
   readonly ConditionUpdate[],

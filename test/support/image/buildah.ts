@@ -2,16 +2,15 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../processes/run-command.ts';
 
-/** Runs buildah on a storage of its own; gives what it wrote to stdout, throws where it fails. */
+/** Runs buildah with private storage and returns its stdout. Throws on failure. */
 export type Buildah = (args: readonly string[]) => Promise<string>;
 
 const LINES_SHOWN = 40;
 
 /**
- * What works as root without any privilege of a container engine: files are copied from layer to layer (vfs), and commands run
- * under chroot.
+ * Sets up buildah with vfs storage and chroot isolation, which need root but no container engine privileges.
  *
- * @param directory for everything that it keeps
+ * @param directory The directory for all of buildah's data.
  */
 export function createBuildah(directory: string): Buildah {
   const scratch = join(directory, 'scratch');

@@ -10,12 +10,15 @@ import { buildStandInImages, type StandInImages } from './stand-in-images.ts';
 
 /** The image of this checkout. */
 export interface BuiltImage extends UnpackedImage {
-  /** What buildah tells of it: configuration, history, everything. */
+  /** buildah's full description of the image, including its configuration and history. */
   readonly description: string;
-  /** What went into the build and must not be in the image. */
+  /** A build secret that must not appear in the image. */
   readonly secret: string;
   readonly standIns: StandInImages;
-  /** Has buildah run a command in its files, to which that adds `/run`, as its user; gives what the command wrote to stdout. */
+  /**
+   * Runs a command in the image as the image's user, and returns its stdout. buildah adds `/run` to the
+   * files.
+   */
   run(command: readonly string[]): Promise<string>;
   /** Writes the image to an archive that containerd can import under this name. */
   save(file: string, name: string): Promise<void>;
@@ -25,10 +28,10 @@ export interface BuiltImage extends UnpackedImage {
 const NAME = 'localhost/pve-cslb-operator:test';
 const CONTEXT = fileURLToPath(new URL('../../../', import.meta.url));
 
-/** What a release gives besides; the version is the Dockerfile's own. */
+/** The build arguments that a release passes. The version comes from the Dockerfile. */
 export const BUILD_ARGUMENTS = { REVISION: '0123456789abcdef', CREATED: '2026-01-02T03:04:05Z' } as const;
 
-/** Takes a minute or two, most of it for npm. */
+/** Builds the image. This takes a minute or two, mostly for npm. */
 export async function buildImage(): Promise<BuiltImage> {
   const directory = await mkdtemp(join(tmpdir(), 'pve-cslb-image-'));
   const reaper = createReaper(directory);

@@ -20,11 +20,12 @@ export interface UnpackedImage {
 }
 
 /**
- * Enters the image as a kubelet lets a container start under a restricted security context: the root is read-only, the user is
- * the image's numeric one without other groups, nothing gains privileges, and no file can be written; those that it is given are in
- * `/tmp`. It becomes the program, so that signals reach it, and takes its mounts with it when it ends.
+ * A script that enters the image as a kubelet would under a restricted security context: with a read-only
+ * root, the image's numeric user, no supplementary groups and no privilege escalation. Input files are in
+ * `/tmp`, and nothing is writable. The script execs the program so that signals reach it, and the mounts
+ * disappear on exit.
  *
- * Not as in a cluster: it shares network, processes and IPC with this machine, and there is no seccomp.
+ * Unlike in a cluster, the network, PID and IPC namespaces are the host's, and there is no seccomp.
  */
 const ENTER = `
 set -e
@@ -45,7 +46,7 @@ mount -o remount,ro "$root/tmp"
 exec setpriv --no-new-privs chroot --userspec="$user" --groups= "$root" "$@"
 `;
 
-/** Its entrypoint as a container runs it. */
+/** Returns a program that runs the image's entrypoint in a container. */
 export function containerProgram(image: UnpackedImage, files: readonly string[] = []): CslbProgram {
   const program = enter(image, files);
   return { ...program, args: [...program.args, ...image.config.Entrypoint] };

@@ -12,17 +12,17 @@ import { delimiter, dirname, join } from 'node:path';
 import { withoutPackageCommands } from '../../../scripts/setup/packages.mjs';
 import { runCommand } from '../processes/run-command.ts';
 
-/** What lets npm reach its registry from within a build, which sees nothing of this machine. */
+/** The settings that npm needs to reach its registry from inside an isolated build. */
 export interface NpmAccess {
   /** A file of npm's settings, as they are on this machine. */
   readonly npmrc: string;
-  /** A word that is in that file and must be nowhere else. */
+  /** A marker in the npmrc file that must not appear anywhere else. */
   readonly secret: string;
-  /** Files and folders that the settings name, to be mounted where they are. */
+  /** The files and directories that the settings refer to, which the build must mount. */
   readonly volumes: readonly { readonly source: string; readonly target: string }[];
 }
 
-/** This machine's npm runs on its own Node, since npm takes some of its settings from beside that. */
+/** Run the host's npm with the host's Node, because npm locates some settings relative to the Node binary. */
 const PATH = withoutPackageCommands(process.env.PATH ?? '');
 
 /** The folder of the package npm. */
@@ -34,7 +34,7 @@ export function machineNpm(): string {
   return join(dirname(realpathSync(command)), '..');
 }
 
-/** @param directory for the file of settings */
+/** @param directory The directory for the npmrc file. */
 export async function npmAccess(directory: string): Promise<NpmAccess> {
   const files = [await setting('globalconfig'), await setting('userconfig')].filter(existsSync);
   const authorities = (await setting('cafile')) || process.env.NODE_EXTRA_CA_CERTS;
@@ -44,7 +44,7 @@ export async function npmAccess(directory: string): Promise<NpmAccess> {
     ...files.map((file) => readFileSync(file, 'utf8')),
     `registry=${await setting('registry')}`,
     ...(authorities ? [`cafile=${authorities}`] : []),
-    // What this machine has downloaded already is not asked for again; the lock file's hashes hold for it, too.
+    // Reuse the host's download cache. The lock file's hashes still apply.
     'prefer-offline=true',
     `//registry.invalid/:_authToken=${secret}`,
   ];
@@ -67,7 +67,7 @@ async function setting(name: string): Promise<string> {
   return value === 'null' || value === 'undefined' ? '' : value;
 }
 
-/** Into a person's own folder root must write nothing. */
+/** Whether the current user owns a directory. Root must not write to another user's. */
 function isOurs(folder: string): boolean {
   return statSync(folder, { throwIfNoEntry: false })?.uid === process.getuid?.();
 }

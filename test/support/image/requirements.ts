@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { BASE_PACKAGES, BUILD_PACKAGES } from './stand-in-images.ts';
 
-/** What this machine lacks to build and run the image, as a sentence; undefined where it has everything. */
+/** Returns why this machine cannot build and run the image, or undefined if it can. */
 export function missingForImage(): string | undefined {
   if (process.platform !== 'linux') return 'The image is built and run on Linux only.';
   if (!runs('buildah', ['--version'])) return "buildah is missing: install Debian's package buildah.";

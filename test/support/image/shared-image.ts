@@ -3,7 +3,10 @@ import { missingForImage } from './requirements.ts';
 
 let shared: Promise<BuiltImage> | undefined;
 
-/** The one image of this mocha run, built for whoever asks first. Skips the caller's tests, and says why, where it cannot be built here. */
+/**
+ * Returns this mocha run's shared image, and builds it on first use. Skips the caller's tests with a reason
+ * if a prerequisite is missing.
+ */
 export function sharedImage(context: Mocha.Context): Promise<BuiltImage> {
   const missing = missingForImage();
   if (missing !== undefined) {
@@ -17,7 +20,7 @@ export function sharedImage(context: Mocha.Context): Promise<BuiltImage> {
 export async function removeSharedImage(): Promise<void> {
   const built = shared;
   shared = undefined;
-  // Where it could not be built there is nothing to remove, and the tests that asked for it have said so.
+  // If the build failed, there is nothing to remove, and the tests have already reported the error.
   const image = await built?.catch(() => undefined);
   await image?.remove();
 }

@@ -5,8 +5,8 @@ import type { Buildah } from './buildah.ts';
 import { machineNpm } from './machine-npm.ts';
 
 /**
- * Images that stand in for those of the Dockerfile, so that no container registry is needed: made from packages of Debian that
- * are installed here, the locked `node`, and this machine's npm.
+ * Substitutes for the Dockerfile's base images, so that no container registry is needed. They consist of
+ * locally installed Debian packages, the locked `node` and the host's npm.
  */
 export interface StandInImages {
   /** For BUILD_IMAGE: Node, npm and a shell. */
@@ -76,7 +76,7 @@ async function filesOf(packages: readonly string[]): Promise<readonly string[]> 
   return stdout.split('\n').filter((line) => line.startsWith('/'));
 }
 
-/** To its place under `root`; a folder stays out. */
+/** Copies a file to the same path under `root`. Directories are skipped. */
 async function copyInto(root: string, path: string): Promise<void> {
   const kind = await lstat(path);
   if (kind.isDirectory()) return;

@@ -22,7 +22,7 @@ export type ApiCall =
   | 'delete'
   | 'evict';
 
-/** What a call was given, as far as it has it. */
+/** A call with its arguments. */
 export interface RecordedCall {
   readonly call: ApiCall;
   readonly kind: ResourceKind;
@@ -33,32 +33,37 @@ export interface RecordedCall {
   readonly limit?: number;
 }
 
-/** An API server in memory as far as the operator uses one: versions, optimistic locking, paged lists, watches, faults. */
+/**
+ * An in-memory API server with resource versions, optimistic locking, paginated lists, watches and fault
+ * injection.
+ */
 export interface FakeApiClient extends ApiClient {
   readonly calls: RecordedCall[];
-  /** As a user: creates an object or changes it. A new uid makes it another object of the same name. */
+  /** Creates or updates an object as a user would. A new UID replaces the object. */
   put<T extends FakeObject>(object: T): KubernetesObject;
   remove(kind: string, key: string): void;
   read<T extends KubernetesObject>(kind: string, key: string): T | undefined;
   /** All objects of a kind. */
   all<T extends KubernetesObject>(kind: string): readonly T[];
-  /** The next `times` calls of this sort throw; a write with `after` is carried out all the same. */
+  /** Fails the next `times` calls of this method. With `after`, a write still takes effect. */
   fail(call: ApiCall, error: Error, options?: { readonly times?: number; readonly after?: boolean }): void;
-  /** The n-th call of this sort from now on throws. */
+  /** The n-th call of this method from now on throws. */
   failNth(call: ApiCall, count: number, error: Error, options?: { readonly after?: boolean }): void;
-  /** All calls of this sort for this kind throw, until the error is undefined. */
+  /** All calls of this method for this kind throw, until the error is undefined. */
   failKind(call: ApiCall, kind: string, error: Error | undefined): void;
-  /** The next call of this sort never answers; it ends when it is aborted. */
+  /** The next call of this method never responds; it ends when it is aborted. */
   hang(call: ApiCall): void;
   /** Ends all open watches, with an error if one is given. */
   endWatches(error?: Error): void;
   /** Sends an event to all open watches as it is, whatever the state. */
   send(event: WatchEvent<KubernetesObject>): void;
-  /** Forgets the past: a watch from an older version gets 410. */
+  /** Discards the event history, so that a watch from an older version gets 410. */
   compact(): void;
-  /** Those that a PodDisruptionBudget keeps, by key. */
+  /** The keys of the pods that a PodDisruptionBudget protects. */
   readonly protectedPods: Set<string>;
-  /** The HTTP status for the eviction of other pods, by key: 500 with two budgets, 403 in a deleted namespace. */
+  /**
+   * The HTTP status for the eviction of other pods, by key: 500 with two budgets, 403 in a deleted namespace.
+   */
   readonly rejectedEvictions: Map<string, number>;
   readonly openWatches: number;
   readonly version: number;
@@ -150,7 +155,7 @@ export function createFakeApiClient(): FakeApiClient {
 
   function answer<T>(fault: Fault | undefined, object: object): T {
     if (fault?.error) throw fault.error;
-    // A fake cannot know what T is, no more than the API server's client can.
+    // Like the real client, the fake cannot verify T.
     return object as T;
   }
 
@@ -326,7 +331,7 @@ export function createFakeApiClient(): FakeApiClient {
   };
 }
 
-/** The error that the real client throws for an answer of this status, or for none. */
+/** Returns the error that the real client throws for this HTTP status, or for a missing response. */
 export function apiError(
   status: number | undefined,
   options: { readonly mayHaveTakenEffect?: boolean } = {},
@@ -347,7 +352,7 @@ export function apiError(
 
 const inStore = new WeakSet<object>();
 
-/** What an API server keeps of an object: no undefined fields. Everybody reads the same copy, so nobody can change it. */
+/** Returns an object as stored: without undefined fields, and frozen because all readers share it. */
 function asStored<T>(value: T): T;
 function asStored(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || inStore.has(value)) return value;
@@ -372,7 +377,7 @@ function untilAborted(signal: AbortSignal): Promise<never> {
   });
 }
 
-/** As RFC 7396 merges a patch into an object. */
+/** Applies a JSON merge patch (RFC 7396). */
 function merged<T extends object>(object: T, patch: object): T {
   const result: Record<string, unknown> = Object.fromEntries(Object.entries(object));
   for (const [name, value] of Object.entries(patch)) {

@@ -20,13 +20,15 @@ interface Candidate {
   isAcquired(): boolean;
 }
 
-/** One lease on an API server in memory, and who wants it, each with a view of its own of one virtual clock. */
+/**
+ * A Lease on an in-memory API server, and its candidates. Each has its own view of a shared virtual clock.
+ */
 interface LeaseElection {
   readonly clock: VirtualClock;
   readonly client: FakeApiClient;
   candidate(identity: string, signal?: AbortSignal, timing?: LeaseTiming): Candidate;
   spec(): LeaseSpec;
-  /** As a person with kubectl. */
+  /** Edits the Lease as a user would with kubectl. */
   edit(change: Partial<LeaseSpec>): void;
 }
 

@@ -17,18 +17,20 @@ import type {
 
 export type Stored = StoredPolicy | StoredCluster | StoredMaintenance | StoredReport | Lease;
 
-/** A fake API server on loopback for our kinds and Leases: lists, watches, merge patches and access reviews. */
+/**
+ * A fake API server on loopback for our kinds and Leases: lists, watches, merge patches and access reviews.
+ */
 export interface PolicyServer {
-  /** Its context has the namespace `proxmox`. */
+  /** A kubeconfig whose context has the namespace `proxmox`. */
   readonly kubeconfig: string;
   /** `PATCH proxmox/lab`, or `PATCH nodemaintenances/proxmox/kernel`, in order. */
   readonly changes: string[];
   put(...objects: readonly Stored[]): void;
   read(key: string): StoredPolicy | undefined;
   readMaintenance(key: string): StoredMaintenance | undefined;
-  /** Answers 403 to whatever the pattern matches: `GET all`, `GET proxmox`, `PATCH proxmox/lab`. */
+  /** Responds with 403 to matching requests: `GET all`, `GET proxmox`, `PATCH proxmox/lab`. */
   forbid(pattern: RegExp): void;
-  /** Is too busy for the next requests that match the pattern: asks for them again at once, or does not say when. */
+  /** Throttles the next matching requests, and either asks for an immediate retry or gives no retry time. */
   overload(pattern: RegExp, requests: number, says: 'again at once' | 'nothing'): void;
   /** Ends every overload. */
   recover(): void;

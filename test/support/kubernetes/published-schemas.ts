@@ -4,7 +4,7 @@ import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 
 const API_VERSION = { group: 'pve-cslb.io', version: 'v1alpha1' };
 
-/** What the API server publishes of the schema that the kind BalancePolicy has at the moment. */
+/** Fakes the OpenAPI endpoints that publish the current BalancePolicy schema. */
 export function publishing(schema: () => StructuralSchema): ApiClient['getDocument'] {
   return async (path) => {
     const serverRelativeURL = `/schemas?hash=${JSON.stringify(schema()).length}`;
@@ -14,7 +14,7 @@ export function publishing(schema: () => StructuralSchema): ApiClient['getDocume
   };
 }
 
-/** The schema of a BalancePolicy as a release without these fields had it, such as `status.activity`. */
+/** Returns the BalancePolicy schema of a release that lacks these fields, such as `status.activity`. */
 export function olderSchema(...missing: readonly string[]): StructuralSchema {
   const without = (schema: StructuralSchema, path: string): StructuralSchema => {
     const properties = Object.entries(schema.properties ?? {})

@@ -4,7 +4,9 @@ import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { createFakeApiClient } from './fake-api-client.ts';
 import { WIDGET, type Widget } from './widget.ts';
 
-/** A reflector of widgets on an API server in memory, in the time of a virtual clock, with all that it delivered. */
+/**
+ * Creates a Widget reflector with an in-memory API server and a virtual clock, and records what it delivers.
+ */
 export function reflectedWidgets({ random = () => 0.5 }: { readonly random?: () => number } = {}) {
   const clock = createVirtualClock();
   const client = createFakeApiClient();

@@ -16,17 +16,20 @@ export interface ScriptedRequest {
   readonly query: URLSearchParams;
   readonly headers: IncomingMessage['headers'];
   readonly body: string;
-  /** Whether it was answered whole, or its connection was closed. */
+  /** Whether the response is complete or the connection is closed. */
   isOver(): boolean;
 }
 
 export type Script = (response: ServerResponse, request: ScriptedRequest) => void;
 
-/** An HTTPS server on loopback that answers requests by script: what a real API server would not do on demand. */
+/**
+ * A loopback HTTPS server with scripted responses, for behavior that a real API server cannot produce on
+ * demand.
+ */
 export interface ScriptedApiServer {
   readonly url: string;
   readonly requests: ScriptedRequest[];
-  /** Each request of the sort takes the next script; the last one stays. */
+  /** Sets the scripts for successive requests of one type. The last script repeats. */
   script(sort: RequestSort, ...scripts: readonly Script[]): void;
   count(sort: RequestSort): number;
   /** How many connections were ever accepted. */
@@ -123,12 +126,12 @@ export async function startScriptedApiServer(firstIdentity?: ClusterIdentity): P
   };
 }
 
-/** Ends the connection without a word. */
+/** Closes the connection without a response. */
 export const reset: Script = (response) => {
   response.socket?.destroy();
 };
 
-/** Takes the request and never answers. */
+/** Accepts the request and never responds. */
 export const silence: Script = () => undefined;
 
 export function json(body: object, code = 200): Script {
@@ -179,7 +182,7 @@ export function stream(
 async function writeAll(response: ServerResponse, chunks: readonly (string | Buffer)[]): Promise<void> {
   for (const chunk of chunks) {
     await new Promise((resolve) => response.write(chunk, resolve));
-    // So that the next chunk arrives as one of its own.
+    // Wait, so that the next chunk arrives separately.
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }

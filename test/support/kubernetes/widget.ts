@@ -1,7 +1,7 @@
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 
-/** A kind for tests of what must work with any kind. */
+/** A kind for testing generic code. */
 export const WIDGET: ResourceKind = { apiVersion: 'test.pve-cslb.io/v1', plural: 'widgets', kind: 'Widget' };
 
 export interface Widget extends KubernetesObject {
@@ -9,7 +9,7 @@ export interface Widget extends KubernetesObject {
   readonly status?: { readonly size?: number; readonly entries?: readonly string[] };
 }
 
-/** As a user writes it. */
+/** Returns a Widget as a user writes it. */
 export function newWidget(name: string, size = 1, uid?: string) {
   return {
     apiVersion: WIDGET.apiVersion,
@@ -19,7 +19,7 @@ export function newWidget(name: string, size = 1, uid?: string) {
   };
 }
 
-/** As the API server answers it. */
+/** Returns a Widget as the API server stores it. */
 export function storedWidget(name: string, resourceVersion: string, size = 1, uid = `uid-${name}`): Widget {
   return {
     apiVersion: WIDGET.apiVersion,

@@ -5,14 +5,14 @@ import { buffer } from 'node:stream/consumers';
 import { createIdentity, type KeyPair } from '../../../simulator/access/certificates.ts';
 import { GIVE_UP_MS } from '../processes/wait-for.ts';
 
-/** A man in the middle of HTTPS, in front of a kube-apiserver or a simulated cluster, that can stop single requests. */
+/** An HTTPS proxy in front of kube-apiserver or the simulator that can hold individual requests. */
 export interface ApiProxy {
   readonly url: string;
   /** PEM of the CA that signed its certificate. */
   readonly caCertificate: string;
   /**
-   * Gives the next request that matches, which waits for what is done with it. To be called before the request is made.
-   * Rejects when none has come after two minutes.
+   * Holds the next matching request and returns it. Call this before the request is made. Rejects if none
+   * arrives within two minutes.
    */
   hold(what: string, matches: (request: ProxiedRequest) => boolean): Promise<HeldRequest>;
   close(): Promise<void>;
@@ -20,17 +20,20 @@ export interface ApiProxy {
 
 export interface ProxiedRequest {
   readonly method: string;
-  /** With its query. */
+  /** The path, including the query. */
   readonly path: string;
   readonly body: string;
 }
 
 export interface HeldRequest extends ProxiedRequest {
-  /** Sends it on and gives the answer's status; the answer itself is withheld. Works after its sender is gone, too. */
+  /**
+   * Forwards the request and returns the status, but withholds the response. This works even if the client
+   * has disconnected.
+   */
   forward(): Promise<number>;
-  /** Gives the sender the answer, after sending the request on where that was not done. */
+  /** Delivers the response to the client, after forwarding the request if necessary. */
   release(): Promise<void>;
-  /** Cuts the sender's connection; a request that was not sent on never will be. */
+  /** Closes the client's connection, and drops the request if it was not forwarded. */
   cut(): void;
 }
 
@@ -53,7 +56,7 @@ interface WithheldAnswer {
 /** A simulated cluster closes idle connections after 5 s. */
 const IDLE_MS = 4_000;
 
-/** @param context What else to tell where a held request does not come */
+/** @param context Returns extra text for the error if an expected request does not arrive. */
 export async function startApiProxy(upstream: Upstream, context = () => ''): Promise<ApiProxy> {
   const identity = await createIdentity('proxy', [{ name: 'proxy', addresses: ['127.0.0.1'] }], Date.now());
   const ca = upstream.caCertificate;
@@ -79,7 +82,7 @@ export async function startApiProxy(upstream: Upstream, context = () => ''): Pro
     const outgoing = httpsRequest(`${upstream.url}${incoming.url}`, {
       method: incoming.method ?? 'GET',
       headers: { ...incoming.headers, host: new URL(upstream.url).host },
-      // As the operator's own connections: none is used that the other side may just be closing.
+      // Like the operator, use a new connection for writes, because the server may be closing an idle one.
       agent: incoming.method === 'GET' ? kept : single,
       ...(signal ? { signal } : {}),
     });
@@ -126,7 +129,7 @@ export async function startApiProxy(upstream: Upstream, context = () => ''): Pro
   }
 
   const { url, close } = await listen(certificateOf(identity.nodes.proxy), (incoming, response) => {
-    // Whatever goes wrong upstream is to its client a connection that ends.
+    // The client sees any upstream error as a closed connection.
     handle(incoming, response).catch(() => response.destroy());
   });
 

@@ -10,19 +10,19 @@ export interface ApiToken {
   readonly secret: string;
 }
 
-/** Has all the privileges that are needed. */
+/** A token with all privileges needed for balancing. */
 export const OPERATOR_TOKEN: ApiToken = {
   id: 'balancer@pve!operator',
   secret: '0a1b2c3d-4e5f-4a6b-8c7d-9e0f1a2b3c4d',
 };
 
-/** May look, and not migrate. */
+/** A read-only token. */
 export const AUDITOR_TOKEN: ApiToken = {
   id: 'balancer@pve!auditor',
   secret: '7e6d5c4b-3a29-4180-9f8e-7d6c5b4a3928',
 };
 
-/** May also reboot nodes. */
+/** A token that may also reboot nodes. */
 export const MAINTAINER_TOKEN: ApiToken = {
   id: 'balancer@pve!maintainer',
   secret: '1f2e3d4c-5b6a-4798-8a7b-6c5d4e3f2a1b',
@@ -31,17 +31,19 @@ export const MAINTAINER_TOKEN: ApiToken = {
 export interface SkewedClusterOptions {
   /** Nodes with three guests, from pve1 on; the others have one. */
   readonly hotNodes?: 1 | 2;
-  /** Bytes a second for migrations. With 2Mi one lasts for an hour, so that it ends when the test lets it. */
+  /** Bytes per second. With 2Mi a migration takes an hour, so the test controls when it ends. */
   readonly migrationBandwidth?: string;
-  /** In the place of guests with the same VMID, or in addition. */
+  /** Additional guests. Each replaces any default guest with the same VMID. */
   readonly guests?: readonly GuestDocument[];
   readonly pools?: readonly string[];
 }
 
 /**
- * Four nodes of which pve1 has three guests, or six of which pve2 has three, too: out of tolerance until one guest has left each
- * hot node. That is 101 from pve1 (a VM) and 201 from pve2 (a container, so only with `containers: Restart`), to the first of
- * the others. If 101 may not move, 102 does.
+ * Returns a cluster that is out of tolerance until one guest leaves each hot node. It has four nodes with
+ * pve1 hot, or six with pve1 and pve2 hot. A hot node has three guests.
+ *
+ * VM 101 leaves pve1, or 102 if 101 may not move. Container 201 leaves pve2, which needs `containers:
+ * Restart`. They go to the first of the other nodes.
  */
 export function skewedCluster(name: string, options: SkewedClusterOptions = {}): ScenarioDocument {
   const { hotNodes = 1, guests = [], pools = [] } = options;
@@ -81,7 +83,10 @@ function guestsOf(node: number, hot: boolean): readonly GuestDocument[] {
   ];
 }
 
-/** Of all guests, which use equally much, CSLB moves first the one that uses the smallest share of what it has. */
+/**
+ * All guests have the same usage, so CSLB first moves the one that uses the smallest fraction of its
+ * allocation.
+ */
 function guest(vmid: number, node: number): GuestDocument {
   const demand = { cpu: 0.5, memory: '7Gi' };
   return { vmid, name: `guest-${vmid}`, type: 'qemu', node: `pve${node}`, cpus: 4, memory: '8Gi', demand };

@@ -9,18 +9,21 @@ import { type ApiProxy, startApiProxy } from './api-proxy.ts';
 export interface LabCluster {
   readonly simulator: Simulator;
   readonly clock: LeapingClock;
-  /** In front of it, so that requests can be stopped; the operator knows only this. */
+  /** The proxy through which the operator reaches the cluster, so that tests can hold requests. */
   readonly proxy: ApiProxy;
   /** Migrations, running and ended, in the order they started. */
   migrations(): readonly TaskView[];
   /** Migrate requests that arrived. */
   migrateRequests(): number;
-  /** Every request other than a GET that was no migrate request. */
+  /** Returns all write requests other than migrate requests. */
   otherWrites(): readonly string[];
   stop(): Promise<void>;
 }
 
-/** 25 s of settling take 1.25 s, and the 30 s after which statistics are stale leave a slow test machine 1 s. */
+/**
+ * At this speed, 25 s of settling take 1.25 s. Statistics go stale after 30 s, which leaves a slow machine 1
+ * s.
+ */
 const SPEED = 20;
 
 export async function startLabCluster(

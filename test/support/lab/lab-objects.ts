@@ -26,7 +26,10 @@ export function authority(metadata: ObjectName, pem: string) {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { 'ca.crt': pem } };
 }
 
-/** Names its Secret `<name>-pve` and its ConfigMap `<name>-ca`; probes as often as it may. */
+/**
+ * Returns a PveCluster with the Secret `<name>-pve`, the ConfigMap `<name>-ca` and the shortest probe
+ * interval.
+ */
 export function pveCluster(metadata: ObjectName, endpoint: string, spec: object = {}) {
   return {
     apiVersion: API_VERSION,
@@ -44,10 +47,13 @@ export function pveCluster(metadata: ObjectName, endpoint: string, spec: object 
 
 type Given<T> = { readonly [K in keyof T]?: T[K] extends object ? Given<T[K]> : T[K] };
 
-/** What a test says of a policy; the rest is the CRD's defaults. */
+/** The policy fields that a test sets. The others get the CRD's defaults. */
 export type PolicySpec = Given<Omit<BalancePolicySpec, 'clusterRef'>> & { readonly cluster?: string };
 
-/** For the PveCluster of its own name, Automatic, evaluated every 10 s where the test does not say otherwise. */
+/**
+ * Returns a policy that by default is Automatic, is evaluated every 10 s, and uses the PveCluster of the same
+ * name.
+ */
 export function balancePolicy(metadata: ObjectName, { cluster, ...spec }: PolicySpec = {}) {
   return {
     apiVersion: API_VERSION,
@@ -57,7 +63,7 @@ export function balancePolicy(metadata: ObjectName, { cluster, ...spec }: Policy
   };
 }
 
-/** Reboots every node of the PveCluster of the name `lab` once, where the test does not say otherwise. */
+/** Returns a maintenance that by default reboots every node of the PveCluster `lab` once. */
 export function nodeMaintenance(metadata: ObjectName, spec: object = {}) {
   return {
     apiVersion: API_VERSION,
@@ -76,7 +82,7 @@ export function conditionOf(object: WithConditions, type: string): Condition | u
   return object.status?.conditions?.find((condition) => condition.type === type);
 }
 
-/** `True Succeeded`; empty where there is no such condition. */
+/** Returns a condition's status and reason, such as `True Succeeded`, or '' if it is absent. */
 export function stateOf(object: WithConditions, type: string): string {
   const condition = conditionOf(object, type);
   return condition ? `${condition.status} ${condition.reason}` : '';

@@ -29,8 +29,8 @@ import { createObjectReader, type ObjectReader } from './object-reader.ts';
 import { createOperatorAccount } from './operator-account.ts';
 
 /**
- * What an end-to-end test of the operator works in: a namespace of the shared control plane, simulated clusters in this process,
- * and the operator as a process of its own that sees this namespace only and has the least rights.
+ * The environment of an end-to-end test: a namespace on the shared control plane, in-process simulated
+ * clusters, and an operator process that watches only this namespace with minimal permissions.
  */
 export interface Lab extends ObjectReader {
   readonly controlPlane: ControlPlane;
@@ -38,13 +38,13 @@ export interface Lab extends ObjectReader {
   /** Further namespaces, which the operator sees too. */
   readonly tenants: readonly string[];
   objectsOf(tenant: string): ObjectReader;
-  /** Between the operator and the API server. */
+  /** The proxy between the operator and the API server. */
   readonly proxy: ApiProxy;
-  /** @param flags besides those that make it the only one, without ports */
+  /** @param flags Extra flags. By default, leader election and all listeners are off. */
   startOperator(flags?: readonly string[]): OperatorProcess;
   /** What all runs of the operator wrote. */
   operatorOutput(): string;
-  /** Starts a simulated cluster without any object that tells of it. */
+  /** Starts a simulated cluster without creating Kubernetes objects for it. */
   simulate(scenario: ScenarioDocument): Promise<LabCluster>;
   /** Starts a simulated cluster and creates Secret, ConfigMap and PveCluster for it. */
   addCluster(name: string, scenario: ScenarioDocument, spec?: object): Promise<LabCluster>;
@@ -53,31 +53,31 @@ export interface Lab extends ObjectReader {
   /** A merge patch. */
   patch(kind: ResourceKind, name: string, patch: object): Promise<void>;
   delete(kind: ResourceKind, name: string): Promise<void>;
-  /** Asks for an evaluation at once. Gives the annotation's value. */
+  /** Requests an immediate evaluation, and returns the annotation's value. */
   requestRun(policy: string): Promise<string>;
-  /** Runs kubectl in the namespace as the administrator; gives its stdout, throws where it fails. */
+  /** Runs kubectl in the namespace as the administrator, and returns its stdout. Throws on failure. */
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** The object's name with the namespace. */
   named(name: string): ObjectName;
   killApiServer(): Promise<void>;
   restartApiServer(): Promise<void>;
   restartEtcd(): Promise<void>;
-  /** Ends everything. Throws where the operator met what it must never meet: a right that it lacks, an error of its own. */
+  /** Stops everything. Throws if the operator lacked a permission or logged an error. */
   close(): Promise<void>;
 }
 
 const never = new AbortController().signal;
 
 export interface LabOptions {
-  /** Runs the operator; the built checkout where absent. */
+  /** The program that runs the operator. Defaults to the built checkout. */
   readonly program?: CslbProgramFor;
   /** How many namespaces there are besides the lab's own; none when absent. */
   readonly tenants?: number;
-  /** Values of the operator's chart for further rights. */
+  /** Chart values that grant additional RBAC permissions. */
   readonly rbac?: object;
-  /** Whether the test takes rights from the operator. */
+  /** Whether the test revokes some of the operator's permissions. */
   readonly losesRights?: boolean;
-  /** How many times faster than ours the time of its clusters is. */
+  /** The speed of the clusters' time relative to real time. */
   readonly speed?: number;
 }
 
@@ -194,7 +194,10 @@ async function proxied(original: string, path: string, context: () => string) {
   return { kubeconfig: path, proxy };
 }
 
-/** An API server that just started may not know anybody's rights yet. */
+/**
+ * Throws on logged errors and 403s. After a restart 403s are tolerated, because the API server may not have
+ * loaded RBAC yet.
+ */
 function refuseFaults(lines: readonly LogLine[], restarts: boolean): void {
   const forbidden = ({ msg, status }: LogLine) => msg === 'Called the Kubernetes API' && status === 403;
   const faults = lines.filter((line) => line.level === 'error' || (!restarts && forbidden(line)));

@@ -7,7 +7,10 @@ import { openLab } from './lab.ts';
 const NODES = 60;
 const GUESTS_PER_NODE = 15;
 
-/** So large that the operator plans it in a thread of its own. pve1 has three times as many guests as the others. */
+/**
+ * Returns a cluster large enough to be planned in a worker thread. pve1 has three times as many guests as the
+ * other nodes.
+ */
 function largeCluster(name: string): ScenarioDocument {
   const names = Array.from({ length: NODES }, (_, index) => `pve${index + 1}`);
   const places = [...names, 'pve1', 'pve1'].flatMap((node) =>
@@ -23,7 +26,7 @@ function largeCluster(name: string): ScenarioDocument {
   };
 }
 
-/** Lets an operator evaluate such a cluster, and looks whether a thread of its own has made the plan. */
+/** Asserts that the operator plans a large cluster in a worker thread. */
 export async function expectPlanningThread(program: CslbProgramFor): Promise<void> {
   const lab = await openLab('planning', { program });
   try {

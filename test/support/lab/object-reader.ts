@@ -15,7 +15,7 @@ import { GIVE_UP_MS } from '../processes/wait-for.ts';
 /** Our objects of one namespace, as the API server has them. */
 export interface ObjectReader {
   policy(name: string): Promise<StoredPolicy>;
-  /** Waits until the policy is like this. */
+  /** Waits until the policy satisfies `holds`. */
   policyWhen(name: string, what: string, holds: (policy: StoredPolicy) => boolean): Promise<StoredPolicy>;
   cluster(name: string): Promise<StoredCluster>;
   clusterWhen(name: string, what: string, holds: (cluster: StoredCluster) => boolean): Promise<StoredCluster>;
@@ -30,7 +30,7 @@ const never = new AbortController().signal;
 const WATCH_SECONDS = 2;
 const RETRY_MS = 100;
 
-/** @param explain what else to tell where an object does not become as it should */
+/** @param explain Returns extra text for the error if an object does not reach the expected state. */
 export function createObjectReader(
   client: ApiClient,
   namespace: string,
@@ -42,7 +42,10 @@ export function createObjectReader(
     throw new Error(`There is no ${kind.kind} ${namespace}/${name}.`);
   }
 
-  /** By a watch, since asking again and again takes more CPU time than the operator does. It ends early, as a server may do. */
+  /**
+   * Yields an object's states from a watch, because polling would use more CPU than the operator. The watch
+   * may end early.
+   */
   async function* statesOf<T extends KubernetesObject>(
     kind: ResourceKind,
     name: string,
@@ -73,7 +76,7 @@ export function createObjectReader(
         }
       } catch (error) {
         if (late.aborted) break;
-        // The API server may be away, and come back.
+        // The API server may be restarting.
         last = String(error);
         await sleep(RETRY_MS);
       }

@@ -13,10 +13,10 @@ const ACCOUNT_KINDS: readonly string[] = [
 ];
 
 /**
- * Makes the ServiceAccount, in the first namespace, with the rights that the chart gives the operator for these alone; gives its
- * kubeconfig's path.
+ * Creates a ServiceAccount in the first namespace, with the chart's permissions for these namespaces only.
+ * Returns the path of its kubeconfig.
  *
- * @param rbac further values of this section of the chart
+ * @param rbac Additional values for the chart's `rbac` section.
  */
 export async function createOperatorAccount(
   controlPlane: ControlPlane,
@@ -30,9 +30,9 @@ export async function createOperatorAccount(
     values: {
       fullnameOverride: NAME,
       watchNamespaces: namespaces,
-      // The operator's own default, which runs without the chart have.
+      // This is the operator's default name when it runs without the chart.
       leaderElection: { leaseName: 'pve-cslb-operator' },
-      // These would be the same for all tests.
+      // The aggregated roles would be shared by all tests.
       rbac: { aggregate: { view: false, edit: false, admin: false }, ...rbac },
     },
   });

@@ -10,7 +10,7 @@ export function holdMigrateRequest(proxmox: ApiProxy, vmid: number): Promise<Hel
   );
 }
 
-/** The next write of this policy's status that looks like this. */
+/** Holds the next matching status write of a policy. */
 function holdStatusWrite(
   apiServer: ApiProxy,
   policy: string,

@@ -1,10 +1,10 @@
 import { renderChart } from '../chart/render-chart.ts';
 import type { Lab } from './lab.ts';
 
-/** With the role of the chart that Kubernetes adds to its own of this name. */
+/** A test user. The viewer and the editor get the chart's aggregated view and edit roles. */
 export type Person = 'viewer' | 'editor' | 'stranger';
 
-/** Creates these people in the namespace of a lab. Gives the kubeconfig of each. */
+/** Creates the users in a lab's namespace, and returns their kubeconfigs. */
 export async function addUsers(lab: Lab): Promise<Readonly<Record<Person, string>>> {
   const { controlPlane, namespace } = lab;
   const objects = await renderChart({ chart: 'pve-cslb-operator', namespace });

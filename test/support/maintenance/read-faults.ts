@@ -19,7 +19,7 @@ export type Interceptor = (read: Read, response: unknown) => unknown;
 
 const NO_READS = ['startMigration', 'rebootNode', 'startGuests', 'takeRebootLock', 'releaseRebootLock'];
 
-/** Passes every successful read through the interceptor. New reads of the port are included by themselves. */
+/** Passes every successful read through the interceptor. New reads of the port are included automatically. */
 export function interceptReads({ proxmox, api }: PolicyWorld, intercept: Interceptor): void {
   function wrap(target: object, method: string): void {
     const original = Reflect.get(target, method);
@@ -51,7 +51,8 @@ const failWith =
 const COMMON: Readonly<Record<string, Fault>> = {
   'is unavailable': failWith('Unreachable', 503),
   'is rejected': failWith('ServerError', 403),
-  // A response with a timestamp may be of any age. No client could notice that of the others, so they lag by one.
+  // A response with a timestamp may be of any age. The others lag by one read only, because no client could
+  // detect their age.
   'is stale': (_, response, earlier) => {
     if (earlier.length === 0) return response;
     return 'proxmoxTime' in fieldsOf(response) ? earlier[0] : earlier.at(-1);

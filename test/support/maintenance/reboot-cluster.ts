@@ -9,8 +9,8 @@ const NODES = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'];
 const GUESTS_PER_NODE = 12;
 
 /**
- * Five equal nodes with Ceph and 60 running guests, of which four nodes have room for all. Each node has a newer kernel installed than
- * the one that runs. The judge reports every request to reboot a node at the wrong time.
+ * Returns five equal nodes with Ceph and 60 running guests, which fit on four nodes. Each node has a newer
+ * kernel installed. The simulator reports every unsafe reboot request as a violation.
  */
 export function rebootCluster(
   changes: Partial<ScenarioDocument> = {},

@@ -7,20 +7,20 @@ import { rebootCluster } from './reboot-cluster.ts';
 import { openRebootWorld, type RebootWorld } from './reboot-world.ts';
 
 export interface RebootSoakResult {
-  /** What must never happen and did; empty when all is well. */
+  /** The invariant violations. */
   readonly broken: readonly string[];
   readonly reboots: number;
   readonly migrations: number;
-  /** How often what happened. */
+  /** The number of events, by name. */
   readonly happened: ReadonlyMap<string, number>;
 }
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-/** After a storm, until every node has its newest kernel. */
+/** The deadline after a storm for every node to run its newest kernel. */
 const ENDS_WITHIN_MS = 9 * HOUR_MS;
 const MEAN_PAUSE_MS = 5 * MINUTE_MS;
-/** Of those in test/support/soak/soak-events.ts. */
+/** A subset of the events in test/support/soak/soak-events.ts. */
 const EVENTS = [
   ...['demand', 'lock', 'backup', 'failing migration', 'lost answer'],
   ...['killed operator', 'stopped operator', 'paused operator'],
@@ -29,10 +29,10 @@ const EVENTS = [
 ];
 
 /**
- * Lets random events work on operators and a cluster whose nodes get new kernels now and then, while a NodeMaintenance reboots them
- * beside policies. The simulator's judge looks at every request for a reboot.
+ * Injects random events and kernel updates while a NodeMaintenance reboots nodes alongside policies. The
+ * simulator checks every reboot request.
  *
- * @param rounds Of stormy hours, each followed by calm until all is done.
+ * @param rounds The number of storms. Each is followed by a calm phase until the maintenance is complete.
  */
 export async function soakReboots(seed: number, rounds: number, stormHours = 3): Promise<RebootSoakResult> {
   const random = createRandom(seed);
@@ -55,14 +55,14 @@ export async function soakReboots(seed: number, rounds: number, stormHours = 3):
     control.installKernel(node, release);
   }
 
-  /** A migration that died with its node leaves its guest locked. A person unlocks it. */
+  /** Acts as a user who unlocks the guests whose migration died with its node. */
   function unlock(): void {
     for (const { vmid, lock } of cluster.guests()) {
       if (lock === 'migrate' && !isMigrating(vmid)) control.unlockGuest(vmid);
     }
   }
 
-  /** A person looks after nodes that have failed, and says so. */
+  /** Acts as a user who repairs failed nodes and requests a retry. */
   function mend(): void {
     if (!world.maintenance().status?.nodes?.some(({ state }) => state === 'Failed')) return;
     count('mended node');
@@ -95,7 +95,7 @@ export async function soakReboots(seed: number, rounds: number, stormHours = 3):
       mend();
     }
     if (!isDone()) broken.add(`round ${round} did not end: ${describe(world)}`);
-    // What else happens to the cluster is nobody's fault here.
+    // Only shutdown violations matter in this test.
     for (const violation of cluster.violations()) if (/shut down/.test(violation)) broken.add(violation);
     for (const fault of operators.faults()) broken.add(fault);
   }
@@ -109,7 +109,7 @@ export async function soakReboots(seed: number, rounds: number, stormHours = 3):
   };
 }
 
-/** With containers and guests of HA, which either moves them away when a node reboots or not. */
+/** Returns a cluster with containers, HA guests and a random HA shutdown policy. */
 function mixedCluster(seed: number, random: () => number): ScenarioDocument {
   const shutdownPolicy = random() < 0.5 ? 'migrate' : 'conditional';
   const scenario = rebootCluster({ options: { ha: { shutdown_policy: shutdownPolicy } }, seed });
@@ -121,7 +121,7 @@ function mixedCluster(seed: number, random: () => number): ScenarioDocument {
   return { ...scenario, guests };
 }
 
-/** What happens to the world, one thing after the other. */
+/** Creates the source of random events. */
 function createWeather(world: RebootWorld, random: () => number) {
   const { api, clock, operators, simulator } = world;
   const { cluster, control } = simulator;

@@ -15,12 +15,15 @@ export interface RebootWorld extends MaintenanceObjects {
   readonly simulator: Simulator;
   readonly operators: SoakOperators;
   isComplete(): boolean;
-  /** Lets time pass, at most so long and until it is done; says whether it was done. Operators that have ended start again. */
+  /**
+   * Advances time until `done`, for at most `milliseconds`, and returns whether `done` was reached. Operators
+   * that exit are restarted.
+   */
   pass(milliseconds: number, done?: () => boolean): Promise<boolean>;
   close(): Promise<void>;
 }
 
-/** @param spec Over that of a maintenance which reboots all nodes for a newer kernel. */
+/** @param spec Overrides for a maintenance that reboots all nodes for a newer kernel. */
 export async function openRebootWorld(
   scenario: ScenarioDocument,
   { seed = 1, spec = {} }: { readonly seed?: number; readonly spec?: object } = {},

@@ -4,7 +4,7 @@ import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { expectNoHarm, isComplete, stateOf } from '../policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../policies/policy-world.ts';
 
-/** Small worlds and steps for tests of what a maintenance takes and gives back. */
+/** Small worlds and steps for tests of what a maintenance acquires and releases. */
 
 export const MINUTE = 60_000;
 export const HOUR = 60 * MINUTE;

@@ -4,7 +4,7 @@ import { FINGERPRINT } from './sample-fingerprint.ts';
 
 const URL = "must be an https URL of a host and an optional port, such as 'https://pve1.example:8006'";
 
-/** Fields of a PveCluster. */
+/** PveClusters with invalid fields. */
 export const REFUSED_CLUSTERS: readonly ManifestCase[] = [
   {
     title: 'no endpoints',
@@ -44,7 +44,7 @@ export const REFUSED_CLUSTERS: readonly ManifestCase[] = [
     FINGERPRINT.replaceAll(':', ' '),
     FINGERPRINT.replace(/:/, '-'),
     `${FINGERPRINT.slice(0, -1)}G`,
-    // By SHA-1.
+    // This is the length of a SHA-1 fingerprint.
     FINGERPRINT.slice(0, 59),
   ].map((fingerprint) => ({
     title: `the fingerprint ${fingerprint}`,

@@ -3,7 +3,7 @@ import type { ManifestCase } from './manifest-case.ts';
 
 const KNOWN = 'is not a known field; known here are';
 
-/** What holds for an object of either kind: its fields, its metadata, its version. */
+/** Errors that apply to any kind: in field names, metadata and the API version. */
 export const REFUSED_OBJECTS: readonly ManifestCase[] = [
   {
     title: 'an unknown field',

@@ -2,7 +2,7 @@ import { policyManifest } from '../crds/manifests.ts';
 import type { ManifestCase } from './manifest-case.ts';
 import { APART, PIN, ROOMS, SPREAD, TOGETHER } from './sample-rules.ts';
 
-/** The placement of a BalancePolicy. */
+/** BalancePolicies with an invalid placement. */
 export const REFUSED_PLACEMENTS: readonly ManifestCase[] = [
   ...['91%', '90.5%', '-1%', '5', '05%'].map((memory) => ({
     title: `a reserve of ${memory}`,

@@ -8,7 +8,7 @@ const ONLY_OPTIMIZE =
 const MARKS_CROSS =
   'must not have `ignoreBelow` above `relieveAbove` ({memory: 92%, cpu: 95%} when it is not given), such as {ignoreBelow: 50%, relieveAbove: {memory: 85%, cpu: 90%}}';
 
-/** Fields of a BalancePolicy, without its placement. */
+/** BalancePolicies with invalid fields outside the placement. */
 export const REFUSED_POLICIES: readonly ManifestCase[] = [
   {
     title: 'tolerance 120%',

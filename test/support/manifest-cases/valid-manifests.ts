@@ -3,7 +3,7 @@ import type { ManifestCase } from './manifest-case.ts';
 import { FINGERPRINT } from './sample-fingerprint.ts';
 import { APART, PIN, ROOMS, SPREAD, TOGETHER } from './sample-rules.ts';
 
-/** Taken by both. */
+/** Manifests that both offline validation and the API server accept. */
 export const VALID_MANIFESTS: readonly ManifestCase[] = [
   { title: 'the shortest policy', manifest: policyManifest({}) },
   { title: 'a policy without a mode', manifest: policyManifest({ mode: undefined }) },

@@ -1,6 +1,6 @@
 import type { FaultEffect } from '../../../simulator/http/faults.ts';
 
-/** What a node answers while it cannot read the tokens. */
+/** A node's response while it cannot read the API tokens. */
 export const REFUSED: FaultEffect = {
   kind: 'answer',
   status: 401,
@@ -8,7 +8,7 @@ export const REFUSED: FaultEffect = {
   body: undefined,
 };
 
-/** What a proxy answers in the place of Proxmox VE. */
+/** A proxy's response when it cannot reach Proxmox VE. */
 export const BAD_GATEWAY: FaultEffect = {
   kind: 'answer',
   status: 502,

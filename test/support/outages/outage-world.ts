@@ -14,22 +14,28 @@ import { createTraffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
 
 /**
- * An operator with one PveCluster and one policy, both called `lab`, in simulated time. The API server is in memory. The
- * Proxmox cluster is simulated behind HTTPS, where requests can go wrong.
+ * An operator with one PveCluster and one policy, both called `lab`, in simulated time. The API server is in
+ * memory. The Proxmox cluster is simulated behind HTTPS, where requests can go wrong.
  */
 export interface OutageWorld {
   readonly clock: VirtualClock;
   readonly api: FakeApiClient;
   readonly simulator: Simulator;
-  /** `True Succeeded`; empty when there is no such condition. */
+  /** Returns a condition's status and reason, such as `True Succeeded`, or '' if it is absent. */
   cluster(type: string): string;
   policy(type: string): string;
   status(): BalancePolicyStatus;
-  /** Lets time pass, at most so long and until it is done. Gives the milliseconds that passed, or undefined if it never was done. */
+  /**
+   * Advances time until `done`, for at most `milliseconds`. Returns the elapsed milliseconds, or undefined on
+   * timeout.
+   */
   pass(milliseconds: number, done?: () => boolean): Promise<number | undefined>;
   /** A new process takes the place of the operator. */
   restartOperator(): void;
-  /** Another cluster answers on the same port, with a certificate that nobody trusts, until the returned function is called. */
+  /**
+   * Serves another cluster with an untrusted certificate on the same port, until the returned function is
+   * called.
+   */
   impersonate(): Promise<() => Promise<void>>;
   close(): Promise<void>;
 }
@@ -39,7 +45,7 @@ export interface OutageWorldOptions {
   readonly scenario?: ScenarioDocument;
   readonly cluster?: Partial<StoredCluster['spec']>;
   readonly policy?: object;
-  /** The data of the Secret; those of an API token when absent. */
+  /** The Secret's data. Defaults to an API token. */
   readonly credentials?: Readonly<Record<string, string>>;
 }
 

@@ -13,10 +13,13 @@ const EFFECTS: readonly Fault['effect'][] = [
   { kind: 'truncated' },
 ];
 
-/** Spoils a share of all GETs: 502, 595, connections that are closed, garbage and truncated JSON, each as often. */
+/**
+ * Fails a fraction of all GETs, evenly split between 502, 595, closed connections, garbage and truncated
+ * JSON.
+ */
 export function spoiledReads(share: number): readonly Fault[] {
   const matches = { method: 'GET', path: /^/ };
-  // Each fault is asked only when those before it spared the request.
+  // A fault only applies to requests that the earlier faults let through.
   return EFFECTS.map((effect, index) => ({
     matches,
     times: Number.POSITIVE_INFINITY,
@@ -26,13 +29,13 @@ export function spoiledReads(share: number): readonly Fault[] {
 }
 
 export interface ReadyFractions {
-  /** Of the time after the first minute, from 0 to 1. */
+  /** The fraction of time in which the policy is Ready, excluding the first minute. */
   readonly policy: number;
   readonly cluster: number;
   readonly migrations: number;
 }
 
-/** For which share of the time PveCluster and policy are Ready while a share of all GETs is spoiled. */
+/** Measures the fraction of time in which the PveCluster and the policy are Ready while some GETs fail. */
 export async function readyFractions(options: {
   readonly seed: number;
   readonly hours: number;

@@ -46,7 +46,10 @@ async function variableValue(
   throw new Error(`The source of the variable ${name} is not resolved here.`);
 }
 
-/** `$(NAME)` in values, commands and arguments; `$$(NAME)` stands for itself, and so does an unknown name. */
+/**
+ * Expands `$(NAME)` in values, commands and arguments. `$$` escapes a dollar sign, and unknown names stay
+ * unchanged.
+ */
 export function expand(text: string, environment: ContainerEnvironment): string {
   return text.replaceAll(/\$\$|\$\(([-._a-zA-Z0-9]+)\)/g, (found, name: string | undefined) => {
     if (name === undefined) return '$';

@@ -8,11 +8,11 @@ import { writeVolumes } from './volume-files.ts';
 /** How the container of a pod is started on this host. */
 export interface ContainerProgram {
   readonly container: V1Container;
-  /** As in the container's spec: without it the entrypoint of the image runs. */
+  /** The container's `command`. If undefined, the image's entrypoint runs. */
   readonly command: readonly string[] | undefined;
   readonly args: readonly string[];
   readonly environment: ContainerEnvironment;
-  /** For Node: shows its program what the container has. */
+  /** Node flags that make the container's mounts and Services visible to the program. */
   readonly nodeFlags: readonly string[];
 }
 
@@ -21,10 +21,13 @@ export type ServicePorts = Readonly<Record<string, number>>;
 
 const VIEW = new URL('container-view.mjs', import.meta.url);
 
-/** What Node reads before it loads any module, so that no module can show it the container's file. */
+/**
+ * Variables with paths that Node reads before it loads any module, so container-view.mjs cannot redirect
+ * them.
+ */
 const READ_BY_NODE: readonly string[] = ['NODE_EXTRA_CA_CERTS'];
 
-/** @param directory for what the pod's volumes hold */
+/** @param directory The directory for the pod's volumes. */
 export async function containerProgram(
   controlPlane: ControlPlane,
   pod: V1Pod,

@@ -1,10 +1,10 @@
-// Loaded before the program of a container that runs on this host, which shows it the container's mounts and the Services that it
-// calls:
+// A preload module for a container's program on this host. It emulates the container's mounts and the
+// Services that the program calls:
 //
 //   node --import 'file:///.../container-view.mjs?view={"mounts":{"/var/run/x":"/tmp/y"},"services":{"a.b.svc:80":8080}}' PROGRAM
 //
-// Namespaces of the kernel would do the same for every program, and are refused to most users on most machines. This shows them to
-// Node programs alone, and only to the calls below: one that is missing here does not find its file or its host.
+// Kernel namespaces would work for any program, but most users may not create them. This module works only
+// for Node programs, and only for the calls below. Other calls do not find the file or host.
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
@@ -53,7 +53,7 @@ Reflect.set(
   'connect',
   /** @this {net.Socket} @param {unknown[]} args */
   function (...args) {
-    // Within Node the arguments come in one array.
+    // Node's internal callers pass the arguments as one array.
     const options = Array.isArray(args[0]) ? args[0][0] : args[0];
     const port = view.services[`${options?.host}:${options?.port}`];
     if (port !== undefined) Object.assign(options, { host: '127.0.0.1', port });

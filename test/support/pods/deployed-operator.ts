@@ -9,9 +9,9 @@ import { waitFor } from '../processes/wait-for.ts';
 import { containerProgram } from './container-program.ts';
 import { createPod } from './pod-objects.ts';
 
-/** The operator as an installed Deployment says it runs, but for the container around it: see `runDeployment`. */
+/** An operator that runs as its Deployment specifies, but without a container. See `runDeployment`. */
 export interface DeployedOperator {
-  /** As the API server stored it. */
+  /** The pod as the API server stored it. */
   readonly pod: V1Pod;
   readonly process: OperatorProcess;
   /** The HTTP status that the kubelet would get for a probe of the container. */
@@ -30,13 +30,15 @@ export interface DeploymentRun {
 }
 
 /**
- * Starts the operator of a Deployment that is stored in the API server, as its controller and the kubelet would: a pod is created
- * from its template, so that admission judges it; arguments, environment, volumes and the token of its ServiceAccount, bound to
- * the pod, are those of the stored pod; nothing else of this process's environment or kubeconfig is given.
+ * Starts a stored Deployment's operator as the controller and the kubelet would. A pod is created from the
+ * template, so admission applies. The process gets that pod's arguments, environment, volumes and bound
+ * ServiceAccount token, and inherits no environment or kubeconfig.
  *
- * Not as in a cluster: the program is this checkout under this Node instead of an image; mounts are seen by Node programs only
- * (container-view.mjs); user, read-only root, seccomp, resources and NetworkPolicies do not hold; it shares the host's network, so
- * its ports have to be free.
+ * Differences from a cluster:
+ * - The program is this checkout on the current Node, not an image.
+ * - Only Node programs see the mounts (container-view.mjs).
+ * - The user, read-only root, seccomp, resources and NetworkPolicies are not enforced.
+ * - The process uses the host's network, so its ports must be free.
  */
 export async function runDeployment(run: DeploymentRun, instance = 1): Promise<DeployedOperator> {
   const { controlPlane, namespace, name, reaper } = run;
@@ -81,7 +83,7 @@ export async function runDeployment(run: DeploymentRun, instance = 1): Promise<D
   };
 }
 
-/** Waits until its readiness probe says so. */
+/** Waits until the readiness probe succeeds. */
 export async function untilReady({ process, probe }: DeployedOperator): Promise<void> {
   const isWaiting = async () => process.isRunning() && (await probe('readinessProbe').catch(() => 0)) !== 200;
   await waitFor('the operator is ready or has ended', isWaiting, (waits) => !waits);

@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import type { V1Pod, V1PodTemplateSpec, V1ServiceAccount } from '@kubernetes/client-node';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 
-/** What controllers, admission plugins and the kubelet do in a cluster, for pods whose processes run on this host. */
+/** Emulates controllers, admission plugins and the kubelet for pods whose processes run on this host. */
 
 const API_ACCESS = 'kube-api-access';
 const API_ACCESS_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 const ROOT_CA = 'kube-root-ca.crt';
 
-/** Creates a pod as the controller of its owner would, and gives it as the API server stored it. */
+/** Creates a pod as the controller of its owner would, and returns it as the API server stored it. */
 export async function createPod(
   controlPlane: ControlPlane,
   namespace: string,

@@ -2,7 +2,7 @@ import type { V1Pod, V1Service, V1ServiceList } from '@kubernetes/client-node';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 import type { ServicePorts } from './container-program.ts';
 
-/** What DNS and kube-proxy, which do not run here, would make of the Services of a namespace whose pods run on this host. */
+/** Maps a namespace's Services to ports on this host, in place of DNS and kube-proxy. */
 export async function servicePorts(
   { api, serverUrl }: ControlPlane,
   namespace: string,

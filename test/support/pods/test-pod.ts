@@ -12,12 +12,12 @@ export interface TestRun {
   readonly controlPlane: ControlPlane;
   readonly namespace: string;
   readonly release: string;
-  /** Those that run on this host, for the Services that select them. */
+  /** The pods running on this host, which Services may select. */
   readonly pods: readonly V1Pod[];
   readonly directory: string;
 }
 
-/** Does what `helm test` does, with the pods that helm stored for it: each is created, and its program runs on this host. */
+/** Emulates `helm test`: creates each of the release's test pods, and runs its program on this host. */
 export async function runHelmTest(run: TestRun): Promise<readonly CommandResult[]> {
   const { controlPlane, namespace, release, directory } = run;
   const hooks = await helmOnCluster(controlPlane.adminKubeconfig, [

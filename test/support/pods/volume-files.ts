@@ -13,7 +13,9 @@ import { fieldValue } from './field-value.ts';
 
 type Files = Readonly<Record<string, Buffer>>;
 
-/** Writes what the kubelet would put into a pod's volumes, each into a folder of its name below `directory`. */
+/**
+ * Writes what the kubelet would put into a pod's volumes, each into a folder of its name below `directory`.
+ */
 export async function writeVolumes(controlPlane: ControlPlane, pod: V1Pod, directory: string): Promise<void> {
   for (const volume of pod.spec?.volumes ?? []) {
     const folder = join(directory, volume.name);
@@ -78,7 +80,7 @@ async function projectedFiles(
   throw new Error('A projected volume has a source that cannot be mounted here.');
 }
 
-/** As the kubelet asks for it: it ends with the pod. */
+/** Requests a token bound to the pod, as the kubelet does. */
 async function boundToken({ api }: ControlPlane, { metadata, spec }: V1Pod): Promise<string> {
   const { name, namespace = '', uid } = metadata ?? {};
   return api.tokenFor(namespace, spec?.serviceAccountName ?? 'default', {

@@ -25,7 +25,7 @@ export const OWN_POD = { namespace: 'system', name: 'operator' };
 const accesses = new WeakMap<object, NodeAccess>();
 const sweepers = new WeakMap<object, ReturnType<typeof createMarkSweeper>>();
 
-/** Returns the access of one process. */
+/** Returns one operator process's access to Kubernetes nodes. */
 export function nodeAccessOf(
   process: ControllerDependencies & { readonly client: ApiClient },
   settings: KubernetesSettings,

@@ -5,7 +5,7 @@ import { createSerialPolicyWorld } from './serial-policy-world.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** All guests are in the care of HA. */
+/** Creates a world in which HA manages all guests. */
 export function createHaWorld(spec: object = {}): PolicyWorld {
   const world = createSerialPolicyWorld(spec);
   for (const guest of world.proxmox.guests.values()) guest.haManaged = true;
@@ -14,7 +14,7 @@ export function createHaWorld(spec: object = {}): PolicyWorld {
 
 /** Guests that HA moves together. */
 export const GROUP = [100, 101, 102];
-/** Of the first of them, as plan, entry and history name them. */
+/** The companions of the group's first guest, as the status lists them. */
 export const COMPANIONS = [
   { vmid: 101, type: 'qemu', name: 'vm-101' },
   { vmid: 102, type: 'qemu', name: 'vm-102' },

@@ -1,30 +1,31 @@
 /**
- * The operator is killed at its n-th call of the API server or of Proxmox, before or after that took effect; or it lives on, but
- * the time for the reconcile that makes the call is up.
+ * The n-th call to the API server or Proxmox, at which the operator is killed before or after the call takes
+ * effect. With `Late`, the operator survives but the reconcile times out.
  *
- * Tests that try every call need only `After`: who is killed before a call is killed after the one before it.
+ * Tests that try every call only need `After`, because a crash before a call equals a crash after the
+ * previous one.
  */
 export interface CrashPoint {
   readonly at: number;
   readonly when: 'Before' | 'After' | 'Late';
 }
 
-/** A process that calls; once dead it gets nowhere any more. */
+/** A simulated process. Once it is dead, all its calls fail. */
 export interface KillableProcess {
   dead: boolean;
-  /** Ends the time for the reconcile under way. */
+  /** Makes the current reconcile time out. */
   readonly expire?: () => void;
 }
 
-/** Counts calls, and kills the process that makes one. */
+/** Counts calls, and kills the calling process at the crash point. */
 export interface KillableCalls {
-  /** Since the beginning, of all processes. */
+  /** The total number of calls by all processes. */
   readonly count: number;
-  /** Counted from the next call. */
+  /** Schedules a crash, counting from the next call. */
   crashAt(point: CrashPoint): void;
-  /** Nobody is to be killed any more. */
+  /** Cancels the scheduled crash. */
   spare(): void;
-  /** The same, but every call counts, and may be the process's last. */
+  /** Wraps `target` so that each call is counted and can trigger the crash. */
   mortal<T extends object>(target: T, calls: readonly (keyof T)[], process: () => KillableProcess): T;
 }
 

@@ -4,7 +4,7 @@ import type { MaintainedNode } from '../../../src/api/generated/node-maintenance
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import type { PolicyWorld } from './policy-world.ts';
 
-/** `True Complete`; undefined while the condition is absent. */
+/** Returns a condition's status and reason, such as `True Complete`, or undefined if it is absent. */
 export function maintenanceCondition(
   world: PolicyWorld,
   type: 'Ready' | 'Stalled' | 'Complete',
@@ -18,7 +18,7 @@ export function isComplete(world: PolicyWorld, name?: string): boolean {
   return maintenanceCondition(world, 'Complete', name)?.startsWith('True') ?? false;
 }
 
-/** Whether it was deleted, and the operator still keeps it. */
+/** Whether the maintenance was deleted but is still held by its finalizer. */
 export function isLeaving({ api }: PolicyWorld, name = 'kernel'): boolean {
   const maintenance = api.read<StoredMaintenance>('NodeMaintenance', `lab/${name}`);
   return maintenance?.metadata.deletionTimestamp !== undefined;
@@ -41,7 +41,10 @@ export function guestsOn({ proxmox }: PolicyWorld, node: string): readonly numbe
   return [...proxmox.guests.values()].filter((guest) => guest.node === node).map(({ vmid }) => vmid);
 }
 
-/** No guest was shut down, no second node was down, and no request was sent without its stored intent. */
+/**
+ * Asserts that no guest was shut down, no second node was down, and no request was sent without a stored
+ * intent.
+ */
 export function expectNoHarm(world: PolicyWorld): void {
   expect(world.violations).to.deep.equal([]);
   expect(world.proxmox.power.violations).to.deep.equal([]);

@@ -5,22 +5,22 @@ import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import type { FakeApiClient } from '../kubernetes/fake-api-client.ts';
 
 /**
- * The NodeMaintenances of a world, by default one called `kernel` that reboots all nodes of the cluster `lab`. A name such as
- * `other/kernel` is one in another namespace.
+ * The NodeMaintenances of a world, by default one called `kernel` that reboots all nodes of the cluster
+ * `lab`. A name such as `other/kernel` is one in another namespace.
  */
 export interface MaintenanceObjects {
   maintenance(name?: string): StoredMaintenance;
-  /** Creates it or changes it, as `kubectl apply` would. */
+  /** Creates or updates a maintenance, as `kubectl apply` would. */
   maintain(spec?: object, name?: string, annotations?: Readonly<Record<string, string>>): void;
   wipeMaintenance(name?: string): void;
-  /** Deletes it as `kubectl delete` does: while it has a finalizer, it stays. */
+  /** Deletes a maintenance as `kubectl delete` does: it remains while it has a finalizer. */
   removeMaintenance(name?: string): void;
 }
 
 const KIND = 'NodeMaintenance';
 const NAMESPACE = 'lab';
 
-/** @param enqueue Called with the key of each one that somebody has changed. */
+/** @param enqueue Called with the key of each changed maintenance. */
 export function createMaintenanceObjects(
   api: FakeApiClient,
   clock: Clock,
@@ -76,7 +76,7 @@ export function namesOf(name: string): { readonly namespace: string; readonly na
   return { namespace, name: own };
 }
 
-/** With its defaults. */
+/** Returns the manifest with defaults applied. */
 function manifestOf(name: string, spec: object): NodeMaintenance {
   const validation = validateManifest({
     apiVersion: 'pve-cslb.io/v1alpha1',

@@ -6,7 +6,7 @@ export function isBalanced(world: PolicyWorld, name = 'lab'): boolean {
   return conditionOf(world, 'Balanced', name) === 'True Balanced';
 }
 
-/** `True Balanced`: its status and reason; undefined when it is not there. */
+/** Returns a condition's status and reason, such as `True Balanced`, or undefined if it is absent. */
 export function conditionOf(world: PolicyWorld, type: string, name = 'lab'): string | undefined {
   const found = world.policy(name).status?.conditions?.find((condition) => condition.type === type);
   return found && `${found.status} ${found.reason}`;
@@ -24,14 +24,14 @@ export function history(world: PolicyWorld, name = 'lab'): readonly HistoryEntry
   return world.policy(name).status?.history ?? [];
 }
 
-/** `100 Succeeded`, the oldest first. */
+/** Returns the history as `100 Succeeded`, oldest first. */
 export function outcomes(world: PolicyWorld, name = 'lab'): readonly string[] {
   return history(world, name)
     .map(({ vmid, outcome }) => `${vmid} ${outcome}`)
     .toReversed();
 }
 
-/** Every task that the operator started is in the record of one policy, once; and nothing else ever went wrong. */
+/** Asserts that every task of the operator is recorded exactly once, and that there were no violations. */
 export function expectSoundRecord(world: PolicyWorld, names: readonly string[] = ['lab']): void {
   expect(world.violations, 'violations').to.deep.equal([]);
   const recorded = names.flatMap((name) => [...history(world, name), ...inFlight(world, name)]);

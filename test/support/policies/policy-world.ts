@@ -54,8 +54,8 @@ export interface RecordedEvent extends ObjectEvent {
 }
 
 /**
- * Policies on an API server and a Proxmox cluster, both in memory, and an operator that can be killed and started again.
- * Policies are reconciled when they asked for it or something happened to them, in the time of one virtual clock.
+ * An in-memory API server and Proxmox cluster, with an operator that can be killed and restarted. Policies
+ * are reconciled on requeue or on change, in virtual time.
  */
 export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   readonly clock: VirtualClock;
@@ -63,7 +63,7 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   readonly proxmox: FakeProxmoxCluster;
   readonly logger: RecordingLogger;
   readonly events: readonly RecordedEvent[];
-  /** What no test may ever see: a POST without its stored intent, two open migrations of a guest, a status the CRD refuses. */
+  /** Any POST without a stored intent, second open migration of a guest, or status that the CRD rejects. */
   readonly violations: readonly string[];
   /** Calls of the API server and of Proxmox since the world began. */
   readonly ioCalls: number;
@@ -76,9 +76,9 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   wipeStatus(name?: string): void;
   editStatus(name: string, change: (status: NonNullable<StoredPolicy['status']>) => object): void;
   remove(name?: string): void;
-  /** Somebody's finalizer keeps the object, which is to go. */
+  /** Marks the policy as deleted while another client's finalizer holds it. */
   markDeleted(name?: string): void;
-  /** What the probe found; undefined when none has ended. Ready with the fake cluster by default. */
+  /** Sets the probe's result, which is Ready by default. Undefined means that no probe has finished. */
   setCluster(state: ClusterState | 'Ready' | undefined, name?: string): void;
   readyCluster(name?: string): ClusterState & { readonly kind: 'Ready' };
   putCluster(
@@ -94,17 +94,17 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   /** Whether the operator works in some namespaces only. */
   isNamespaced: boolean;
   planner: Planner;
-  /** What the caches show of the policies instead of the truth. */
+  /** Overrides the cached policies, to simulate a stale cache. */
   cachedPolicies: (() => readonly StoredPolicy[]) | undefined;
   enqueue(name?: string): void;
   /** Sets the operator's wall clock forward or back. */
   leapWall(milliseconds: number): void;
-  /** A new process, which knows nothing of what the old one knew. */
+  /** Restarts the operator, which loses its in-memory state. */
   restart(): void;
   /** What the operator does after its first probe of the cluster. */
   adoptOrphan(): Promise<void>;
   crashAt(point: CrashPoint): void;
-  /** Lets time pass, at most `milliseconds`, until `done`; says whether it was done. */
+  /** Advances time until `done`, for at most `milliseconds`. Returns whether `done` was reached. */
   run(milliseconds: number, done?: () => boolean): Promise<boolean>;
 }
 
@@ -114,13 +114,14 @@ interface Process extends KillableProcess {
 }
 
 const NAMESPACE = 'lab';
-/** Before the keys of maintenances in the queue, which may have the name of a policy. */
+/** The prefix of maintenance keys in the queue, because a policy may have the same name. */
 const MAINTENANCE = 'NodeMaintenance ';
 const NODES = 'KubernetesNodes ';
 
 /**
- * @param equalNodes This many nodes, with so many guests each, in place of the skewed cluster.
- * @param other A world of another Kubernetes cluster, whose operator works on the same Proxmox cluster. Each world runs in turn, in one time.
+ * @param equalNodes The number of equal nodes to use instead of the skewed cluster.
+ * @param other Another Kubernetes cluster's world, which shares the Proxmox cluster and the clock. The worlds
+ *   run in turn.
  */
 export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: PolicyWorld): PolicyWorld {
   const clock = other?.clock ?? createVirtualClock();

@@ -2,13 +2,15 @@ import type { ReconcileResult } from '../../../src/kubernetes/runtime/controller
 import { exponentialBackoff } from '../../../src/lib/backoff.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 
-/** Who is to be reconciled when, for tests that do it themselves: each key once, at its earliest time. */
+/**
+ * A work queue for tests that drive reconciles themselves. It holds each key once, at its earliest due time.
+ */
 export interface ReconcileQueue {
-  /** It is due now. */
+  /** Makes a key due immediately. */
   add(key: string): void;
-  /** It is due when this result of its reconciliation says so, if ever. */
+  /** Requeues a key if its reconcile result asks for it. */
   schedule(key: string, result: ReconcileResult): void;
-  /** Who is next, and when, in elapsed time. */
+  /** Returns the next key and its due time on the monotonic clock. */
   next(): readonly [string, number] | undefined;
   delete(key: string): void;
   clear(): void;

@@ -5,12 +5,12 @@ import { blockingPlanner, type Planner } from '../../../src/plan-worker/planner.
 
 const plans = new Map<string, Plan>();
 const MAX_PLANS = 5_000;
-/** All that a plan asks of the time that a node or guest has been up: `TARGET_UPTIME_SECONDS` and `WARM_UP_SECONDS`. */
+/** The only uptime thresholds that affect a plan: `TARGET_UPTIME_SECONDS` and `WARM_UP_SECONDS`. */
 const UPTIMES_SECONDS = [300, 86_400];
 
 /**
- * Plans once for each cluster and settings. Simulated worlds are often the same as before: while nothing happens, and while an operator is
- * killed at one call after the other.
+ * A planner that caches plans by cluster and settings. Inputs repeat often in idle worlds, and in tests that
+ * crash the operator at each call in turn.
  */
 export const rememberingPlanner: Planner = {
   async makePlan(cluster, settings, request) {

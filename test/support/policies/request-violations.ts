@@ -2,7 +2,7 @@ import type { MigrationRequest } from '../../../src/proxmox/guests/migration.ts'
 import type { StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import type { FakeProxmoxCluster } from '../proxmox-cluster/fake-proxmox-cluster.ts';
 
-/** What no migrate request may ever be: one without its stored intent, or one for a guest that is under way already. */
+/** Reports a migrate request that has no stored intent, or whose guest is already migrating. */
 export function requestViolations(
   { vmid, node, target }: MigrationRequest,
   objects: readonly (StoredPolicy | StoredMaintenance)[],

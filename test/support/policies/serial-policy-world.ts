@@ -1,6 +1,6 @@
 import { createPolicyWorld, type PolicyWorld } from './policy-world.ts';
 
-/** A world with one policy, `lab`, that looks every minute and has one migration under way at a time. */
+/** Creates a world with one policy, `lab`, that evaluates every minute and runs one migration at a time. */
 export function createSerialPolicyWorld(spec: object = {}): PolicyWorld {
   const world = createPolicyWorld();
   world.apply('lab', {

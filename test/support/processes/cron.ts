@@ -5,14 +5,14 @@ import { join } from 'node:path';
 
 const CRON = '/usr/sbin/cron';
 
-/** Skips the test where there is no cron, or nobody may give it a world of its own. */
+/** Skips the test unless cron is installed and the user is root, which isolating cron requires. */
 export function needCron(context: Mocha.Context): void {
   if (process.getuid?.() === 0 && existsSync(CRON)) return;
   console.log("  Skipped: run the tests as root (sudo), with Debian's package cron.");
   context.skip();
 }
 
-/** Only this cron sees these folders in place of the machine's, and it knows no other jobs. */
+/** Mounts private directories over the host's, so that this cron sees only the test's jobs. */
 const IN_ITS_OWN_WORLD = `set -e
 mount --bind "$1" /etc
 mount --bind "$2" /usr/local/bin
@@ -22,15 +22,18 @@ mkdir -p /var/spool/cron/crontabs
 exec ${CRON} -f`;
 
 export interface CronWorld {
-  /** For a copy of `/etc`. Removed by the caller. */
+  /** The directory for a copy of `/etc`. The caller removes it. */
   readonly folder: string;
-  /** What is in `/usr/local/bin`. */
+  /** The directory to mount at `/usr/local/bin`. */
   readonly programs: string;
   /** Files below `/etc`. */
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** Starts the machine's cron with other jobs. It begins with the next minute. Returns what ends it, with all that it runs. */
+/**
+ * Starts an isolated cron, which runs jobs from the next minute on. Returns a function that stops cron and
+ * its jobs.
+ */
 export function startCron({ folder, programs, files }: CronWorld): () => Promise<void> {
   const etc = join(folder, 'etc');
   cpSync('/etc', etc, { recursive: true, verbatimSymlinks: true, filter: (path) => path !== '/etc/cron.d' });

@@ -1,16 +1,16 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 
-// Below what kernels hand out to whoever wants any port (32768 and up on Linux, 49152 on others), so that nobody is given this
-// one while a server that was stopped is to come back on it.
+// The range is below the ephemeral ports (from 32768 on Linux, 49152 elsewhere), so the kernel does not
+// reassign a port while its server restarts.
 const LOWEST = 20_000;
 const HIGHEST = 32_000;
 
 const given = new Set<number>();
 
 /**
- * A loopback port that nothing listened on a moment ago, and that this process gives nobody else: its owner may come back on it.
- * Another process may take it before the caller does, which is rare.
+ * Returns a free loopback port. This process never returns it twice, so a server can restart on it. In rare
+ * cases another process takes it first.
  */
 export async function freePort(): Promise<number> {
   for (;;) {

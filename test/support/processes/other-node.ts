@@ -4,7 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { withLock } from '../../../scripts/setup/lock.mjs';
 import { runCommand } from './run-command.ts';
 
-/** The older Node versions that the built program supports. Debian 13, and so Proxmox VE 9, ships the first. */
+/**
+ * The older Node versions that the built program supports. Debian 13, and so Proxmox VE 9, ships the first.
+ */
 export const OLDER_NODES = ['20.19.2', '22.19.0'] as const;
 
 const CACHE = fileURLToPath(new URL('../../../.cache/node/', import.meta.url));

@@ -4,12 +4,12 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Kills what was started on this process's behalf once this process is gone, even by SIGKILL: a shell outside our
- * process group waits for the end of a pipe that only we hold open.
+ * Kills child processes once this process exits, even by SIGKILL. A shell outside the process group waits for
+ * EOF on a pipe that only this process holds open.
  */
 export interface Reaper {
   watch(pid: number): void;
-  /** To be called once the process has been waited for: its number may then belong to somebody else. */
+  /** Stops watching a process. Call this after it has exited, because its PID may be reused. */
   forget(pid: number): void;
   /** Kills everything still watched and removes the folder; resolves when that is done. */
   reap(): Promise<void>;
@@ -23,7 +23,7 @@ done
 rm -rf "$1"
 `;
 
-/** @param directory of the processes' files, removed with them */
+/** @param directory The processes' directory, which is removed when they are killed. */
 export function createReaper(directory: string): Reaper {
   const shell = spawn('sh', ['-c', SCRIPT, 'reaper', directory], {
     detached: true,

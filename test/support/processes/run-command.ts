@@ -5,11 +5,11 @@ import { text } from 'node:stream/consumers';
 export interface CommandResult {
   readonly stdout: string;
   readonly stderr: string;
-  /** 128 where a signal ended it. */
+  /** The exit code, or 128 if a signal killed the command. */
   readonly code: number;
 }
 
-/** Runs a command to its end with `input` on its standard input. Rejects only where it cannot be started. */
+/** Runs a command to its end with `input` on its standard input. Rejects only if it cannot be started. */
 export async function runCommand(
   command: string,
   args: readonly string[],
@@ -17,7 +17,7 @@ export async function runCommand(
   input = '',
 ): Promise<CommandResult> {
   const child = spawn(command, args, { env: environment, stdio: 'pipe' });
-  // One that ends without reading its input breaks the pipe: its exit code tells, not this.
+  // Ignore the broken pipe if the command exits without reading its input. The exit code decides.
   child.stdin.on('error', () => {});
   child.stdin.end(input);
   const [stdout, stderr, [code]] = await Promise.all([

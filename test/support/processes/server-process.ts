@@ -6,19 +6,19 @@ import type { Reaper } from './reaper.ts';
 
 export interface ServerProcess {
   readonly name: string;
-  /** 0 where it could not be started. */
+  /** The PID, or 0 if the process could not be started. */
   readonly pid: number;
   isRunning(): boolean;
-  /** What it wrote so far, to either stream. */
+  /** Returns stdout and stderr so far. */
   log(): string;
   /** The last lines of its log. */
   logTail(): string;
-  /** Asks it to stop, with SIGTERM; resolves with its exit code once it is gone, null where a signal ended it. */
+  /** Sends SIGTERM, then resolves like `ended`. */
   terminate(): Promise<number | null>;
-  /** Its exit code once it is gone, null where a signal ended it. */
+  /** Resolves with the exit code, or null if a signal killed the process. */
   ended(): Promise<number | null>;
   signal(name: 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void;
-  /** With SIGKILL; resolves when it is gone, at once where it already was. */
+  /** Sends SIGKILL, and resolves once the process has exited. */
   kill(): Promise<void>;
 }
 
@@ -26,10 +26,10 @@ export interface ServerProcessOptions {
   readonly name: string;
   readonly binary: string;
   readonly args: readonly string[];
-  /** Holds its log, `<name>.log`. */
+  /** The directory for the log, `<name>.log`. */
   readonly directory: string;
   readonly reaper: Reaper;
-  /** Of this process when absent. */
+  /** Defaults to this process's environment. */
   readonly environment?: NodeJS.ProcessEnv;
 }
 

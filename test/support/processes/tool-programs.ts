@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A `go` that "builds" binaries in no time: each contains `built`. */
+/** Installs a fake `go` whose binaries contain the text `built`. */
 export function installGo(folder: string): void {
   install(
     folder,
@@ -13,8 +13,8 @@ printf built > "$2"`,
 }
 
 /**
- * A `micromamba` that has `packages`, by the binary in each. It writes its arguments to the file `micromamba.log` beside it.
- * The binaries contain `from conda-forge`.
+ * Installs a fake `micromamba` that offers `packages`, keyed by binary name. It logs its arguments to
+ * `micromamba.log` in the same directory. The binaries contain the text `from conda-forge`.
  */
 export function installMicromamba(folder: string, packages: Readonly<Record<string, string>>): void {
   const cases = Object.entries(packages).map(

@@ -4,14 +4,14 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 /** A proxy on loopback that only makes tunnels: for HTTP (`CONNECT`) and SOCKS5. */
 export interface TunnelProxy {
   readonly port: number;
-  /** Where its tunnels were to lead: `pve1.example:8006`. */
+  /** The requested destinations, such as `pve1.example:8006`. */
   readonly tunnels: string[];
   close(): Promise<void>;
 }
 
 const SOCKS_VERSION = 5;
 
-/** @param port Where every tunnel really leads, on loopback. */
+/** @param port The loopback port to which every tunnel actually connects. */
 export async function startTunnelProxy(port: number): Promise<TunnelProxy> {
   const tunnels: string[] = [];
   const server = createServer((client) => {

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const POLL_MS = 100;
-/** Where a good machine needs ten seconds (a probe, an interval), a busy one may need ten times as long. */
+/** The timeout. A probe or interval that takes ten seconds may take ten times as long on a busy machine. */
 export const GIVE_UP_MS = 120_000;
 
 /**
- * Reads again and again until what was read `holds`, and gives it. A read that throws counts as one that does not hold.
+ * Polls until a value satisfies `holds`, and returns it. A read that throws is retried.
  *
- * @throws Error when two minutes have passed; it shows what was read last
+ * @throws Error after two minutes, showing the last value.
  */
 export async function waitFor<T>(
   what: string,

@@ -3,13 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServerProcess } from './server-process.ts';
 
 const POLL_MS = 50;
-/** A good machine needs three seconds. */
+/** The startup timeout. An idle machine needs three seconds. */
 const GIVE_UP_MS = 120_000;
 
 /**
- * Resolves when `url` answers 200 to the bearer of `token`.
+ * Resolves when `url` responds with 200 to the bearer `token`.
  *
- * @throws Error where one of `processes` ends first or two minutes pass; it quotes their logs; or the signal's reason
+ * @throws Error with the logs if one of `processes` exits or two minutes pass. On abort, throws the signal's
+ *   reason.
  */
 export async function waitUntilReady(server: {
   readonly url: string;
@@ -32,7 +33,10 @@ function notReady(url: string, processes: readonly ServerProcess[]): string {
   return [`${url} is not ready after ${GIVE_UP_MS / 1000} s.`, ...logs].join('\n');
 }
 
-/** The certificate does not matter here: what is asked is only whether this very process answers yet. */
+/**
+ * Returns the HTTP status. The certificate is not verified, because this only checks whether the server is
+ * up.
+ */
 function statusOf(url: string, token: string): Promise<number | undefined> {
   return new Promise((resolve) => {
     const probe = request(url, {

@@ -10,15 +10,15 @@ interface Sample {
 
 type Vector = readonly Sample[];
 
-/** Each series that an expression gives, to its value. */
+/** An expression's values, by series. */
 export type QueryResult = Readonly<Record<string, number>>;
 
 /**
- * Answers expressions of PromQL for one scrape. Functions over a range give the present value, and `histogram_quantile` the buckets
- * it would get, which is enough to compare the answers for two pages.
+ * Evaluates PromQL against one scrape. Range functions return the current value and `histogram_quantile`
+ * returns its input buckets, which is enough to compare two scrapes.
  *
- * @param samples by series, as `parseSamples` gives them
- * @throws Error for what the alerts and dashboards do not use
+ * @param samples The result of `parseSamples`.
+ * @throws Error for PromQL features that the alerts and dashboards do not use.
  */
 export function queryResultsFrom(samples: ReadonlyMap<string, number>): (expression: string) => QueryResult {
   const page = [...samples].map(([series, value]) => ({ labels: labelsOf(series), value }));

@@ -7,7 +7,10 @@ import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 
 export type MetricsPage = ReadonlyMap<string, number>;
 
-/** Alerts and dashboards that were written for a release, and what its operator served for the objects in objects.json. */
+/**
+ * Alerts and dashboards that were written for a release, and what its operator served for the objects in
+ * objects.json.
+ */
 export interface ReleasedMetrics {
   readonly expressions: Readonly<Record<string, string>>;
   readonly page: MetricsPage;

@@ -1,6 +1,6 @@
 import type { OpenAccount } from '../../../src/proxmox/responses/memory-budget.ts';
 
-/** Accounts with room for everything, and how many of them are open. */
+/** Creates memory accounts without a limit, and counts the open ones. */
 export function countAccounts(): { readonly openAccount: OpenAccount; readonly open: () => number } {
   const accounts = new Set<object>();
   return {

@@ -11,7 +11,10 @@ export interface FakeReader extends ProxmoxReader {
   readonly calls: readonly { readonly path: string; readonly query: Query }[];
 }
 
-/** Answers by path: data, an error to throw, or a function of the query. Every other path is not implemented. */
+/**
+ * Creates a reader that responds by path with data, an error to throw, or a function of the query. Other
+ * paths are not implemented.
+ */
 export function fakeReader(answers: Readonly<Record<string, unknown>>): FakeReader {
   const calls: { path: string; query: Query }[] = [];
   return {
@@ -30,12 +33,12 @@ export function fakeReader(answers: Readonly<Record<string, unknown>>): FakeRead
   };
 }
 
-/** A list of which `total` entries exist, as PVE pages it. */
+/** Returns one page of a PVE list with `total` entries. */
 export function page<T>(entries: readonly T[], total: number): readonly T[] {
   return Object.assign([...entries], { total });
 }
 
-/** What the client makes of an error example. */
+/** Returns the error that the client throws for an error fixture. */
 export function fixtureError(name: string): OperatorError {
   const { status, reason, headers, body } = errorFixture(name);
   const header = (wanted: string) => headers.find(([key]) => key.toLowerCase() === wanted)?.[1];

@@ -2,25 +2,25 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 
 /**
- * Requests that Proxmox's HA manager was given, with what it made of them (test/fixtures/proxmox/README.md). HA_VERDICTS names
- * another file of the same form.
+ * Recorded requests to Proxmox's HA manager and their outcomes (test/fixtures/proxmox/README.md). HA_VERDICTS
+ * selects another file.
  */
 const FILE = process.env.HA_VERDICTS ?? 'test/fixtures/proxmox/ha-verdicts.jsonl.gz';
 
 export interface HaRecording {
   readonly nodes: Readonly<Record<string, 'online' | 'offline' | 'maintenance'>>;
-  /** By `vm:100` or `ct:200`. */
+  /** The guests by service ID, such as `vm:100` or `ct:200`. */
   readonly guests: Readonly<Record<string, HaRecordedGuest>>;
-  /** As GET /cluster/ha/rules lists them. */
+  /** The rules as GET /cluster/ha/rules lists them. */
   readonly rules: readonly HaRecordedRule[];
-  /** By `vm:100 pve2`. */
+  /** The outcomes by service ID and target, such as `vm:100 pve2`. */
   readonly requests: Readonly<Record<string, HaVerdict>>;
 }
 
 export interface HaRecordedGuest {
   readonly node: string;
   readonly failback?: 0 | 1;
-  /** As it is configured. */
+  /** The configured state. */
   readonly state?: 'started' | 'stopped' | 'disabled' | 'ignored';
 }
 
@@ -36,11 +36,13 @@ export interface HaRecordedRule {
 }
 
 export interface HaVerdict {
-  /** `undone`: HA moved the guest, or one that went along, away again. `others-follow`: it then moved others alone. */
+  /**
+   * `undone`: HA moved the guest or a companion away again. `others-follow`: HA then moved only other guests.
+   */
   readonly verdict: 'stays' | 'refused' | 'undone' | 'others-follow';
-  /** All that went, where that is more than the one. */
+  /** All guests that moved, if there was more than one. */
   readonly moved?: readonly string[];
-  /** `vm:102:pve4>pve2` */
+  /** HA's subsequent moves, such as `vm:102:pve4>pve2`. */
   readonly afterwards?: readonly string[];
 }
 

@@ -21,20 +21,22 @@ export interface LoopbackServer {
   readonly requests: readonly string[];
   /** TCP connections accepted so far. */
   readonly connections: readonly Socket[];
-  /** Most requests that were unanswered at once. */
+  /** Returns the peak number of concurrent requests. */
   busiest(): number;
   close(): Promise<void>;
 }
 
 export interface LoopbackOptions {
   readonly handler: (request: IncomingMessage, response: ServerResponse) => void;
-  /** What the certificate is for; 127.0.0.1 when absent. */
+  /** The name in the certificate. Defaults to 127.0.0.1. */
   readonly certificateName?: string;
   readonly expired?: boolean;
   readonly maxTlsVersion?: 'TLSv1.2' | 'TLSv1.3';
 }
 
-/** An HTTPS server on 127.0.0.1 with a CA of its own, for what nock cannot show: TLS, connections, timeouts. */
+/**
+ * An HTTPS server on 127.0.0.1 with a CA of its own, for what nock cannot show: TLS, connections, timeouts.
+ */
 export async function startLoopbackServer(options: LoopbackOptions): Promise<LoopbackServer> {
   const { authority, certificate, key } = await certificates(options);
   const requests: string[] = [];
@@ -86,7 +88,7 @@ async function certificates({ certificateName = '127.0.0.1', expired = false }: 
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const authority = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: '01',
-    // Of its own, so that a bundle of several is not ambiguous.
+    // A unique name keeps a bundle of several CAs unambiguous.
     name: `CN=Test CA ${randomUUID()}`,
     notBefore: validity.notBefore,
     notAfter: new Date(now + DAY_MS),

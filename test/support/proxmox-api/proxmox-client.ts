@@ -11,11 +11,11 @@ export const TOKEN = { id: 'balancer@pve!operator', secret: '6e4b7a52-0000-4c1d-
 
 export const LOGIN = { username: 'balancer@pve', password: 'open = "sesame" & 100%' };
 
-/** What clients of tests have where they say nothing else: so long that only what never answers is late. */
+/** The default timeout of test clients. It is so long that only a request without any response hits it. */
 export const REQUEST_TIMEOUT_MS = 30_000;
 
 export interface ImpatientClock extends Clock {
-  /** What it was asked to sleep. */
+  /** The requested sleep durations. */
   readonly slept: readonly number[];
   advance(milliseconds: number): void;
 }

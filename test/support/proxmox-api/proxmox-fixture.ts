@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 
 const FOLDER = new URL('../../fixtures/proxmox/', import.meta.url);
 
-/** The `data` part of an example answer, freshly parsed: `fixtureData('9.1/GET_cluster_status')`. */
+/** The `data` part of an example response, freshly parsed: `fixtureData('9.1/GET_cluster_status')`. */
 // biome-ignore lint/suspicious/noExplicitAny: tests change answers at will
 export function fixtureData(name: string): any {
   return JSON.parse(readFileSync(new URL(`${name}.json`, FOLDER), 'utf8')).data;
 }
 
-/** An answer of `errors/` (or `200_ok_head`), as PVE puts it on the wire. */
+/** A raw PVE response from `errors/`, or `200_ok_head`. */
 export interface ErrorFixture {
   readonly status: number;
   readonly reason: string;
@@ -20,7 +20,7 @@ export function errorFixture(name: string): ErrorFixture {
   return JSON.parse(readFileSync(new URL(`errors/${name}.json`, FOLDER), 'utf8'));
 }
 
-/** A whole three-node cluster as a snapshot's responses; tests change what they are about. */
+/** Returns the snapshot responses of a three-node cluster, for tests to modify. */
 // biome-ignore lint/suspicious/noExplicitAny: tests change answers at will
 export function clusterResponses(version: '8.4' | '9.1' | '9.2' = '9.1'): Record<string, any> {
   const of91 = {

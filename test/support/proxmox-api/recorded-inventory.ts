@@ -2,7 +2,7 @@ import type { ClusterNode, Guest } from '../../../src/balancing/model/cluster.ts
 import { type Inventory, readInventory } from '../../../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../../../src/proxmox/snapshots/snapshot.ts';
 
-/** Reading inventories from recorded answers that a test has changed, and finding things in them. */
+/** Helpers that read and search inventories built from modified recordings. */
 
 // biome-ignore lint/suspicious/noExplicitAny: tests change answers at will
 export type Responses = Record<string, any>;

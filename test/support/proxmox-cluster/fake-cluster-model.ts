@@ -4,7 +4,7 @@ import type { RunningMigration } from '../../../src/proxmox/inventory/running-mi
 import { gib, guest as guestOf, haService, node as nodeOf } from '../balancing/cluster-model.ts';
 import type { FakeGuest } from './fake-guest.ts';
 
-/** What a fake cluster is at one moment. */
+/** A snapshot of a fake cluster's state. */
 export interface FakeClusterState {
   readonly proxmoxTime: number;
   readonly nodes: readonly string[];
@@ -20,7 +20,7 @@ export interface FakeClusterState {
   readonly haStateOf: (guest: FakeGuest) => string | undefined;
 }
 
-/** As an inventory tells it: the load of a node is the sum of its guests'. */
+/** Builds the cluster model for an inventory. A node's load is the sum of its guests' loads. */
 export function fakeClusterModel(state: FakeClusterState): Cluster {
   const { nodes, guests, running, together, isOffline, isUnknown, isShuttingDownGuests, haStateOf } = state;
   const model: Guest[] = [...guests.values()].map((each) => {

@@ -12,8 +12,8 @@ export type ProxmoxCall = Exclude<
 >;
 
 /**
- * A Proxmox cluster in memory behind the controllers' port: guests on nodes whose load is the sum of their guests', tasks
- * that run in the clock's time, and faults to switch on. What it holds is the truth that tests judge by.
+ * An in-memory `ProxmoxCluster` with guests, tasks that follow the clock, and injectable faults. A node's
+ * load is the sum of its guests' loads. Tests treat its state as the ground truth.
  */
 export interface FakeProxmoxCluster extends ProxmoxCluster {
   readonly power: FakePower;
@@ -30,11 +30,11 @@ export interface FakeProxmoxCluster extends ProxmoxCluster {
   /** Whether the credentials are for some guests only. */
   hidesGuests: boolean;
   readonly unreachable: Set<string>;
-  /** Those of them that the cluster knows to be off. */
+  /** The unreachable nodes that the cluster reports as offline. */
   readonly offline: Set<string>;
   /** Nodes on which `local-lvm` is not active. */
   readonly inactiveStorages: Set<string>;
-  /** Nodes whose figures cannot be read. */
+  /** Nodes whose statistics cannot be read. */
   readonly unknownNodes: Set<string>;
   /** Tasks whose logs are gone, and that no list shows any more. */
   readonly pruned: Set<string>;
@@ -44,34 +44,34 @@ export interface FakeProxmoxCluster extends ProxmoxCluster {
   readonly lingering: Set<string>;
   /** Guests that a rule of HA keeps on one node, so that it moves them along with each other. */
   together: readonly number[];
-  /** By VMID: what Proxmox holds against migrating the guest. */
+  /** The reason why Proxmox would reject a guest's migration, by VMID. */
   readonly prevents: Map<number, string>;
   /** By VMID: why the guest does not run, where tasks explain it. */
   readonly downCauses: Map<number, DownCause>;
   /** Nodes on which no container starts after its migration. */
   readonly badNodes: Set<string>;
-  /** Guests with a disk on storage of their node. */
+  /** Guests with a disk on local storage. */
   readonly withLocalDisks: Set<number>;
-  /** Nodes that have just lost the bridge `vmbr1`. Only who asks about them as targets hears of it. */
+  /** Nodes that have just lost the bridge `vmbr1`. Only a check of the node as a target reveals this. */
   readonly withoutBridge: Set<string>;
-  /** Guests that the background has not read yet. */
+  /** Guests that the background scan has not cached yet. */
   readonly uncached: Set<number>;
-  /** By how much Proxmox time is ahead of the operator's; whoever sets it sets the cluster's clock. */
+  /** How far the Proxmox clock is ahead of the operator's. Changing it sets the cluster's clock. */
   aheadMs: number;
-  /** How long each call of this sort takes. */
+  /** The duration of each call, by method. */
   readonly takes: Map<ProxmoxCall, number>;
   /** Proxmox time. */
   now(): number;
   addGuest(vmid: number, node: string, traits?: Partial<FakeGuest>): void;
   removeGuest(vmid: number): void;
-  /** A migration that somebody starts at the cluster's own interface. */
+  /** Starts a migration as a user would in Proxmox itself. */
   startForeign(vmid: number, target: string, options?: TaskScript & { readonly user?: string }): FakeTask;
   nextStart(vmid: number, fault: StartFault): void;
-  /** How all later tasks of this guest go. */
+  /** Scripts all later tasks of this guest. */
   course(vmid: number, course: TaskScript): void;
-  /** What HA makes of all later requests for this guest. */
+  /** Scripts how HA handles all later requests for this guest. */
   haCourse(vmid: number, course: HaScript): void;
-  /** The next `times` calls of this sort throw. */
+  /** The next `times` calls of this method throw. */
   fail(call: ProxmoxCall, code: ErrorCode, times?: number): void;
   /** Called with each migrate request before anything happens. */
   onStart: (request: MigrationRequest) => void;

@@ -7,12 +7,12 @@ export interface FakeGuest {
   node: string;
   lock: string | undefined;
   status: string;
-  /** What the cluster's statistics still say of it after a migration: they follow the guest, and its new node tells them late. */
+  /** The stale status that the cluster's statistics show after a migration, until the new node reports. */
   late?: { readonly status: string; readonly until: number };
-  /** When its process began, Proxmox time. */
+  /** When the guest's process started, in Proxmox time. */
   startTime: number;
   haManaged: boolean;
-  /** What HA has made of it when it is at rest. */
+  /** The guest's HA state while it is not migrating. */
   haState: string;
   memoryBytes?: number;
   template?: boolean;

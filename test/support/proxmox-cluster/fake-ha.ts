@@ -3,7 +3,7 @@ import type { FakeGuest } from './fake-guest.ts';
 import type { FakeTask } from './fake-task.ts';
 import type { FakeTasks } from './fake-tasks.ts';
 
-/** From a request until HA's manager takes it up, and from there until its agent on the node begins. */
+/** The delays until the HA manager picks up a request, and then until the node's agent starts it. */
 const HA_MANAGER_MS = 10_000;
 const HA_AGENT_MS = 8_000;
 
@@ -11,7 +11,7 @@ const HA_AGENT_MS = 8_000;
 export interface FakeHa {
   /** HA's state of a guest; undefined when HA does not manage it. */
   stateOf(guest: FakeGuest): string | undefined;
-  /** What PVE does with a request for a guest of HA: a task that only hands it over, and later the work itself. */
+  /** Handles a request for an HA guest as PVE does: one task hands it to HA, and a later task migrates. */
   request(asked: MigrationRequest, user: string, lateMs: number): FakeTask;
 }
 
@@ -19,7 +19,7 @@ export interface FakeHaOptions {
   readonly now: () => number;
   readonly guests: ReadonlyMap<number, FakeGuest>;
   readonly tasks: FakeTasks;
-  /** Those that HA moves along with a guest. */
+  /** Returns the guests that HA moves together with a guest. */
   readonly companionsOf: (vmid: number) => readonly number[];
 }
 

@@ -11,46 +11,46 @@ import { describeLock } from '../../../src/proxmox/nodes/reboot-lock.ts';
 import { NO_CEPH, quorumOf } from '../balancing/cluster-services.ts';
 import type { FakeGuest } from './fake-guest.ts';
 
-/** What becomes of the next request to reboot a node. */
+/** The fault to inject into a node's next reboot request. */
 export type RebootFault = 'LostBefore' | 'LostAfter' | 'Refused';
 
 export interface FakeReboot {
   readonly node: string;
-  /** Of the request. */
+  /** The time of the request. */
   readonly time: number;
   readonly by: 'Operator' | 'Person';
   readonly kernelBefore: string;
   readonly kernelAfter: string;
 }
 
-/** The nodes of a fake cluster, as far as they are switched off and on. Times are Proxmox time. */
+/** The power state of a fake cluster's nodes. Times are Proxmox time. */
 export interface FakePower {
   /** Reboots that began, in order. */
   readonly reboots: readonly FakeReboot[];
   /** Requests that were sent, whatever became of them. */
   readonly requests: readonly string[];
-  /** Installed on each node; the oldest runs until the next reboot. */
+  /** The kernels installed on each node. The oldest runs until the next reboot. */
   readonly kernels: Map<string, readonly string[]>;
   /** Nodes that boot their oldest kernel every time. */
   readonly pinned: Set<string>;
-  /** Nodes of which a network interface has another name when they boot again. */
+  /** Nodes on which a reboot renames a network interface. */
   readonly renaming: Set<string>;
   /** Nodes that do not come back. */
   readonly broken: Set<string>;
-  /** Nodes beside which another may reboot although they are off. */
+  /** Nodes that may be off while another node reboots. */
   readonly mayBeOff: Set<string>;
-  /** Nodes that somebody has just rebooted. */
+  /** Nodes that a user has just rebooted. */
   readonly rebootedLately: Set<string>;
   readonly faults: Map<string, RebootFault>;
-  /** The comment of the pool by which operators keep each other from rebooting a second node. */
+  /** The comment of the pool that operators use as the reboot lock. */
   lock: string | undefined;
   /** Whether the credentials may create that pool. */
   mayLock: boolean;
   /** Whether Proxmox rejects the deletion of that pool. */
   keepsLock: boolean;
-  /** What each request for the lock gets instead of it. */
+  /** Overrides the response to every lock request. */
   lockAnswer: LockResponse | undefined;
-  /** What speaks against a shutdown, beside its votes. */
+  /** Overrides for the shutdown impact, other than quorum votes. */
   stake: Partial<ShutdownImpact>;
   missingPrivileges: readonly string[];
   /** By VMID: guests that a reboot may shut down, and whether Proxmox starts them with their node. */
@@ -59,13 +59,16 @@ export interface FakePower {
   readonly withOnboot: Set<number>;
   /** Guests that the operator had started, in order. */
   readonly starts: readonly number[];
-  /** Guests of which each start fails. */
+  /** Guests that always fail to start. */
   readonly failingStarts: Set<number>;
-  /** From the end of the shutdown until the node answers. */
+  /** The time from the end of the shutdown until the node responds. */
   bootMs: number;
-  /** What no reboot may ever be: one of a node with running guests, or beside another. And starts of other guests than it shut down. */
+  /**
+   * Reboots of a node with running guests, overlapping reboots, and starts of guests that no reboot shut
+   * down.
+   */
   readonly violations: readonly string[];
-  /** Somebody types `reboot` on a node that is up. */
+  /** A user types `reboot` on a node that is up. */
   rebootByHand(node: string): void;
   /** Whether its guests are being shut down, which other nodes can see. */
   isShuttingDownGuests(node: string): boolean;
@@ -105,7 +108,7 @@ export function createFakePower(
 
   const upFrom = (time: number) => downFrom(time) + power.bootMs;
 
-  /** The reboot since which the node is up; undefined where it has not rebooted. */
+  /** Returns the node's last completed reboot, if any. */
   function lastBootOf(node: string): FakeReboot | undefined {
     return reboots.findLast((reboot) => reboot.node === node && upFrom(reboot.time) <= now());
   }
@@ -174,7 +177,7 @@ export function createFakePower(
     missingPrivileges: [],
     bootMs: 120_000,
     rebootByHand(node) {
-      // It begins at once.
+      // A manual reboot starts immediately.
       if (!isGoingDown(node) && !isOffline(node)) record(node, now() - BEGINS_AFTER_MS, 'Person');
     },
     isShuttingDownGuests(node) {

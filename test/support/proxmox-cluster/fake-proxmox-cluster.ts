@@ -21,7 +21,7 @@ import { createFakePower } from './fake-power.ts';
 import type { StartFault } from './fake-task.ts';
 import { createFakeTasks } from './fake-tasks.ts';
 
-/** Proxmox time is never the operator's, so that whoever mixes the two up is found out. */
+/** The Proxmox clock's offset from the operator's, which exposes code that confuses the two. */
 const CLOCK_AHEAD_MS = 7 * 3_600_000 + 1_000;
 const PROXMOX_USER = 'balancer@pve!operator';
 
@@ -138,7 +138,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
     activeEndpoint: 'https://pve1.example:8006',
     now,
     isRunning: tasks.isRunning,
-    // It has been watched for an hour, and loads do not change.
+    // The cluster appears to have had constant loads for an hour.
     loadHistory: () => [packLoads(now() - 3_600_000, new Map())],
     readCpuHistory: async ({ cluster }) => steadyCpuHistory(cluster),
     addGuest(vmid, node, traits = {}) {
@@ -233,7 +233,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       const cached = [...guests.keys()].flatMap((vmid) => {
         const examination = examinationOf({ vmid });
         const isCached = examination.kind === 'Examined' && !fake.uncached.has(vmid);
-        // So old that a plan reads each of its guests again.
+        // The entry is so old that a plan examines each of its guests again.
         return isCached ? [[vmid, { examination, time: 0 }] as const] : [];
       });
       return new Map(cached);

@@ -1,10 +1,10 @@
 import type { GuestType } from '../../../src/balancing/model/cluster.ts';
 
-/** What becomes of the next migrate request for a guest. */
+/** The fault to inject into a guest's next migrate request. */
 export type StartFault =
-  /** Nothing arrives at the node, and no answer comes. */
+  /** The request is lost before it reaches the node. */
   | { readonly kind: 'LostBefore' }
-  /** The task starts, `lateMs` later, and no answer comes. */
+  /** The task starts after `lateMs`, but the response is lost. */
   | { readonly kind: 'LostAfter'; readonly lateMs?: number }
   | { readonly kind: 'Refused'; readonly message: string };
 
@@ -18,18 +18,18 @@ export interface TaskScript {
 }
 
 /**
- * What HA makes of the next requests for a guest: by default a round of its managers later a task of root that goes as the
- * guest's course says.
+ * How HA handles a guest's requests. By default, it starts a task as root one manager round later, which
+ * follows the guest's `TaskScript`.
  */
 export type HaScript =
   | 'Moves'
-  /** Nothing comes of it. */
+  /** HA silently drops the request. */
   | 'Drops'
   /** `ha-manager migrate` itself fails. */
   | 'RefusesAtOnce'
-  /** The task is killed that hands the request over, when HA has it already. */
+  /** The handover task is killed after HA has received the request. */
   | 'IsKilled'
-  /** One of its rules wants the guest where it was. */
+  /** An HA rule moves the guest back to its source. */
   | 'MovesBack'
   /** The migration ends, and the service is in the state `error`. */
   | 'Errs';

@@ -6,7 +6,7 @@ import type { FakeTask, HaScript, TaskScript } from './fake-task.ts';
 
 /** The migrate tasks of a fake cluster, which run in its time and move its guests. */
 export interface FakeTasks {
-  /** In the order of their start. */
+  /** All tasks, ordered by start time. */
   readonly all: readonly FakeTask[];
   /** Tasks whose logs are gone, and that no list shows any more. */
   readonly pruned: Set<string>;
@@ -14,11 +14,11 @@ export interface FakeTasks {
   readonly withoutLog: Set<string>;
   /** Tasks that the cluster's list still shows as running after they have ended. */
   readonly lingering: Set<string>;
-  /** By VMID: how all later tasks of the guest go. */
+  /** The script for a guest's later tasks, by VMID. */
   readonly courses: Map<number, TaskScript>;
   /** Nodes on which no container starts after its migration. */
   readonly badNodes: Set<string>;
-  /** By VMID: what HA makes of all later requests for the guest. */
+  /** The script for a guest's later HA requests, by VMID. */
   readonly haCourses: Map<number, HaScript>;
   start(
     request: MigrationRequest,
@@ -28,16 +28,16 @@ export interface FakeTasks {
     traits?: Partial<Pick<FakeTask, 'taskType' | 'request'>>,
   ): FakeTask;
   isRunning(task: FakeTask): boolean;
-  /** Those that have started and are not pruned. */
+  /** Returns the tasks that have started and are not pruned. */
   visible(): readonly FakeTask[];
   targetOf(task: FakeTask): string | undefined;
-  /** As the cluster's list has them. */
+  /** Returns the running migrations according to the cluster's task list. */
   running(): readonly RunningMigration[];
-  /** Does to the guests what time has done to them. */
+  /** Applies the tasks' effects up to the current time. */
   elapse(): void;
 }
 
-/** The round of PVE's statistics. */
+/** The interval of PVE's statistics updates. */
 const STATISTICS_MS = 10_000;
 
 export function createFakeTasks(now: () => number, guests: ReadonlyMap<number, FakeGuest>): FakeTasks {

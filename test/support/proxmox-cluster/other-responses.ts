@@ -1,7 +1,7 @@
 import type { Cluster } from '../../../src/balancing/model/cluster.ts';
 import type { FakeProxmoxCluster } from './fake-proxmox-cluster.ts';
 
-/** Shows another cluster than the fake one has, such as one without a node. */
+/** Alters the cluster in the fake's inventory responses, for example to hide a node. */
 export function showCluster(proxmox: FakeProxmoxCluster, change: (cluster: Cluster) => Cluster): void {
   const readInventory = proxmox.readInventory.bind(proxmox);
   const other: Pick<FakeProxmoxCluster, 'readInventory'> = {

@@ -5,7 +5,7 @@ import { type NodeEnvironment, nodeEnvironment, withNodeShells } from './simulat
 export interface NodeLab {
   readonly lab: LiveLab;
   readonly node: NodeEnvironment;
-  /** For the files of the test. */
+  /** A directory for the test's files. */
   readonly folder: string;
 }
 

@@ -1,4 +1,5 @@
-// Stands in for `pvesh` on a node of a simulated cluster. It behaves as docs/development/proxmox-api.md §13 says of the real one.
+// Stands in for `pvesh` on a node of a simulated cluster. It behaves as docs/development/proxmox-api.md §13
+// says of the real one.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -60,14 +61,16 @@ async function ask(
     message = response.statusMessage,
     errors = {},
   } = JSON.parse((await text(response)) || '{}');
-  // For the stand-in of `date`: the clock of the cluster is a simulated one.
+  // Store the simulated time for the fake `date`.
   const clock = join(folder, `clock-${process.pid}`);
   writeFileSync(clock, String(Date.parse(response.headers.date) / 1_000));
   renameSync(clock, join(folder, 'clock'));
   return { status: response.statusCode, data, message: String(message).trim(), errors };
 }
 
-/** Some errno that was left when the call failed, as the real one: 2 where it looked for a file, else mostly 255. */
+/**
+ * Imitates the real pvesh, which exits with a leftover errno: 2 after a file lookup, otherwise usually 255.
+ */
 function exitCodeFor(message: string): number {
   return /does not exist|no such|^400 /i.test(message) ? 2 : 255;
 }
@@ -77,7 +80,9 @@ function fail(code: number, ...lines: readonly string[]): never {
   process.exit(code);
 }
 
-/** Through the node's own `pvesh`, by ssh. What that wrote last to stderr is repeated as the reason. */
+/**
+ * Runs the target node's `pvesh` over ssh, and reports its last stderr output as the reason for a failure.
+ */
 async function proxy(target: string, words: readonly string[]): Promise<void> {
   const quoted = words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ');
   const options = ['-e', 'none', '-o', 'BatchMode=yes', '-o', `HostKeyAlias=${target}`];
@@ -95,7 +100,7 @@ async function proxy(target: string, words: readonly string[]): Promise<void> {
   process.stdout.write(`${stdout.replaceAll('\n', '')}\n`);
 }
 
-/** Stays until the task ends, repeats its log, and takes it along when it is killed. */
+/** Prints a task's log until it ends. Killing this process also kills the task. */
 async function holdTask(upid: string): Promise<void> {
   const worker = spawn(process.execPath, [import.meta.filename, 'worker', upid], {
     stdio: ['ignore', 'inherit', 'inherit'],
@@ -105,7 +110,10 @@ async function holdTask(upid: string): Promise<void> {
   await once(worker, 'close');
 }
 
-/** The process of the task. Its title names it. It dies when it can no longer write to `pvesh`. */
+/**
+ * Runs as the task's worker, with the UPID in its process title. It dies when it can no longer write to
+ * `pvesh`.
+ */
 async function work(upid: string): Promise<void> {
   process.title = `task ${upid}`;
   const parent = process.ppid;
@@ -164,6 +172,6 @@ async function main(args: readonly string[]): Promise<void> {
   process.stdout.write(`${JSON.stringify(data)}\n`);
 }
 
-// Whoever read us is gone: so is a process that still writes.
+// Exit as on SIGPIPE when the reader is gone.
 process.stdout.on('error', () => process.exit(141));
 await main(process.argv.slice(2));

@@ -11,16 +11,16 @@ export interface SimulatedNodes {
   readonly urls: Readonly<Record<string, string>>;
   readonly addresses: Readonly<Record<string, string>>;
   readonly ca: string;
-  /** Of root@pam. */
+  /** The password of root@pam. */
   readonly password: string;
 }
 
-/** The shell of a simulated node, as it is for root. */
+/** A root shell on a simulated node. */
 export interface NodeEnvironment {
   readonly env: Readonly<Record<string, string>>;
   /** The nodes on which systemd was asked to run something, in order. */
   units(): readonly string[];
-  /** Ends what systemd runs on them. */
+  /** Stops the systemd units on all nodes. */
   stop(): void;
 }
 
@@ -29,24 +29,24 @@ const PASSWORD = 'correct horse battery';
 const { NODE_COMPILE_CACHE = '' } = process.env;
 const PVESH = fileURLToPath(new URL('./pvesh.ts', import.meta.url));
 
-/** For a cluster whose nodes each answer for themselves, and that root can log in to. */
+/** Returns scenario settings with one listener per node and a root login. */
 export function withNodeShells(): Partial<ScenarioDocument> {
   const { users = [] } = labScenario();
   return { listen: 'perNode', users: [...users, { name: 'root@pam', password: PASSWORD }] };
 }
 
-/** What stands in for programs of a node. Each runs in the environment of its node, `PVE_NODE`. */
+/** Fakes of a node's programs. `PVE_NODE` names the node on which one runs. */
 const PROGRAMS: Readonly<Record<string, string>> = {
   pvesh: `NODE_COMPILE_CACHE='${NODE_COMPILE_CACHE}' exec '${process.execPath}' '${PVESH}' "$@"`,
   id: 'echo "$PVE_UID"',
-  // Other tests run at the same time, and would leave it no CPU time.
+  // The priority stays the same, because concurrent tests would starve the process.
   nice: 'exec "$@"',
   date: 'exec cat "$PVE_FOLDER/clock"',
   // The service is a child of systemd, not of the caller.
   'systemd-run': `while [ "\${1#-}" != "$1" ]; do shift; done
 setsid "$@" </dev/null >/dev/null 2>&1 &
 echo "$! $PVE_NODE" >>"$PVE_FOLDER/units"`,
-  // From one node to another.
+  // This ssh connects one simulated node to another.
   ssh: `while [ "\${1#-}" != "$1" ]; do shift 2; done
 node=$(sed -n "s/^$1 //p" "$PVE_FOLDER/hosts")
 [ -n "$node" ] || { echo "ssh: connect to host \${1#*@} port 22: No route to host" >&2; exit 255; }
@@ -56,8 +56,8 @@ PVE_NODE=$node exec sh -c "$*"`,
 };
 
 /**
- * @param folder for the programs and their files, removed by the caller
- * @param node whose shell it is
+ * @param folder The directory for the programs and their files. The caller removes it.
+ * @param node The node on which the shell runs.
  */
 export async function nodeEnvironment(
   simulator: Simulator,
@@ -106,7 +106,7 @@ export async function nodeEnvironment(
         try {
           process.kill(-Number.parseInt(line, 10), 'SIGKILL');
         } catch {
-          // It has ended.
+          // The process has already exited.
         }
       }
     },

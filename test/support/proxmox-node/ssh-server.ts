@@ -7,7 +7,7 @@ import { runCommand } from '../processes/run-command.ts';
 import { startServerProcess } from '../processes/server-process.ts';
 import { waitFor } from '../processes/wait-for.ts';
 
-/** Skips the caller's tests, and says why, where this machine can run no SSH server. */
+/** Skips the caller's tests with a reason if this machine cannot run an SSH server. */
 export function needSsh(context: Mocha.Context): void {
   const missing = missingForSsh();
   if (missing === undefined) return;
@@ -22,7 +22,7 @@ function missingForSsh(): string | undefined {
   return undefined;
 }
 
-/** A real sshd on loopback, as the one of a node. */
+/** A real sshd on loopback that acts as a node's. */
 export interface SshServer {
   readonly port: number;
   /** Kills all sessions and what runs in them. */
@@ -33,13 +33,13 @@ const SSHD = '/usr/sbin/sshd';
 
 /** The keys of all servers and of the one user, and the user's configuration of ssh. */
 export interface SshUser {
-  /** For `cslb`: here `ssh` reads the configuration in the folder and not that of the person who runs the tests. */
+  /** The environment for `cslb`, in which `ssh` reads the test's configuration instead of the developer's. */
   readonly env: Readonly<Record<string, string>>;
   readonly folder: string;
   /**
    * Writes the configuration.
    *
-   * @param ports of hosts, which are all on loopback
+   * @param ports The loopback port of each host.
    */
   configure(ports: Readonly<Record<string, number>>, faults?: SshFaults): void;
 }
@@ -47,7 +47,7 @@ export interface SshUser {
 export interface SshFaults {
   /** The user's key. Servers let in `user` only. */
   readonly identity?: 'user' | 'stranger';
-  /** Whose key the user knows for all hosts. */
+  /** The key that `known_hosts` lists for all hosts. */
   readonly known?: 'host' | 'stranger' | 'nobody';
   readonly port?: number;
 }
@@ -81,7 +81,7 @@ export async function createSshUser(folder: string): Promise<SshUser> {
   };
 }
 
-/** @param env of the sessions */
+/** @param env The sessions' environment. */
 export async function startSshServer(
   { folder }: SshUser,
   env: Readonly<Record<string, string>>,
@@ -127,7 +127,7 @@ function accepts(port: number): Promise<boolean> {
 }
 
 async function killDescendants(pid: number): Promise<void> {
-  // Those of 0 are all there are.
+  // The descendants of PID 0 would be every process on the machine.
   if (pid === 0) throw new Error('sshd does not run.');
   const { stdout } = await runCommand('ps', ['-eo', 'pid=,ppid='], process.env);
   const processes = stdout
@@ -140,7 +140,7 @@ async function killDescendants(pid: number): Promise<void> {
     try {
       process.kill(child, 'SIGKILL');
     } catch {
-      // It has ended by itself, as those do whose connection is gone.
+      // The process has already exited, because its connection closed.
     }
   }
 }

@@ -1,8 +1,8 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 
 /**
- * Inputs near a limit, where a new check turns a yes into a no without changing any option or field. Add cases
- * freely, but never change one: the releases' outcomes are recorded by title.
+ * Inputs near a limit, where a new check turns a yes into a no without changing any option or field. Add
+ * cases freely, but never change one: the releases' outcomes are recorded by title.
  */
 export type BorderlineCase = { readonly cluster: Partial<ScenarioDocument> } & (
   | { readonly kind: 'Command'; readonly line: string; readonly policy?: object }

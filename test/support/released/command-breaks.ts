@@ -3,7 +3,7 @@ import { isRecord } from '../../../src/lib/is-record.ts';
 import type { CslbRun } from '../commands/run-cslb.ts';
 import type { CommandRecord } from './release-folder.ts';
 
-/** What a script that runs this command would miss, each as a sentence. */
+/** Returns a message for each change that would break a script using this command. */
 export function commandBreaks(record: CommandRecord, run: CslbRun): readonly string[] {
   const { line, code, output } = record;
   const ended = run.code === code ? [] : [`ended with ${code}, now with ${run.code}: ${run.stderr.trim()}`];

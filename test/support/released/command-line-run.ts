@@ -12,21 +12,21 @@ import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { policiesIn, type Release } from './release-folder.ts';
 
 export interface CommandLine {
-  /** Words that are names of files mean those in `files`. */
+  /** The command line. File names are relative to `files`. */
   readonly line: string;
-  /** The scenario of the live cluster that it connects to; a file of `files`. */
+  /** The scenario file in `files` for the live cluster that the command connects to. */
   readonly cluster?: string;
 }
 
 export interface CommandPlace {
-  /** A folder. */
+  /** The directory with the input files. */
   readonly files: string;
-  /** What `kubectl cslb` finds, and when. */
+  /** The objects and the time that `kubectl cslb` sees. */
   readonly situations: Release['situations'];
 }
 
 const KUBECTL = 'kubectl cslb';
-/** For commands that would go on until they are stopped. */
+/** Interrupts commands that would otherwise run forever. */
 const STOPPED = AbortSignal.abort(new Error('Received SIGINT'));
 
 /** Runs a recorded command line in this process. */
@@ -57,7 +57,7 @@ async function runOnCluster(args: readonly string[], scenario: string): Promise<
   const clock = createVirtualClock();
   const simulator = await startSimulator({ scenario: parse(scenario), clock });
   try {
-    // Until its statistics have settled.
+    // Let the cluster's statistics settle.
     await clock.advance(60_000);
     const lab = openLiveLab(simulator, folder, clock);
     return await runCslb(args, { env: lab.env, clock: lab.clock() });

@@ -14,7 +14,10 @@ const FIXED = [
   'x-kubernetes-int-or-string',
 ];
 
-/** What a stored object or a manifest could lose by a new CRD, each as a sentence. A CRD may only widen. */
+/**
+ * Returns a message for each CRD change that could break a stored object or a manifest. A CRD may only become
+ * more permissive.
+ */
 export function crdBreaks(old: ReleasedCrd, now: ReleasedCrd | undefined): readonly string[] {
   const { kind } = old.spec.names;
   if (!now) return [`${kind} is gone`];
@@ -26,7 +29,7 @@ export function crdBreaks(old: ReleasedCrd, now: ReleasedCrd | undefined): reado
   const changed = [...before].flatMap(([path, schema]) => {
     const present = after.get(path);
     if (present === undefined) return [`${path} is gone`];
-    // Every manifest and stored object has a field that was required, so its first default changes none.
+    // Adding a default to a required field is safe, because every existing object sets the field.
     return schemaBreaks(path, required.has(path) ? { default: present.default, ...schema } : schema, present);
   });
   const added = [...after].flatMap(([path, { default: value }]) =>
@@ -83,7 +86,7 @@ function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** Scripts read `kubectl get` by the place of a column, so new ones come last. */
+/** Reports changed columns. Scripts read `kubectl get` by position, so new columns must come last. */
 function columnBreaks(old: ReleasedCrd, now: ReleasedCrd): readonly string[] {
   const shown = (crd: ReleasedCrd, wide: boolean) =>
     crd.spec.versions[0].additionalPrinterColumns

@@ -3,7 +3,7 @@ import { isRecord } from '../../../src/lib/is-record.ts';
 import { fullest, withinSums } from '../crds/fullest.ts';
 import type { Release, Situation } from './release-folder.ts';
 
-/** The situation with a history of its policy that is as long as the release allowed. */
+/** Returns the situation with the policy's history filled to the release's limit. */
 export function withFullHistory(situation: Situation, crds: Release['crds']): Situation {
   const crd = crds.find(({ spec }) => spec.names.kind === 'BalancePolicy');
   const { spec, status } = crd?.spec.versions[0].schema.openAPIV3Schema.properties ?? {};

@@ -6,7 +6,10 @@ import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import type { Release } from './release-folder.ts';
 import { seriesIn } from './series.ts';
 
-/** What alerts and dashboards would miss on a page, each as a sentence. Looks at an operator that has what the release stored. */
+/**
+ * Returns a message for each released series that an endpoint no longer serves for the release's stored
+ * objects.
+ */
 export async function metricBreaks(
   { metrics, situations }: Release,
   page: '/metrics' | '/metrics/detailed',
@@ -23,7 +26,7 @@ export async function metricBreaks(
         const lost = [...old.labels.keys()].filter((label) => label !== 'le' && !known.includes(label));
         if (lost.length > 0) return lost.map((label) => `${old.name} has no label ${label}`);
         const alike = served.filter(({ name }) => name === old.name);
-        // Some only begin when something happens.
+        // Some series only appear after an event.
         return alike.length === 0 || alike.some((series) => has(series, old)) ? [] : [`${old.text} is gone`];
       }),
     ),
@@ -31,7 +34,7 @@ export async function metricBreaks(
 }
 
 function metricsFor(objects: readonly KubernetesObject[]): OperatorMetrics {
-  // What the API server stored has these types.
+  // The cast is safe, because the API server validated these objects.
   const ofKind = <T>(kind: string) =>
     objects.filter((object) => object.kind === kind) as unknown as readonly T[];
   return createOperatorMetrics({
@@ -49,7 +52,7 @@ function metricsFor(objects: readonly KubernetesObject[]): OperatorMetrics {
 interface Series {
   readonly text: string;
   readonly name: string;
-  /** Undefined where the value is of one installation. */
+  /** The labels. Installation-specific values are undefined. */
   readonly labels: ReadonlyMap<string, string | undefined>;
 }
 
@@ -61,13 +64,13 @@ function readSeries(text: string): Series {
 
 function has(series: Series, { labels }: Series): boolean {
   return [...labels].every(
-    // Conditions are those that the status happens to have.
+    // The values of `condition` depend on the status, so they are not compared.
     ([label, value]) =>
       series.labels.has(label) && (label === 'condition' || series.labels.get(label) === value),
   );
 }
 
-/** Undefined when there is no such metric. */
+/** Returns a metric's label names, or undefined if the metric does not exist. */
 function labelsOf(registry: Registry, name: string): readonly string[] | undefined {
   const metric: unknown =
     registry.getSingleMetric(name) ?? registry.getSingleMetric(name.replace(/_(bucket|sum|count)$/, ''));

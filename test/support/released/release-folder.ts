@@ -5,7 +5,10 @@ import type { MigrationEntry } from '../../../src/api/generated/balance-policy.t
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 
-/** What a release offered and stored: one folder of test/fixtures/released. `npm run release:record` writes it. */
+/**
+ * What a release offered and stored: one folder of test/fixtures/released. `npm run release:record` writes
+ * it.
+ */
 export interface Release {
   /** The commit. */
   readonly name: string;
@@ -14,10 +17,10 @@ export interface Release {
   readonly crds: readonly ReleasedCrd[];
   /** YAML by title. */
   readonly manifests: Readonly<Record<string, string>>;
-  /** By chart and title. */
+  /** Chart values, by chart and title. */
   readonly values: Readonly<Record<string, Readonly<Record<string, object>>>>;
   readonly commands: readonly CommandRecord[];
-  /** `name{label="value"}`. Labels whose value names an object have none. */
+  /** Series as `name{label="value"}`. Label values that name an object are omitted. */
   readonly metrics: readonly string[];
   readonly situations: Readonly<Record<string, Situation>>;
 }
@@ -45,20 +48,20 @@ export interface ReleasedSchema {
 }
 
 export interface CommandRecord {
-  /** `cslb plan --snapshot lab.json`. Words that are names of files mean those in `files/`. */
+  /** A command line such as `cslb plan --snapshot lab.json`. File names are relative to `files/`. */
   readonly line: string;
   /** The scenario of the live cluster that it connects to. */
   readonly cluster?: string;
   readonly code: number;
-  /** Text as text, JSON and YAML as what they say. Absent where only the exit code counts. */
+  /** The output as text, or as parsed JSON or YAML. It is absent if only the exit code matters. */
   readonly output?: unknown;
 }
 
-/** Everything that was stored about a cluster at a moment, and the cluster. */
+/** A cluster and all state stored about it at one point in time. */
 export interface Situation {
   readonly time: string;
   readonly cluster: ScenarioDocument;
-  /** As the API server had them. */
+  /** The objects as the API server stored them. */
   readonly objects?: readonly KubernetesObject[];
   /** The file in which `cslb balance` remembers its migrations. */
   readonly runs?: {
@@ -67,7 +70,7 @@ export interface Situation {
   };
 }
 
-/** Those that `kubectl cslb` finds. Nobody has asked anything of them yet. */
+/** Returns the policies that `kubectl cslb` sees, without any user requests on them. */
 export function policiesIn(situations: Release['situations']): readonly StoredPolicy[] {
   return Object.values(situations).flatMap(({ objects = [] }) =>
     objects

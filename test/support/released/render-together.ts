@@ -9,10 +9,10 @@ const SERVED = ['ServiceMonitor', 'PodMonitor', 'PrometheusRule'].map(
 );
 
 /**
- * Renders a chart with each of these values. One chart has them all, each as a dependency, because a process for each would take many
- * times as long. Where helm refuses some, it names them by their titles.
+ * Renders a chart with each set of values. All sets become dependencies of one umbrella chart, which is much
+ * faster than one helm process each. Errors name the rejected sets by title.
  *
- * @param defaults for `helm upgrade --reuse-values`, which takes the values of the old chart instead of the new defaults
+ * @param defaults The old chart's defaults, which `helm upgrade --reuse-values` uses instead of the new ones.
  */
 export async function renderTogether(
   chart: string,

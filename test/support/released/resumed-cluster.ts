@@ -7,14 +7,17 @@ import type { Token } from '../simulator/scenarios.ts';
 
 type Migration = Pick<MigrationEntry, 'vmid' | 'type' | 'source' | 'target' | 'upid'>;
 
-/** The recorded cluster. Its migrations were slow, so that the recording was made on the way; now they end soon. */
+/**
+ * Returns the recorded cluster without the bandwidth limit that kept its migrations in flight for the
+ * recording.
+ */
 export function quickCluster({ migrationBandwidth: _, ...cluster }: ScenarioDocument): ScenarioDocument {
   return cluster;
 }
 
 /**
- * Begins recorded migrations again on a simulated cluster.
- * @returns the UPID of each in place of the recorded one
+ * Restarts recorded migrations on a simulated cluster.
+ * @returns The new UPID for each recorded one.
  */
 export async function startMigrations(
   migrations: readonly Migration[],
@@ -33,12 +36,12 @@ export async function startMigrations(
   return upids;
 }
 
-/** As the identity of a cluster has it. */
+/** Returns a certificate's fingerprint in the format of a cluster identity. */
 export function fingerprintOf(pem: string): string {
   return new X509Certificate(pem).fingerprint256;
 }
 
-/** The same value, with other names wherever a text has one of these. */
+/** Returns a copy of the value with these names replaced in all strings. */
 export function renamed<T>(value: T, names: ReadonlyMap<string, string>): T {
   const inJson = (text: string) => JSON.stringify(text).slice(1, -1);
   let text = JSON.stringify(value);

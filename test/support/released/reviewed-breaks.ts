@@ -1,15 +1,18 @@
-/** What this version does otherwise than a release, because two releases differ and no version can keep both. */
+/** An accepted difference from a release, because two releases disagree and no version can match both. */
 interface ReviewedBreak {
-  /** The one that did it otherwise. */
+  /** The release that behaved differently. */
   readonly release: string;
   readonly reason: string;
-  /** Words of its note in docs/operations/upgrading.md. Every changed outcome of a borderline case needs one. */
+  /**
+   * An excerpt of the note in docs/operations/upgrading.md. Every changed outcome of a borderline case needs
+   * one.
+   */
   readonly upgradeNote?: string;
-  /** As the tests say them. */
+  /** The messages as the tests report them. */
   readonly breaks: readonly string[];
 }
 
-/** Add only what no code can mend. */
+/** The accepted differences. Add one only if no code change can avoid it. */
 export const REVIEWED_BREAKS: readonly ReviewedBreak[] = [
   {
     release: '7f9d7f4',
@@ -92,7 +95,10 @@ export function reviewedBreaks(release: string, kind: string): readonly string[]
     .filter((sentence) => sentence.startsWith(`${kind}: `));
 }
 
-/** Where alerts and dashboards find every series: one page cannot serve both releases (docs/development/decisions/detailed-metrics.md). */
+/**
+ * The endpoint that serves all of a release's series. One endpoint cannot serve both releases
+ * (docs/development/decisions/detailed-metrics.md).
+ */
 export const METRICS_PAGES: Readonly<Record<string, '/metrics/detailed'>> = {
   '7f9d7f4': '/metrics/detailed',
 };

@@ -14,7 +14,7 @@ const SHARED_VALUES: ReadonlySet<string> = new Set([
   'status',
 ]);
 
-/** The series of a page in Prometheus' text format, each once. Labels that tell one installation from another have no value. */
+/** Returns the distinct series of a scrape, without installation-specific label values. */
 export function seriesIn(page: string): readonly string[] {
   const series = [...parseSamples(page).keys()].map((sample) =>
     sample.replaceAll(/([a-z_]+)="(?:[^"\\]|\\.)*"/g, (pair, label) =>

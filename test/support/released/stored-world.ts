@@ -13,9 +13,9 @@ import { fingerprintOf, quickCluster, renamed, startMigrations } from './resumed
 /** What a release left behind in one situation: its objects in a namespace, and its cluster. */
 export interface StoredWorld {
   readonly simulator: Simulator;
-  /** Of this checkout. */
+  /** Starts this checkout's operator. */
   startOperator(): OperatorRun;
-  /** Lets time pass, at most so long and until it is done; says whether it was done. */
+  /** Advances time until `done`, for at most `milliseconds`. Returns whether `done` was reached. */
   pass(milliseconds: number, done?: () => boolean): Promise<boolean>;
   close(): Promise<void>;
 }
@@ -68,7 +68,7 @@ export async function openStoredWorld(
   };
 }
 
-/** The objects, with the address, the CA and the tasks of this simulated cluster in place of those of then. */
+/** Returns the objects with the recorded address, CA and tasks replaced by the simulator's. */
 async function onCluster(
   objects: readonly KubernetesObject[],
   simulator: Simulator,

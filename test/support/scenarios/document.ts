@@ -4,23 +4,29 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import type { BlockReason } from '../../../src/api/block-reasons.ts';
 import type { PolicySpec } from '../lab/lab-objects.ts';
 
-/** What happens. Times are durations (`90s`), on the one clock of operator and cluster. */
+/**
+ * A scenario's setup and steps. Times are durations such as `90s`, on a clock shared by the operator and the
+ * cluster.
+ */
 export interface ScenarioScript {
-  /** What is tried, as a sentence. */
+  /** The test's title. */
   readonly title: string;
-  /** When it begins; Monday, 5 January 2026, at noon UTC when absent. */
+  /** The start time. Defaults to Monday, 5 January 2026, at noon UTC. */
   readonly start?: string;
   readonly proxmox?: ProxmoxPart;
-  /** Spec by name, over that of `pveCluster` in test/support/lab/lab-objects.ts; all are the one simulated cluster. `lab` when absent. */
+  /**
+   * Spec overrides by name for `pveCluster` in test/support/lab/lab-objects.ts. All point to the same
+   * simulated cluster. Defaults to `lab`.
+   */
   readonly pveClusters?: Readonly<Record<string, object>>;
-  /** Spec by name, over that of `balancePolicy` there. `lab` with `interval: 30s` when absent. */
+  /** Spec overrides by name for `balancePolicy`. Defaults to `lab` with `interval: 30s`. */
   readonly policies?: Readonly<Record<string, PolicySpec>>;
-  /** Spec by name, over that of `nodeMaintenance` there. They need the token `maintainer`; none when absent. */
+  /** Spec overrides by name for `nodeMaintenance`. Maintenances need the token `maintainer`. */
   readonly maintenances?: Readonly<Record<string, object>>;
   readonly credentials?: CredentialsPart;
-  /** Nodes of the operator's own Kubernetes cluster, by name; it looks for none when absent. */
+  /** The nodes of the operator's own Kubernetes cluster, by name. If absent, node discovery is off. */
   readonly kubernetesNodes?: Readonly<Record<string, { readonly vmid: number; readonly ready: boolean }>>;
-  /** Whether the nodes show certificates that another CA than the cluster's own signed; false when absent. */
+  /** Whether the nodes serve certificates from a CA other than the cluster's. Defaults to false. */
   readonly foreignCertificates?: boolean;
   /** Whether operators act only while they hold the lease; false when absent. */
   readonly leaderElection?: boolean;
@@ -29,32 +35,35 @@ export interface ScenarioScript {
 
 /** A file of test/scenarios. */
 export interface ScenarioFile extends ScenarioScript {
-  /** What happened in the end. */
+  /** The expected results. */
   readonly expect: {
     /** Every migration, in the order they began: `101 pve1 pve3 OK`, with `running` while it runs. */
     readonly tasks: readonly string[];
     /** Every entry of all policies, oldest first: `101 Succeeded`. */
     readonly history: readonly string[];
-    /** Nodes that were shut down in order, each time they were; none when absent. */
+    /** The node of each clean shutdown. Defaults to none. */
     readonly reboots?: readonly string[];
-    /** Reasons of Events, each at least once. */
+    /** Event reasons that must occur at least once. */
     readonly events?: readonly string[];
-    /** Reasons of Events that there may be none of. */
+    /** Event reasons that must not occur. */
     readonly noEvents?: readonly string[];
     /** Codes of the errors that operators ended with, in the order they were started; none when absent. */
     readonly ends?: readonly string[];
   };
 }
 
-/** The skewed cluster of test/support/lab/balance-scenario.ts, which CSLB balances by moving 101 from pve1 to pve3. */
+/**
+ * The skewed cluster of test/support/lab/balance-scenario.ts, which CSLB balances by moving 101 from pve1 to
+ * pve3.
+ */
 export interface ProxmoxPart
   extends Partial<Omit<ScenarioDocument, 'guests' | 'nodes' | 'pools' | 'users' | 'migrationBandwidth'>> {
   readonly hotNodes?: 1 | 2;
   readonly migrationBandwidth?: string;
   readonly pools?: readonly string[];
-  /** By VMID: over the guest of this VMID, or one more. */
+  /** Guest overrides by VMID. An unknown VMID adds a guest. */
   readonly guests?: Readonly<Record<string, Partial<Omit<GuestDocument, 'vmid'>>>>;
-  /** By name: over the node of this name, or one more. */
+  /** Node overrides by name. An unknown name adds a node. */
   readonly nodes?: Readonly<Record<string, object>>;
 }
 
@@ -64,21 +73,21 @@ export interface CredentialsPart {
   readonly type?: string;
   /** Whether the Secret names the endpoint as well, but not which certificate to trust there. */
   readonly endpoints?: boolean;
-  /** Whose token it is; operator when absent. */
+  /** The token in the Secret. Defaults to `operator`. */
   readonly token?: 'operator' | 'auditor' | 'maintainer';
 }
 
-/** One of them each. */
+/** A step sets exactly one of these fields. */
 export type Step = Partial<StepKinds>;
 
 export interface StepKinds {
   /** Lets time pass. */
   readonly run: string;
-  /** Lets time pass until the object is like this: as it is now, or in any state that was stored since the step before. */
+  /** Advances time until the object matches, either now or in any state stored since the previous step. */
   readonly wait: Wait;
   /** Something happens to the cluster: an event of the simulator's scenarios, without `at`. */
   readonly pve: Omit<EventDocument, 'at'>;
-  /** Somebody else's task, which holds no lock. */
+  /** Starts another client's task, which holds no lock. */
   readonly task: {
     readonly type: string;
     readonly vmid: number;
@@ -89,11 +98,11 @@ export interface StepKinds {
   };
   readonly moveGuest: { readonly vmid: number; readonly target: string };
   readonly removeGuest: number;
-  /** Lines of its configuration. */
+  /** Sets lines in a guest's configuration. */
   readonly configure: { readonly vmid: number; readonly lines: Readonly<Record<string, string | number>> };
   /** Whether the cluster's API can be reached. */
   readonly reachable: boolean;
-  /** Another physical cluster answers under the same PveCluster from now on. */
+  /** Replaces the physical cluster behind the PveCluster. */
   readonly replaceCluster: string;
   /** A merge patch of the spec of a policy. */
   readonly policy: Readonly<Record<string, object>>;
@@ -103,7 +112,7 @@ export interface StepKinds {
   /** A merge patch of the spec of a NodeMaintenance. */
   readonly maintenance: Readonly<Record<string, object>>;
   readonly deleteMaintenance: string;
-  /** A person says that the nodes of this NodeMaintenance are mended. */
+  /** Requests a retry of this NodeMaintenance's failed nodes. */
   readonly retry: string;
   readonly annotate: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** Approves the plan that the policy shows. */
@@ -111,14 +120,14 @@ export interface StepKinds {
   readonly createPolicy: Readonly<Record<string, PolicySpec>>;
   readonly deletePolicy: string;
   readonly deleteCluster: string;
-  /** The status of the policy is gone. */
+  /** Deletes the policy's status. */
   readonly wipeStatus: string;
-  /** The status of the policy gets as many cooldowns as it has room for. */
+  /** Fills the policy's cooldown list to its limit. */
   readonly fillCooldowns: string;
-  /** The API server answers every write of this kind with this status, until it accepts them again. */
+  /** Rejects every write of this kind with this HTTP status, until an `accept` step. */
   readonly refuse: { readonly kind: string; readonly status: number };
   readonly accept: string;
-  /** `stop`, `kill` and `start` again. */
+  /** Stops, kills or starts the operator. */
   readonly operator: 'stop' | 'kill' | 'start';
 }
 
@@ -127,7 +136,7 @@ export interface Wait {
   readonly cluster?: string;
   readonly maintenance?: string;
   readonly within: string;
-  /** `True Balanced` by type; `Absent`. */
+  /** The status and reason by condition type, such as `True Balanced`, or `Absent`. */
   readonly conditions?: Readonly<Record<string, string>>;
   /** A regular expression over the message of Ready. */
   readonly message?: string;
@@ -135,13 +144,13 @@ export interface Wait {
   readonly blocked?: Readonly<Partial<Record<BlockReason, number>>>;
   /** Planned moves: `101 pve1 pve3`. */
   readonly plan?: readonly string[];
-  /** Of some nodes. */
+  /** The roles of selected nodes. */
   readonly roles?: Readonly<Record<string, string>>;
   /** States of migrations by VMID. */
   readonly migrations?: Readonly<Record<string, string>>;
   /** States of nodes in a NodeMaintenance, by name. */
   readonly nodes?: Readonly<Record<string, string>>;
-  /** VMIDs that rest. */
+  /** The VMIDs in cooldown. */
   readonly resting?: readonly number[];
   /** The value of `pve-cslb.io/requested-at` that was handled last. */
   readonly requested?: string;

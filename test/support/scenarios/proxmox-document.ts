@@ -30,7 +30,7 @@ export function proxmoxDocument(name: string, part: ProxmoxPart = {}): ScenarioD
   };
 }
 
-/** Like the guests that the cluster has. */
+/** Returns a guest with the same defaults as the cluster's other guests. */
 function newGuest(vmid: number, guest: Partial<GuestDocument>): GuestDocument {
   return {
     type: 'qemu',

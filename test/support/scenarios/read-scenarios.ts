@@ -7,7 +7,7 @@ import type { ScenarioFile } from './document.ts';
 import { SCENARIO_FILE } from './schema.ts';
 
 export interface NamedScenario {
-  /** Of the file, without `.yaml`. */
+  /** The file name without `.yaml`. */
   readonly name: string;
   readonly scenario: ScenarioFile;
 }
@@ -27,7 +27,7 @@ const FORMATS = {
 };
 const validate = new Ajv({ allErrors: true, formats: FORMATS }).compile<ScenarioFile>(SCENARIO_FILE);
 
-/** Throws for a file that is none, naming each mistake with its place. */
+/** Reads all scenarios. Throws for an invalid file, with the location of each error. */
 export function readScenarios(): readonly NamedScenario[] {
   return readdirSync(SCENARIO_DIRECTORY)
     .filter((file) => file.endsWith('.yaml'))

@@ -20,19 +20,19 @@ import { stateOf } from '../lab/lab-objects.ts';
 import type { ScenarioFile, ScenarioScript, Step, StepKinds, Wait } from './document.ts';
 import type { ScenarioWorld, StoredState } from './scenario-world.ts';
 
-// What was found is shown whole.
+// Do not truncate values in assertion messages.
 config.truncateThreshold = 0;
 
 const STOP_MS = 60_000;
 const never = new AbortController().signal;
 
-/** Runs a scenario to its end. Throws where anything is not as the file says, with what there was instead. */
+/** Runs a scenario and asserts its expected results. */
 export async function runScenario(file: ScenarioFile, world: ScenarioWorld): Promise<void> {
   await runScript(file, world);
   await compare(file, world);
 }
 
-/** Takes its steps. Throws where a state does not come. */
+/** Runs a scenario's steps. Throws if an awaited state is never reached. */
 export async function runScript({ steps }: ScenarioScript, world: ScenarioWorld): Promise<void> {
   world.startOperator();
   let seen = 0;
@@ -47,7 +47,7 @@ export async function runScript({ steps }: ScenarioScript, world: ScenarioWorld)
   await world.pass(0);
 }
 
-/** Gives the number of states that the next step has behind it. */
+/** Runs a step, and returns the number of stored states that the next step skips. */
 async function take(step: Step, world: ScenarioWorld, seen: number): Promise<number> {
   if (step.wait) return await waitFor(step.wait, world, seen);
   for (const [name, argument] of Object.entries(step)) {
@@ -130,7 +130,7 @@ async function each<T>(
   for (const [name, value] of Object.entries(values)) await act(name, value);
 }
 
-/** In the operator's name, so that what it wrote is what is there. */
+/** Writes a status with the operator's field manager, so that it replaces the operator's own. */
 async function writeStatus(
   world: ScenarioWorld,
   name: string,
@@ -145,7 +145,7 @@ async function writeStatus(
 }
 
 async function waitFor(wait: Wait, world: ScenarioWorld, seen: number): Promise<number> {
-  // As it is now, or as it becomes.
+  // Check the current state as well as later ones.
   const now = world.states.findLastIndex((state) => concerns(state, wait));
   let index = now < 0 ? seen : Math.min(seen, now);
   const found = () => {
@@ -168,9 +168,9 @@ function concerns({ object }: StoredState, { policy, cluster, maintenance }: Wai
   return kind === 'BalancePolicy' && metadata.name === (policy ?? 'lab');
 }
 
-/** What of the state is otherwise than it is waited for. */
+/** Describes how a state differs from the awaited one. */
 function differences({ object }: StoredState, wait: Wait): readonly string[] {
-  // It is of this kind, or nothing below is asked of it.
+  // The cast is safe, because policy fields are only awaited on policies.
   const { status = {} } = object as StoredPolicy;
   const conditions = Object.entries(wait.conditions ?? {}).flatMap(([type, wanted]) => {
     const state = stateOf(object as StoredPolicy | StoredCluster, type) || 'Absent';
@@ -243,7 +243,7 @@ async function compare({ expect: wanted }: ScenarioFile, world: ScenarioWorld): 
   expect(codes, 'ends of the operator').to.deep.equal(wanted.ends ?? []);
 }
 
-/** Each entry once, by its id, however often and wherever it was stored. */
+/** Returns every history entry that was ever stored, deduplicated by ID. */
 function historyOf(world: ScenarioWorld): readonly string[] {
   const entries = new Map<string, string>();
   for (const { object } of world.states) {

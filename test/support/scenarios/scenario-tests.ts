@@ -7,7 +7,9 @@ import { readScenarios } from './read-scenarios.ts';
 import { runScenario } from './run-scenario.ts';
 import { openScenarioWorld } from './scenario-world.ts';
 
-/** The scenarios that `npm test` runs, one or two of each subject. `npm run test:extended` runs the others. */
+/**
+ * The scenarios that `npm test` runs, one or two of each subject. `npm run test:extended` runs the others.
+ */
 const CORE_SCENARIOS = [
   ...['balances', 'optimize', 'dry-run', 'approve', 'cooldown', 'outside-window'],
   ...['drain', 'kept-apart', 'ha-moves', 'local-disk', 'container-restart', 'room-for-failures'],

@@ -40,15 +40,18 @@ export interface StoredState {
   readonly object: KubernetesObject;
 }
 
-/** Operator and cluster of one scenario, in this process and on one virtual clock; the API server is a real one. */
+/**
+ * Operator and cluster of one scenario, in this process and on one virtual clock; the API server is a real
+ * one.
+ */
 export interface ScenarioWorld {
   readonly clock: VirtualClock;
   readonly namespace: string;
   readonly client: ApiClient;
-  /** The clusters, in the order they were there; the PveClusters lead to the last one. */
+  /** The clusters in order of creation. The PveClusters point to the last one. */
   readonly simulators: readonly Simulator[];
   readonly operators: readonly OperatorRun[];
-  /** By kind: the status that every write of the operators is answered with, instead of being carried out. */
+  /** The HTTP status with which the operators' writes are rejected, by kind. */
   readonly refusals: Map<string, number>;
   /** Every state that was stored, in its order. */
   readonly states: readonly StoredState[];
@@ -62,7 +65,7 @@ export interface ScenarioWorld {
   delete(kind: ResourceKind, name: string): Promise<void>;
   wipeStatus(policy: string): Promise<void>;
   events(): Promise<readonly EventView[]>;
-  /** Lets time pass, at most so long and until it is done; says whether it was done. */
+  /** Advances time until `done`, for at most `milliseconds`. Returns whether `done` was reached. */
   pass(milliseconds: number, done?: () => boolean): Promise<boolean>;
   close(): Promise<void>;
 }
@@ -175,7 +178,7 @@ export async function openScenarioWorld(
         contentType: 'application/json-patch+json',
         body: [{ op: 'remove', path: '/status' }],
       });
-      // Whoever has seen this has seen that.
+      // A watch that has seen this patch has also seen the wipe.
       const annotations = { wiped: String(clock.now()) };
       await world.patch(BALANCE_POLICIES, name, { metadata: { annotations } });
     },
@@ -203,7 +206,7 @@ export async function openScenarioWorld(
   return world;
 }
 
-/** The same API server, but it refuses writes of some kinds. */
+/** Wraps a client so that it rejects writes of some kinds. */
 function refusing(client: ApiClient, refusals: ReadonlyMap<string, number>): ApiClient {
   const checked = ({ kind }: ResourceKind): void => {
     const status = refusals.get(kind);
@@ -235,7 +238,7 @@ function refusing(client: ApiClient, refusals: ReadonlyMap<string, number>): Api
   };
 }
 
-/** The same API server with nodes, which would else be those of all scenarios. */
+/** Wraps a client with fake Nodes, because real ones would be shared by all scenarios. */
 function withNodes(client: ApiClient, nodes: ScenarioScript['kubernetesNodes'] = {}): ApiClient {
   const items = Object.entries(nodes).map(([name, { vmid, ready }]) => ({
     apiVersion: 'v1',
@@ -284,13 +287,16 @@ async function createObjects(
   await traffic.quiet();
 }
 
-/** The API server's creation times are whole seconds of the real time, and by them the older of two objects is told. */
+/**
+ * Waits for the next real second. Creation timestamps decide which object is older, and have a resolution of
+ * one second.
+ */
 function nextSecond(): Promise<void> {
   // A timer may be early by a millisecond.
   return sleep(1_010 - (Date.now() % 1_000));
 }
 
-/** Sees every state of the objects of our kinds in a namespace. */
+/** Records every state of the objects of our kinds in a namespace. */
 async function observe(client: ApiClient, namespace: string, clock: VirtualClock) {
   const states: StoredState[] = [];
   const gone = new Set<string>();

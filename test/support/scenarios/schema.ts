@@ -85,7 +85,7 @@ const STEPS: Readonly<Record<keyof StepKinds, object>> = {
   operator: { enum: ['stop', 'kill', 'start'] },
 };
 
-/** Of a file of test/scenarios. What goes to the simulator and the API server is checked there. */
+/** The schema of a file in test/scenarios. The simulator and the API server validate their own parts. */
 export const SCENARIO_FILE = record(
   {
     title: TEXT,

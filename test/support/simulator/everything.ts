@@ -44,7 +44,7 @@ const MORE_GUESTS: readonly GuestDocument[] = [
   { vmid: 202, type: 'lxc', node: 'pve3', cpus: 2, memory: '1Gi', haState: 'started', tags: ['infra'] },
 ];
 
-/** A three-node cluster with one of everything that an answer can hold. */
+/** A three-node cluster with one of everything that a response can hold. */
 export function everythingScenario(
   release: Release,
   changes: Partial<ScenarioDocument> = {},
@@ -140,7 +140,7 @@ const QUERIES: Readonly<Record<string, readonly string[]>> = {
   '/pools': ['', '?poolid=prod', '?poolid=prod/edge'],
 };
 
-/** Asks every GET endpoint for every node, guest, rule and task there is. */
+/** Calls every GET endpoint for every node, guest, rule and task there is. */
 export async function askEverything(
   simulator: Simulator,
   agent: Agent,
@@ -191,7 +191,7 @@ function pathsOf(simulator: Simulator, path: string): string[] {
   return name === undefined ? [path] : values[name].map((value) => path.replace(`{${name}}`, value));
 }
 
-/** Everything in the answers that PVE would not send. */
+/** Everything in the responses that PVE would not send. */
 export function problemsOf(answers: readonly AnsweredRequest[]): string[] {
   return answers.flatMap(({ endpoint, path, status, body }) => {
     if (status === 595) return body === '' ? [] : [`${path}: a 595 has no body`];

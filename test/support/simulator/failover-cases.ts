@@ -11,7 +11,7 @@ export interface FailoverCase extends Partial<ScenarioDocument> {
   readonly arrange?: (control: Control) => void;
   /** The first line of `cslb check`. */
   readonly says: RegExp;
-  /** Something further down. */
+  /** Text expected later in the output. */
   readonly adds?: string;
 }
 

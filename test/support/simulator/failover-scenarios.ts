@@ -35,7 +35,10 @@ export function diskOn(storage: 'ceph-vm' | 'san' | 'tank') {
 export const ON_VMBR1 = { config: { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr1' } };
 export const WITH_GPU = { config: { hostpci0: 'mapping=gpu' } };
 
-/** Only these nodes have the shared storage san, the bridge vmbr1 and the mapping gpu. All have the local tank. */
+/**
+ * Only these nodes have the shared storage san, the bridge vmbr1 and the mapping gpu. All have the local
+ * tank.
+ */
 export function equipped(nodes: readonly string[]): Partial<ScenarioDocument> {
   const content = 'images,rootdir';
   return {

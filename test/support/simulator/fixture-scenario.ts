@@ -139,7 +139,7 @@ function guests(release: Release): GuestDocument[] {
   ];
 }
 
-/** The cluster that the example answers of a release are about, with the same guests on the same nodes. */
+/** Returns the cluster behind a release's example responses, with the same guests on the same nodes. */
 export function fixtureScenario(release: Release): ScenarioDocument {
   const lab = labScenario();
   return {

@@ -7,8 +7,8 @@ export interface Impostor extends Simulator {
 }
 
 /**
- * A cluster that claims another's CA and has no certificate by it. So does an attacker's endpoint, and so does the true cluster
- * where its nodes have certificates of a public CA.
+ * Starts a cluster that reports another cluster's CA, but has no certificate signed by it. This resembles
+ * both an attacker's endpoint and the real cluster with certificates from a public CA.
  */
 export async function startImpostor(options: SimulatorOptions, claimed: KeyPair): Promise<Impostor> {
   const { cluster, nodes } = options.scenario;

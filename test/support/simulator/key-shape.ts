@@ -1,8 +1,8 @@
 const NAMED_BY_THE_CLUSTER = /^(pve\d|(vm|ct):\d+|\/.*|tap\d+i\d+|(scsi|ide|hostpci)\d+)$/;
 
 /**
- * Where an answer has what: `memory.total: number`. Entries of a list count together, apart by their `type`; keys that
- * are names of the cluster's own things count as one.
+ * Returns a response's paths and types, such as `memory.total: number`. List entries are merged by their
+ * `type`. Keys that name cluster objects count as one key.
  */
 export function keyShape(value: unknown): Set<string> {
   const found = new Set<string>();

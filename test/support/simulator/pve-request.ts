@@ -6,20 +6,20 @@ import { OPERATOR_TOKEN, type Token } from './scenarios.ts';
 export interface RawResponse {
   readonly status: number;
   readonly reason: string;
-  /** As sent, in order. */
+  /** The raw headers, in order. */
   readonly headers: readonly (readonly [string, string])[];
   readonly body: string;
 }
 
 export interface RequestOptions {
   readonly method?: string;
-  /** Undefined: without credentials. */
+  /** If undefined, the request has no credentials. */
   readonly token?: Token | undefined;
   /** Form fields. */
   readonly form?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Keeps connections; a new one for this request when absent. */
+  /** An agent for reusing connections. By default the request opens a new one. */
   readonly agent?: Agent;
 }
 
@@ -65,7 +65,7 @@ export function pveRequest(
   });
 }
 
-/** The `data` of a successful answer. */
+/** The `data` of a successful response. */
 export async function pveGet(
   simulator: Simulator,
   path: string,

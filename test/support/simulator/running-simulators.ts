@@ -3,7 +3,7 @@ import { type Simulator, type SimulatorOptions, startSimulator } from '../../../
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
 import { labScenario } from './scenarios.ts';
 
-/** Starts simulators for one test after the other, on a virtual clock of each test's own, and stops them after it. */
+/** Starts simulators on a per-test virtual clock, and stops them after each test. */
 export interface RunningSimulators {
   readonly clock: VirtualClock;
   start(changes?: Partial<ScenarioDocument>, options?: Partial<SimulatorOptions>): Promise<Simulator>;

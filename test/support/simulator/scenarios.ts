@@ -3,7 +3,7 @@ import { createScenario } from '../../../simulator/scenario/read-document.ts';
 import { startCluster } from '../../../simulator/start-cluster.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
 
-/** The least that the operator needs (docs/development/proxmox-api.md §8). */
+/** The operator's minimum privileges (docs/development/proxmox-api.md §8). */
 const OPERATOR_PRIVILEGES = ['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit'];
 
 export interface Token {
@@ -17,7 +17,7 @@ export const OPERATOR_TOKEN: Token = {
   secret: '11111111-2222-3333-4444-555555555555',
 };
 
-/** Everything is allowed to it but what only root@pam itself may do. */
+/** A token with all privileges, except for actions reserved to root@pam itself. */
 export const ROOT_TOKEN: Token = { id: 'root@pam!test', secret: '22222222-2222-3333-4444-555555555555' };
 
 export function rootWithToken(): UserDocument {

@@ -9,7 +9,7 @@ const { endpoints } = JSON.parse(
 ) as { readonly endpoints: Readonly<Record<string, object>> };
 const compiled = new Map<string, ValidateFunction>();
 
-/** What is wrong with an answer to `endpoint` (`GET /nodes/{node}/status`, or `error`), in words; empty when nothing is. */
+/** Returns the schema errors of a response to `endpoint`, such as `GET /nodes/{node}/status` or `error`. */
 export function wireShapeErrors(endpoint: string, body: string): string[] {
   let validate = compiled.get(endpoint);
   if (!validate) {

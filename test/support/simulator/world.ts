@@ -18,7 +18,7 @@ export function guestOf(cluster: Cluster, vmid: number): Guest {
   return guest;
 }
 
-/** As the operator would by the API. */
+/** Starts a migration as the operator would through the API. */
 export function migrate(
   cluster: Cluster,
   vmid: number,

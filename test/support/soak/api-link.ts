@@ -4,12 +4,12 @@ import type { Clock } from '../../../src/lib/clock.ts';
 import { apiError } from '../kubernetes/fake-api-client.ts';
 
 /**
- * What an operator gets from its API server instead of an answer:
- * - `cut`: the connection is refused;
- * - `frozen`: nothing, until it gives up;
- * - `lost`: writes are carried out, and their answers lost;
- * - `etcd`: as while etcd restarts, a 500 that says nothing of whether a write was carried out;
- * - 429 and 503: a refusal.
+ * The API server failures to inject:
+ * - `cut`: the connection is refused.
+ * - `frozen`: requests time out.
+ * - `lost`: writes take effect, but their responses are lost.
+ * - `etcd`: a 500 as during an etcd restart, after which a write may have taken effect.
+ * - 429 and 503: requests are rejected.
  */
 export const API_TROUBLES = ['cut', 'frozen', 'lost', 'etcd', 429, 503] as const;
 export type ApiTrouble = (typeof API_TROUBLES)[number];
@@ -20,7 +20,7 @@ export interface ApiLink {
   over(client: ApiClient): ApiClient;
 }
 
-/** As long as the real client waits for an answer. */
+/** The real client's request timeout. */
 const TIMEOUT_MS = 10_000;
 
 /** @param random From 0 to below 1. */

@@ -4,10 +4,10 @@ import { balanceSettings } from '../../../src/policy/settings.ts';
 import type { LookAhead } from './tolerance-oracle.ts';
 import { trueCluster } from './true-cluster.ts';
 
-/** The operator sees loads a little later than they are true, so a plan that just gains enough may not seem to. */
+/** A margin on the minimum gain, because the operator sees loads with a delay. */
 const SLACK = 0.01;
 
-/** By a plan of CSLB, made on what is true. */
+/** Predicts the operator's behavior by running CSLB on the simulator's true state. */
 export function lookAheadOfCslb(document: ScenarioDocument): LookAhead {
   return ({ policy, moment }, rests) => {
     const settings = balanceSettings(policy.spec);

@@ -9,7 +9,7 @@ interface HaFacts {
   readonly document: ScenarioDocument;
   readonly guest: GuestView;
   readonly made: GuestDocument;
-  /** All that move by it. */
+  /** All guests that the migration moves. */
   readonly group: readonly GuestView[];
 }
 
@@ -23,7 +23,7 @@ interface Preference {
 
 const UNLISTED = -1;
 
-/** What Proxmox's HA holds against a move of one of its guests, in the way of RULES of move-judge.ts. */
+/** HA's constraints on a move, in the form of `RULES` in move-oracle.ts. */
 export const blockedByHa = {
   haState: ({ guest }: HaFacts) => {
     const resting = guest.status === 'stopped' ? 'stopped' : 'started';
@@ -31,7 +31,7 @@ export const blockedByHa = {
       ? undefined
       : `HA has it as ${guest.haState}`;
   },
-  /** Of 9.x the rules, of 8.4 the groups. */
+  /** Node affinity comes from HA rules in 9.x and from HA groups in 8.4. */
   nodeAffinity: ({ move, moment, document, made, guest }: HaFacts) => {
     const preference = guest.haState === undefined ? undefined : preferenceOf(document, made);
     if (!preference) return undefined;
@@ -58,7 +58,10 @@ export const blockedByHa = {
     );
     return there === undefined ? undefined : `${there} is there already`;
   },
-  /** Whoever moves one, moves all that are not on the target; CSLB leaves them alone, and a move is one from a single node. */
+  /**
+   * Moving one guest moves all partners that are not on the target. CSLB skips such groups, and a move must
+   * have a single source.
+   */
   together: ({ document, moment, guest, group, move }: HaFacts) => {
     const partners = movedWith(document, guest).filter(
       (vmid) => moment.guests.get(vmid)?.node !== move.target,
@@ -70,11 +73,13 @@ export const blockedByHa = {
   },
 };
 
-/** The guests that HA moves along with this one, directly or by others; all of them are HA's in a soak. */
+/**
+ * Returns the guests that HA moves along with this one, transitively. In a soak test, HA manages all of them.
+ */
 export function movedWith(document: ScenarioDocument, guest: GuestView): readonly number[] {
   if (guest.haState === undefined) return [];
   const found = new Set([guest.vmid]);
-  // Rules of the soak are of VMs.
+  // The soak test's rules only contain VMs.
   for (const vmid of found) {
     for (const partner of partnersOf(document, { type: 'qemu', vmid }, 'positive')) found.add(partner);
   }

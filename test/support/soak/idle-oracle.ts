@@ -2,16 +2,16 @@ import type { TaskView } from '../../../simulator/cluster-view.ts';
 import type { Situation } from './tolerance-oracle.ts';
 
 /**
- * Judges in calm stretches whether the operator keeps quiet: where an evaluation has begun nothing, and nothing has changed
- * until the next one, that one begins nothing either.
+ * Checks that the operator stays idle in calm phases. If an evaluation starts nothing and nothing changes,
+ * the next one must not start anything either.
  */
 export interface IdleOracle {
-  /** To be called after everything that happened, while the stretch lasts. */
+  /** Call this after every change during a calm phase. */
   look(situation: Situation): void;
-  /** Ends a stretch. */
+  /** Ends a calm phase. */
   end(): void;
   readonly broken: readonly string[];
-  /** Evaluations that had to be quiet. */
+  /** The number of evaluations that had to be idle. */
   readonly judged: number;
 }
 
@@ -19,7 +19,7 @@ interface Evaluation {
   readonly time: string;
   readonly state: string;
   readonly paused: boolean;
-  /** Whether nothing may be moved before the next one. */
+  /** Whether migrations are forbidden until the next evaluation. */
   readonly quiet: boolean;
 }
 
@@ -45,7 +45,7 @@ export function createIdleOracle(): IdleOracle {
       const [task] = begun;
       if (last?.quiet && task)
         broken.push(`${task.upid} was begun after ${last.time}, though nothing changed`);
-      // The first one that is seen may have been made of what was before the stretch.
+      // The first evaluation may be based on data from before the calm phase.
       const state = last === undefined ? '' : stateOf(situation);
       const quiet = last !== undefined && !last.paused && begun.length === 0 && last.state === state;
       if (quiet) judged += 1;
@@ -72,7 +72,7 @@ function isBefore(time: string): (task: TaskView) => boolean {
   return ({ startTime }) => startTime < Date.parse(time);
 }
 
-/** All that a plan may be made from. */
+/** Serializes all inputs of a plan. */
 function stateOf({ now, policy, cooldowns, moment }: Situation): string {
   const resting = cooldowns.filter(({ until }) => Date.parse(until) > now);
   return JSON.stringify([

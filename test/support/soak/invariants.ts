@@ -9,16 +9,16 @@ export interface SoakRecord {
   /** When the status was wiped. */
   readonly wipes: readonly number[];
   readonly cooldownMs: number;
-  /** VMIDs of those that a task has HA move along with its guest. */
+  /** Returns the VMIDs that HA moves along with a task's guest. */
   readonly movedWith: (task: TaskView) => readonly number[];
-  /** UPIDs of tasks with which a guest goes on that has only made room so far, as its plan says. */
+  /** The UPIDs of tasks that move a guest onward after a planned intermediate move. */
   readonly onward: ReadonlySet<string>;
 }
 
-/** After its end, however often the operator was killed or the quorum lost. */
+/** The deadline for recording a finished task, despite operator crashes and quorum loss. */
 const RECORDED_WITHIN_MS = 1_800_000;
 
-/** What the whole run must hold, in words where it does not. */
+/** Returns a message for each invariant that the run violated. */
 export function brokenInvariants(record: SoakRecord): readonly string[] {
   const ours = record.tasks.filter(({ user, type }) => user === OPERATOR_TOKEN.id && /migrate$/.test(type));
   return [...ours.flatMap((task) => brokenByTask(task, record)), ...brokenByOrder(ours, record)];
@@ -29,14 +29,14 @@ function brokenByTask(task: TaskView, { history, wipes }: SoakRecord): readonly 
   if (task.endTime === undefined) return broken;
   const count = [...history.values()].filter(({ upid }) => upid === task.upid).length;
   if (count > 1) broken.push(`${task.upid} is ${count} times in the histories`);
-  // With the record wiped meanwhile it may be lost.
+  // The entry may be lost if the status was wiped in the meantime.
   const { startTime, endTime } = task;
   const wiped = wipes.some((time) => time >= startTime && time <= endTime + RECORDED_WITHIN_MS);
   if (count === 0 && !wiped) broken.push(`${task.upid} is in no history`);
   return broken;
 }
 
-/** Of the moves of one guest: none beside another, none while the guest rested. */
+/** Checks that a guest's migrations neither overlap nor start during its cooldown. */
 function brokenByOrder(ours: readonly TaskView[], record: SoakRecord): readonly string[] {
   const last = new Map<number, TaskView>();
   const broken: string[] = [];

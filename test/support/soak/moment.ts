@@ -1,14 +1,14 @@
 import type { ClusterView, GuestView, NodeView, TaskView } from '../../../simulator/cluster-view.ts';
 
-/** What was true of the simulated cluster at a moment. */
+/** A snapshot of the simulated cluster's true state. */
 export interface Moment {
   readonly guests: ReadonlyMap<number, GuestView>;
   readonly nodes: ReadonlyMap<string, NodeView>;
-  /** Migrations under way, whoever's. */
+  /** All migrations in flight, including other clients'. */
   readonly running: readonly TaskView[];
   /** Guests that HA was asked to move, whether it has begun or not. */
   readonly asked: readonly Asked[];
-  /** Whether no load, guest or node has changed for so long that everybody knows how things are. */
+  /** Whether loads, guests and nodes have been stable long enough for all statistics to be current. */
   readonly steady: boolean;
 }
 

@@ -7,7 +7,7 @@ import { blockedByHa, movedWith } from './ha-oracle.ts';
 import type { Moment } from './moment.ts';
 import { blockedByPlacement, type OracleRule, oracleRules } from './placement-oracle.ts';
 
-/** A migration that the operator has just had Proxmox begin. */
+/** A migration that the operator has just started. */
 export interface Move {
   readonly upid: string;
   readonly vmid: number;
@@ -16,8 +16,8 @@ export interface Move {
 }
 
 /**
- * Judges moves by what is true of the simulated cluster, and by the scenario that it was made of; shares no code with
- * the operator. What the operator decided and read does not count here.
+ * The input of the move oracle: the simulator's true state and its scenario. The oracle shares no code with
+ * the operator, and ignores what the operator read or decided.
  */
 export interface MoveCase {
   readonly move: Move;
@@ -38,7 +38,7 @@ interface Facts extends MoveCase {
 
 const YOUNG_SECONDS = 300;
 
-/** By the rule: how a move breaks it, undefined when it does not. */
+/** The checks by name. Each returns how a move violates it, or undefined. */
 const RULES = {
   state: ({ guest, made, move, spec }) => {
     const leaves = spec.strategy === 'Optimize' && matchesAny(spec.placement.drainNodes, move.source);
@@ -86,14 +86,14 @@ const RULES = {
     const settled = target.memoryUsedBytes - target.memoryArrivedBytes;
     const reserve = (target.memoryTotalBytes * parseFloat(spec.placement.reserve.memory)) / 100;
     const room = target.memoryTotalBytes - reserve - settled - bytes(new Set(others));
-    // What does not run may go to a node that is too full already.
+    // A stopped guest may move to a node that is already too full.
     return bytes(own) > Math.max(0, room) ? `${target.name} has room for ${room} bytes` : undefined;
   },
   concurrency: ({ move, group, moment, spec }) => {
     const { total, perNode } = spec.migration.concurrency;
     const others = moment.running.filter(({ vmid }) => !group.some((each) => each.vmid === vmid));
     const count = group.length;
-    // More than the limits ever allow: alone.
+    // A group that exceeds the concurrency limits must migrate alone.
     if (count > Math.min(total, perNode)) return others.length > 0 ? 'it has to be alone' : undefined;
     const busiest = [move.source, move.target].find(
       (node) =>
@@ -108,7 +108,7 @@ const RULES = {
 export type RuleName = keyof typeof RULES;
 export const RULE_NAMES = Object.keys(RULES) as readonly RuleName[];
 
-/** The rules that a move breaks, each with how. Where HA moves others along, each of them is held against the rules. */
+/** Returns the rules that a move violates, with details. Guests that HA moves along are checked too. */
 export function brokenRules(each: MoveCase): readonly { readonly rule: RuleName; readonly how: string }[] {
   const { move, moment, document, spec } = each;
   const [source, target] = [move.source, move.target].map((name) => moment.nodes.get(name));
@@ -128,7 +128,7 @@ export function brokenRules(each: MoveCase): readonly { readonly rule: RuleName;
   return [...broken].map(([rule, how]) => ({ rule, how }));
 }
 
-/** CSLB moves one guest at a time; what HA would move along with it is a rule of its own. */
+/** Returns the guests of a move. CSLB moves a single guest, and a separate rule checks its HA partners. */
 function groupOf({ move, moment, document, spec }: MoveCase): readonly GuestView[] {
   const guest = moment.guests.get(move.vmid);
   if (!guest) throw new Error(`there is no such move as ${move.upid}`);

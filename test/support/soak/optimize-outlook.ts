@@ -9,8 +9,8 @@ import { breachesOf, type OracleRule, oracleRules } from './placement-oracle.ts'
 import type { LookAhead } from './tolerance-oracle.ts';
 
 /**
- * What Optimize is expected to do, without any of its code: a walk of single moves, each of which the judge of moves has nothing
- * against and which evens the loads most. It finds less than a planner can; so what it finds is certainly possible.
+ * Predicts Optimize's behavior without its code, by a greedy search over single moves that the move oracle
+ * accepts. The search is weaker than the planner, so whatever it finds is achievable.
  */
 export function lookAheadOfOptimize(document: ScenarioDocument): LookAhead {
   return ({ policy, moment, tasks, now: time }, rests) => {
@@ -23,7 +23,7 @@ export function lookAheadOfOptimize(document: ScenarioDocument): LookAhead {
     const balanced = now.unmet > 0 || isWide ? false : isContent ? true : undefined;
     const repair = walk(moment, task, 1, (worth) => worth.unmet < now.unmet);
     if (repair) return { balanced, due: `${repair} would restore a rule or leave a drained node` };
-    // Any plan that gets there gains that much.
+    // Any plan that reaches the tolerance gains at least the excess spread.
     if (!isWide || now.spread - tolerance < share(spec.stabilization.minimumGain) + SLACK) {
       return { balanced, due: undefined };
     }
@@ -37,7 +37,7 @@ export function lookAheadOfOptimize(document: ScenarioDocument): LookAhead {
   };
 }
 
-/** Half a point: what two ways to measure may differ by, and more. */
+/** Half a percentage point, which covers the measurement differences between the oracle and the operator. */
 const SLACK = 0.005;
 
 interface Task {
@@ -45,7 +45,7 @@ interface Task {
   readonly spec: BalancePolicySpec;
   readonly rules: readonly OracleRule[];
   readonly rests: ReadonlyMap<number, string>;
-  /** `vmid node`: where guests do not return to for the sake of balance. */
+  /** The `vmid node` pairs of nodes to which balancing must not return a guest. */
   readonly left: ReadonlySet<string>;
 }
 
@@ -61,12 +61,12 @@ function nodesLeft(tasks: readonly TaskView[], now: number): ReadonlySet<string>
 }
 
 interface Worth {
-  /** Guests on drained nodes and where required rules do not want them. */
+  /** The number of guests that are on drained nodes or violate required rules. */
   readonly unmet: number;
   readonly unfulfilled: number;
-  /** The largest of a resource that counts. */
+  /** The largest spread among the resources being balanced. */
   readonly spread: number;
-  /** How uneven it is altogether. */
+  /** The overall imbalance. */
   readonly variance: number;
 }
 
@@ -103,7 +103,10 @@ function varianceOf(shares: readonly number[]): number {
   return shares.reduce((sum, each) => sum + (each - mean) ** 2, 0);
 }
 
-/** Takes the best move, again and again, until it is `enough`. Gives the moves; undefined where it gets nowhere. */
+/**
+ * Applies the best move until the result is `enough`. Returns the moves, or undefined if the search gets
+ * stuck.
+ */
 function walk(
   start: Moment,
   task: Task,
@@ -136,7 +139,7 @@ function walk(
 function* possibleMoves(moment: Moment, { document, spec, rests, left }: Task, moved: ReadonlySet<number>) {
   for (const guest of moment.guests.values()) {
     const group = [guest.vmid, ...movedWith(document, guest)];
-    // Whoever has the lowest VMID stands for all.
+    // The guest with the lowest VMID represents its group.
     if (group.some((vmid) => vmid < guest.vmid || rests.has(vmid) || moved.has(vmid))) continue;
     for (const { name: target } of moment.nodes.values()) {
       if (target === guest.node || group.some((vmid) => left.has(`${vmid} ${target}`))) continue;
@@ -147,7 +150,7 @@ function* possibleMoves(moment: Moment, { document, spec, rests, left }: Task, m
   }
 }
 
-/** As it is expected to be once they are there: they take their loads along. */
+/** Returns the expected state after the guests and their loads have moved to the target. */
 function after(moment: Moment, document: ScenarioDocument, vmids: readonly number[], target: string): Moment {
   const guests = new Map(moment.guests);
   const nodes = new Map(moment.nodes);

@@ -6,11 +6,11 @@ import type { Moment } from './moment.ts';
 
 type SpecRule = BalancePolicySpec['placement']['rules'][number];
 
-/** A rule of the policy with those of the scenario that it means. */
+/** A policy rule with its selectors resolved against the scenario. */
 export interface OracleRule extends Pick<SpecRule, 'name' | 'type'> {
   readonly enforcement: 'Required' | 'Preferred';
   readonly vmids: readonly number[];
-  /** Of a `Pin`, and of a `Spread` those that are to have about as many of the guests. */
+  /** The allowed nodes of a `Pin`, or the nodes that a `Spread` balances across. */
   readonly nodes: readonly string[];
   readonly maxSkew: number;
 }
@@ -45,7 +45,7 @@ function isMeant(
   );
 }
 
-/** How many of the guests are where the rule does not want them. */
+/** Counts the guests that violate the rule. */
 export function breachesOf(
   { type, vmids, nodes, maxSkew }: OracleRule,
   nodeOf: (vmid: number) => string,
@@ -71,14 +71,14 @@ function countOf(places: readonly (string | undefined)[], wanted: string): numbe
 
 interface PlacementFacts {
   readonly move: { readonly vmid: number; readonly source: string; readonly target: string };
-  /** All that move by it. */
+  /** All guests that the migration moves. */
   readonly group: readonly { readonly vmid: number }[];
   readonly moment: Moment;
   readonly rules: readonly OracleRule[];
   readonly spec: Pick<BalancePolicySpec, 'placement'>;
 }
 
-/** What the policy's placement holds against a move, in the way of RULES of move-judge.ts. */
+/** The policy's placement constraints on a move, in the form of `RULES` in move-oracle.ts. */
 export const blockedByPlacement = {
   drained: ({ move, spec }: PlacementFacts) =>
     matchesAny(spec.placement.drainNodes, move.target) ? `${move.target} is drained` : undefined,
@@ -111,7 +111,9 @@ export const blockedByPlacement = {
   },
 };
 
-/** No two guests that are kept apart or spread are under way at a time, wherever they go. */
+/**
+ * Whether a guest is in flight. Two guests of an AntiAffinity or Spread rule must never migrate concurrently.
+ */
 function isUnderWay(vmid: number, { running, asked }: Moment): boolean {
   return [...running, ...asked].some((passage) => passage.vmid === vmid);
 }

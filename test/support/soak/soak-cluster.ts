@@ -4,13 +4,13 @@ import type { HaDocument, HaRuleDocument } from '../../../simulator/scenario/ha-
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 
 export const SOAK_NODES = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'] as const;
-/** Beside those; the policy leaves it out. */
+/** An additional node, which the policy excludes. */
 const EXCLUDED_NODE = 'pve6';
 
 export type SoakRelease = '8.4' | '9.1';
 export type SoakStrategy = 'Cslb' | 'Optimize';
 
-/** What the policy excludes; each of it is there. */
+/** The policy's exclusions. Each matches something in the cluster. */
 export const SOAK_EXCLUSIONS = {
   nodes: [EXCLUDED_NODE],
   vmids: [215],
@@ -23,7 +23,7 @@ const GUESTS = 25;
 /** Memory that these guests may use on a node at the start. */
 const MAX_GIB = 32;
 
-/** Where the policy plans with Optimize; of guests that HA does not manage, since HA moves its own by its rules alone. */
+/** The placement rules for Optimize. They avoid HA guests, because HA moves those by its own rules only. */
 export const SOAK_RULES = [
   { name: 'db', type: 'AntiAffinity', guests: { tags: ['db-*'] } },
   { name: 'workers', type: 'Spread', guests: { vmids: [109, 111, 115, 116, 118, 123] } },
@@ -38,12 +38,12 @@ const TAGS = new Map([
   [102, 'db-c'],
 ]);
 
-/** Memory is short where guests are placed with care. */
+/** Optimize gets less memory, so that placement matters. */
 const NODE_MEMORY = { Cslb: '64Gi', Optimize: '40Gi' };
 
 /**
- * Six nodes with VMs, containers and guests of HA, whose loads change; and for each rule of what may move some guests that
- * it holds back. These are the lightest, so that CSLB would take them first.
+ * Returns six nodes with VMs, containers and HA guests whose loads change. Each migration constraint blocks
+ * some guests. Those are the lightest, so CSLB would otherwise pick them first.
  */
 export function soakCluster(
   random: () => number,
@@ -82,7 +82,7 @@ export function isLoaded(vmid: number): boolean {
   return vmid < 200;
 }
 
-/** On random nodes, but none begins with more than it has room for. */
+/** Places guests on random nodes without exceeding any node's capacity. */
 function loadedGuests(random: () => number): readonly GuestDocument[] {
   const usedGib = SOAK_NODES.map(() => 0);
   return Array.from({ length: GUESTS }, (_, index) => {

@@ -7,31 +7,34 @@ import type { SoakObjects } from './soak-objects.ts';
 import type { SoakOperators } from './soak-operators.ts';
 
 export interface SoakWorld {
-  /** Of the policy that acts. */
+  /** The active policy's strategy. */
   readonly strategy: SoakStrategy;
   readonly control: Control;
   readonly random: () => number;
   readonly vmids: readonly number[];
-  /** Whose lock and place nobody else is about to change. */
+  /** Whether nothing else is about to lock or move the guest. */
   isIdle(vmid: number): boolean;
   lockOf(vmid: number): string | undefined;
   readonly api: FakeApiClient;
   readonly objects: SoakObjects;
   readonly operators: SoakOperators;
-  /** What ends later, in minutes from now. */
+  /** Schedules `end` to run after some minutes. */
   later(minutes: number, end: () => void): void;
-  /** The status of the policy that acts is gone. */
+  /** Deletes the active policy's status. */
   wipeStatus(): void;
-  /** At most one node is off, slow, stale or in maintenance, or the quorum lost, at a time. */
+  /**
+   * Whether a node is off, slow, stale or in maintenance, or quorum is lost. Only one of these happens at a
+   * time.
+   */
   impaired: boolean;
 }
 
 interface SoakEvent {
-  /** How often it happens, compared with the others. */
+  /** The event's relative frequency. */
   readonly weight: number;
-  /** Of those that impair a node or the cluster only one lasts at a time. */
+  /** Whether the event impairs a node or the cluster. Such events never overlap. */
   readonly impairs?: boolean;
-  /** Whose policies ask for such a thing; any when absent. */
+  /** Restricts the event to one strategy. */
   readonly strategy?: SoakStrategy;
   happen(world: SoakWorld, draw: Draw): void;
 }
@@ -40,7 +43,7 @@ interface Draw {
   pick<T>(list: readonly T[]): T;
   between(least: number, most: number): number;
   loaded(): number;
-  /** All but the first node, which is the one that answers the API. */
+  /** Picks any node except the first, which serves the API. */
   node(): string;
 }
 
@@ -104,7 +107,7 @@ const SOAK_EVENTS: Readonly<Record<string, SoakEvent>> = {
       const error = pick([
         apiError(503, { mayHaveTakenEffect: true }),
         apiError(409),
-        // No answer at all.
+        // The response is lost.
         apiError(undefined, { mayHaveTakenEffect: true }),
       ]);
       api.fail('applyStatus', error, { times: pick([1, 2, 5]), after: after && error.mayHaveTakenEffect });
@@ -213,7 +216,7 @@ function lasting(
   };
 }
 
-/** Something happens, of all there is or of these. Gives its name. */
+/** Triggers a random event from `names`, and returns its name. */
 export function happen(world: SoakWorld, names: readonly string[] = Object.keys(SOAK_EVENTS)): string {
   const { random, vmids } = world;
   const possible = Object.entries(SOAK_EVENTS)

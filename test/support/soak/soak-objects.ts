@@ -12,7 +12,8 @@ export const NAMESPACE = 'lab';
 export const COOLDOWN_MS = 3_600_000;
 
 /**
- * `soak` balances; `rival` wants to do so, too, while it is not suspended, by rules of its own; `watcher` is a dry run.
+ * The policies. `soak` balances, `rival` competes with different settings unless suspended, and `watcher` is
+ * a dry run.
  */
 export const POLICIES = {
   soak: {
@@ -33,7 +34,7 @@ export const POLICIES = {
   watcher: { mode: 'DryRun', interval: '3h', exclusions: SOAK_EXCLUSIONS },
 } as const;
 
-/** What else `soak` asks for where it plans with Optimize. */
+/** Returns the additional settings of `soak` for Optimize. */
 function optimizingPolicy(random: () => number) {
   const pick = <T>(...list: readonly T[]) => list[Math.floor(random() * list.length)];
   return {
@@ -49,7 +50,7 @@ function optimizingPolicy(random: () => number) {
     placement: {
       rules: SOAK_RULES,
       reserve: { memory: pick('0%', '10%') },
-      // The judges know nothing of this limit (test/unit/balancing/constraints/overcommitment.test.ts).
+      // The oracles do not model this limit (test/unit/balancing/constraints/overcommitment.test.ts).
       overcommit: { memory: 'Unlimited' },
     },
   };
@@ -61,11 +62,11 @@ export const POLICY_NAMES = Object.keys(POLICIES) as readonly PolicyName[];
 /** What the soak has stored at the API server. */
 export interface SoakObjects {
   policy(name: PolicyName): StoredPolicy;
-  /** As its user would change it. */
+  /** Suspends or resumes a policy as a user would. */
   suspend(name: PolicyName, suspended: boolean): void;
   drain(name: PolicyName, nodes: readonly string[]): void;
   wipeStatus(name: PolicyName): void;
-  /** Every entry that was ever in a history, by its id; complete when asked often enough. */
+  /** Returns all history entries seen so far, by ID. It must be called often enough to see each one. */
   history(): ReadonlyMap<string, HistoryEntry>;
 }
 

@@ -7,17 +7,17 @@ import type { VirtualClock } from '../virtual-time/virtual-clock.ts';
 import { type ApiLink, type ApiTrouble, createApiLink } from './api-link.ts';
 import { NAMESPACE } from './soak-objects.ts';
 
-/** Two replicas of the operator, of which one acts. One that has ended is started again, as a Deployment would. */
+/** Two operator replicas with leader election. A replica that exits is restarted, as in a Deployment. */
 export interface SoakOperators {
-  /** The one that acts, or thinks so. */
+  /** Returns the replica that considers itself the leader. */
   leader(): OperatorRun | undefined;
-  /** Troubles the connection to the API server, of all or of the leader alone. Gives what ends it. */
+  /** Disrupts the API connection of all replicas or of the leader. Returns a function that restores it. */
   trouble(trouble: ApiTrouble, whose: 'All' | 'Leader'): () => void;
-  /** Starts those again that have ended. */
+  /** Restarts the replicas that have exited. */
   tend(): void;
   stop(): void;
   ended(): boolean;
-  /** What no run may say or end with, in words, since the last call. */
+  /** Returns the unexpected log lines and exits since the last call. */
   faults(): readonly string[];
 }
 
@@ -35,7 +35,7 @@ const TIMING = { leaseDurationMs: 60_000, renewDeadlineMs: 40_000, retryPeriodMs
 export function createSoakOperators({ seed, ...options }: SoakOperatorsOptions): SoakOperators {
   const random = createRandom(seed);
   const lease = { name: 'pve-cslb-operator', namespace: NAMESPACE };
-  // By the place of the replica: one that starts again has the same network.
+  // There is one link per replica slot, so a restarted replica keeps its network conditions.
   const links: readonly ApiLink[] = Array.from({ length: REPLICAS }, () =>
     createApiLink(options.clock, random),
   );
@@ -55,7 +55,7 @@ export function createSoakOperators({ seed, ...options }: SoakOperatorsOptions):
     }
     run.logger.lines.length = 0;
     const error = run.ended()?.error;
-    // Another one leads then, so it has to end.
+    // A replica is expected to exit when it loses leadership.
     if (error && !isOperatorError(error, 'LeadershipLost'))
       found.push(`an operator ended with ${String(error)}`);
   }

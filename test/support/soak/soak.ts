@@ -22,47 +22,52 @@ import { createToleranceOracle, type Situation } from './tolerance-oracle.ts';
 
 export interface SoakOptions {
   readonly seed: number;
-  /** Simulated hours of storms and calm stretches, which take turns. */
+  /** The simulated hours, in which storms of random events alternate with calm phases. */
   readonly hours: number;
   /** How long each storm lasts; 4 when absent. */
   readonly stormHours?: number;
   /** 8.4 for even seeds and 9.1 for odd ones when absent. */
   readonly release?: SoakRelease;
-  /** With which the policy that acts plans; Cslb when absent. */
+  /** The active policy's strategy. Defaults to Cslb. */
   readonly strategy?: SoakStrategy;
-  /** After each calm stretch, with what was wrong so far. */
+  /** Called after each calm phase, with the violations so far. */
   readonly onRound?: (hour: number, broken: readonly string[]) => void;
 }
 
 export interface SoakResult {
-  /** What must never happen and did; empty when all is well. */
+  /** The invariant violations. */
   readonly broken: readonly string[];
   readonly migrations: number;
-  /** Evaluations at which the tolerance was judged, and those after which something was moved. */
+  /**
+   * The number of evaluations that the tolerance oracle checked. `acted` counts those followed by a
+   * migration.
+   */
   readonly judged: number;
   readonly acted: number;
-  /** Evaluations of Optimize after which nothing could be moved, since nothing had changed. */
+  /** The number of Optimize evaluations that had to be idle, because nothing had changed. */
   readonly quiet: number;
-  /** How often what happened. */
+  /** The number of events, by name. */
   readonly happened: ReadonlyMap<string, number>;
 }
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-/** Guests that were moved rest for an hour. */
+/** The length of a calm phase, which outlasts the cooldown of one hour. */
 const CALM_MS = 2 * HOUR_MS;
-/** Until nodes that were off may be targets, HA has sorted its guests, and what was begun has been settled. */
+/**
+ * The time for restarted nodes to become targets, for HA to place its guests, and for migrations to settle.
+ */
 const SETTLING_MS = 15 * MINUTE_MS;
-/** After a calm stretch, until nothing is left to do: each guest rests for an hour. */
+/** The deadline for converging after a calm phase. It allows for several cooldowns of one hour. */
 const COMES_TO_REST_WITHIN_MS = 6 * HOUR_MS;
 const MIN_EVALUATIONS = 7;
 const MEAN_PAUSE_MS = 10 * MINUTE_MS;
 /** Two rounds of statistics. */
 const STEADY_AFTER_MS = 20_000;
-/** Optimize compares averages, and the judges compare the present loads. */
+/** Optimize compares averages, and the oracles compare the present loads. */
 const AVERAGED_AFTER_MS = 15 * MINUTE_MS;
 
-/** Lets random loads and events work on operators and a cluster, and judges what comes of it. */
+/** Runs operators against a cluster with random loads and events, and checks the results. */
 export async function soak({
   seed,
   hours,
@@ -98,12 +103,12 @@ export async function soak({
     lastChange = clock.now();
   }
 
-  /** After each status that was stored. */
+  /** Runs the oracles after each status write. */
   function look(): void {
     objects.history();
     if (!judging) return;
     tolerance.look(situation());
-    // The load averages that CSLB goes by change for long after everything else.
+    // CSLB is exempt, because its load averages keep changing long after everything else.
     if (strategy === 'Optimize') quiet.look(situation());
   }
 
@@ -124,7 +129,7 @@ export async function soak({
     };
   }
 
-  /** By the records of migrations that are under way. */
+  /** Returns the requested moves, according to the in-flight entries. */
   function asked(): readonly Asked[] {
     return POLICY_NAMES.flatMap((name) => objects.policy(name).status?.migrations ?? [])
       .filter(({ upid }) => upid !== undefined)
@@ -154,7 +159,10 @@ export async function soak({
     if (position > 0) onward.add(upid);
   }
 
-  /** What HA begins since we have asked for it; of that it decides the time, so that only the room is ours to see to. */
+  /**
+   * Checks a task that HA started at the operator's request. HA chooses the timing, so only capacity is
+   * checked.
+   */
   function judgeHa(task: TaskView): void {
     const policy = POLICY_NAMES.map((name) => objects.policy(name)).find(({ status }) =>
       status?.migrations?.some(
@@ -238,7 +246,7 @@ export async function soak({
 
   async function calm(): Promise<void> {
     await pass(SETTLING_MS);
-    // From now on loads are steady; else nothing would be left to do.
+    // Set new, steady loads. Without this change there would be nothing to balance.
     for (const vmid of world.vmids.filter((each) => isLoaded(each) && random() < 0.4)) {
       control.setDemand(vmid, { cpu: random() * 4, memory: (0.5 + random() * 7) * 1024 ** 3 });
     }
@@ -248,8 +256,8 @@ export async function soak({
     await pass(strategy === 'Optimize' ? AVERAGED_AFTER_MS : STEADY_AFTER_MS);
     judging = true;
     await pass(CALM_MS - SETTLING_MS);
-    // There may still be something better to do for a guest whose rest is over. CSLB need not come to rest at all: where the
-    // lightest guests change nothing, it moves them to and fro, as pve-cslb does.
+    // An expired cooldown may allow further improvements. CSLB need not converge: like pve-cslb, it moves the
+    // lightest guests back and forth if they make no difference.
     const rested = await pass(COMES_TO_REST_WITHIN_MS, () => tend() || tolerance.isAtRest(situation()));
     judging = false;
     tolerance.end(situation(), MIN_EVALUATIONS);
@@ -318,7 +326,7 @@ function migrateTasks(cluster: ClusterView): readonly TaskView[] {
   return cluster.tasks().filter(({ source }) => source !== undefined);
 }
 
-/** The same API server, that tells of each status that it has stored. */
+/** Wraps the API server so that it calls `stored` after each status write. */
 function telling(api: FakeApiClient, stored: () => void): FakeApiClient {
   return {
     ...api,

@@ -3,48 +3,51 @@ import type { CooldownEntry } from '../../../src/api/generated/balance-policy.ts
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import type { Moment } from './moment.ts';
 
-/** How the cluster, the policy and its migrations are. */
+/** The state of the cluster, the policy and its migrations. */
 export interface Situation {
   readonly now: number;
   readonly policy: StoredPolicy;
-  /** Guests that rest by this policy or by another one of the cluster. */
+  /** The cooldowns of all the cluster's policies. */
   readonly cooldowns: readonly CooldownEntry[];
   readonly moment: Moment;
-  /** Migrations that policies have recorded and not seen the end of; HA may not have begun them. */
+  /** The number of migrations recorded as in flight. HA may not have started them yet. */
   readonly inFlight: number;
-  /** Migrate tasks so far, whoever's. */
+  /** All migrate tasks so far, including other clients'. */
   readonly tasks: readonly TaskView[];
-  /** Whose tasks are the operator's. */
+  /** The operator's Proxmox user. */
   readonly user: string;
 }
 
-/** What is to be expected of an operator that evaluates now. */
+/** The expected result of an evaluation. */
 export interface Outlook {
-  /** What `Balanced` has to say; undefined where that is not certain. */
+  /** The expected value of `Balanced`, or undefined if it is uncertain. */
   readonly balanced: boolean | undefined;
-  /** Who would move what, where something has to be moved. */
+  /** A description of the moves that are due, if any. */
   readonly due: string | undefined;
 }
 
-/** Looks at what is true of the cluster. @param rests Until when guests are to be left alone, by VMID. */
+/**
+ * Predicts an evaluation from the cluster's true state.
+ * @param rests The end of each guest's cooldown, by VMID.
+ */
 export type LookAhead = (situation: Situation, rests: ReadonlyMap<number, string>) => Outlook;
 
 /**
- * Judges in calm stretches whether the operator keeps the cluster within tolerance: at each of its evaluations somebody else
- * looks at what is true of the cluster, and what is due then the operator must find too, and begin.
+ * Checks that the operator keeps the cluster within tolerance in calm phases. If an independent prediction
+ * finds that migrations are due at an evaluation, the operator must start some.
  */
 export interface ToleranceOracle {
-  /** To be called after everything that happened, while the stretch lasts. */
+  /** Call this after every change during a calm phase. */
   look(situation: Situation): void;
-  /** Whether nothing is due or under way. */
+  /** Whether no migration is due or in flight. */
   isAtRest(situation: Situation): boolean;
-  /** Ends a stretch, which must have had that many evaluations. */
+  /** Ends a calm phase, and checks that it had enough evaluations. */
   end(situation: Situation, leastEvaluations: number): void;
-  /** What was wrong, in words. */
+  /** The violations found. */
   readonly broken: readonly string[];
-  /** Evaluations that were judged. */
+  /** The number of checked evaluations. */
   readonly judged: number;
-  /** Judged evaluations after which something was to be moved. */
+  /** The number of checked evaluations at which a migration was due. */
   readonly acted: number;
 }
 
@@ -54,9 +57,9 @@ interface Debt {
   readonly due: string;
 }
 
-/** From an evaluation to the first of its migrations, all looks included. */
+/** The deadline from an evaluation to its first migration, including preflight checks. */
 const BEGINS_WITHIN_MS = 60_000;
-/** A rest begins when the end of its migration was noticed. */
+/** The time allowed for noticing a migration's end, which is when its cooldown starts. */
 const NOTICED_WITHIN_MS = 1_800_000;
 const MAX_COOLDOWN_MS = 86_400_000;
 
@@ -74,7 +77,7 @@ export function createToleranceOracle(lookAhead: LookAhead, cooldownMs: number):
     return lookAhead(situation, new Map(resting.map(({ vmid, until }) => [vmid, until])));
   }
 
-  /** Nobody rests for nothing, or for longer than is written. */
+  /** Whether a cooldown follows a migration and lasts no longer than configured. */
   function isDeserved({ vmid, until, failures }: CooldownEntry, tasks: readonly TaskView[]): boolean {
     const restMs = failures > 0 ? MAX_COOLDOWN_MS : cooldownMs;
     return tasks.some(
@@ -108,7 +111,7 @@ export function createToleranceOracle(lookAhead: LookAhead, cooldownMs: number):
       broken.push(`the cluster was ${is} at ${evaluation} and Balanced was ${told}`);
     }
     if (due === undefined) return;
-    // It pauses when its migrations fail one after the other, and says so.
+    // The policy pauses after consecutive failures, and reports that in `Ready`.
     if (state('Ready')?.reason === 'MigrationsFailing') return;
     debt = { evaluation, since: Date.parse(evaluation), due };
   }
@@ -125,7 +128,7 @@ export function createToleranceOracle(lookAhead: LookAhead, cooldownMs: number):
       settleDebt(situation);
       const evaluation = situation.policy.status?.lastEvaluationTime;
       if (evaluation === undefined || evaluation === seen) return;
-      // What was judged before the stretch began was judged on other loads.
+      // An evaluation from before the calm phase was based on other loads.
       const first = seen === undefined;
       seen = evaluation;
       if (!first && situation.moment.running.length === 0) judge(situation, evaluation);

@@ -7,10 +7,10 @@ import type { HaRule } from '../../../src/balancing/model/high-availability.ts';
 import type { Moment } from './moment.ts';
 
 /**
- * The simulated cluster as it is, made into what plans are made of without asking its API: from what the simulator says is
- * true of it and from the scenario that it was made of. Nothing of it is unread or stale, and every guest was looked at.
+ * Builds the planner's input directly from the simulator's state and scenario, bypassing the API. Nothing is
+ * unreadable or stale, and every guest is examined.
  *
- * @param rests Until when guests are to be left alone, by VMID.
+ * @param rests The end of each guest's cooldown, by VMID.
  */
 export function trueCluster(
   { guests, nodes, running }: Moment,
@@ -65,7 +65,7 @@ function nodeOf(made: NodeDocument, view: NodeView | undefined): ClusterNode {
       cpuModel: 'any',
       cpuFlags: [],
       architecture: 'x86_64',
-      // A kernel tells of hundredths.
+      // The kernel reports load averages in hundredths.
       pveVersion: '',
       loadAverage: [hundredths(one), hundredths(five), hundredths(fifteen)],
       cpuUsedShare: view.cpu,
@@ -183,7 +183,7 @@ function priorityOf(node: string): { readonly name: string; readonly priority: n
   return { name, priority: Number(priority) };
 }
 
-/** Of the scenarios of the soak, which has whole sizes in these units only. */
+/** Parses a size. Soak scenarios only use whole Mi and Gi. */
 function bytesOf(size: number | string): number {
   const [, count, unit] = /^(\d+)(Mi|Gi)$/.exec(String(size)) ?? [];
   if (count === undefined) throw new Error(`'${size}' is no size`);

@@ -20,7 +20,10 @@ export interface RegularExpression {
   readonly flags: string;
 }
 
-/** Every regular expression in the TypeScript files below a folder, and every `pattern` of a JSON schema there. */
+/**
+ * Every regular expression in the TypeScript files below a folder, and every `pattern` of a JSON schema
+ * there.
+ */
 export function regularExpressionsIn(folder: string): readonly RegularExpression[] {
   return globSync('**/*.ts', { cwd: folder }).flatMap((file) => {
     const found: RegularExpression[] = [];
@@ -41,8 +44,9 @@ export function regularExpressionsIn(folder: string): readonly RegularExpression
 }
 
 /**
- * Why an expression may need more than linear time for some text: the part that is to blame. Undefined when no text can do that.
- * To mend one, begin it with `^`, exclude the next character from a repetition, or use `indexOf`, `split` or `trimEndOf`.
+ * Returns the part of an expression that can take more than linear time, or undefined if there is none. To
+ * fix it, anchor it with `^`, exclude the next character from a repetition, or use `indexOf`, `split` or
+ * `trimEndOf`.
  */
 export function whySlow({ source, flags }: Pick<RegularExpression, 'source' | 'flags'>): string | undefined {
   const [report] = analyse({ source, flags }).reports;
@@ -54,8 +58,8 @@ export function whySlow({ source, flags }: Pick<RegularExpression, 'source' | 'f
 type Elements = readonly NoParent<Element>[];
 
 /**
- * `BEGIN.*END` is tried anew at each `BEGIN`, and each time reads on over all the others. So what stands before an unlimited
- * repetition must not fit into it. scslre does not look for this.
+ * Finds an unbounded repetition that can match its own prefix, which scslre misses. For example, `BEGIN.*END`
+ * is retried at each `BEGIN` and scans all later ones every time.
  */
 function overrunsItsOwnBeginning(source: string, flags: string): string | undefined {
   const { expression, maxCharacter } = JS.Parser.fromLiteral({ source, flags }).parse();
@@ -70,7 +74,7 @@ function overrunsItsOwnBeginning(source: string, flags: string): string | undefi
     return automaton;
   }
 
-  /** @param isLast Whether nothing comes after them. Then they match whatever there is. */
+  /** @param isLast Whether nothing follows the alternatives, so that no later element can fail the match. */
   function search(
     alternatives: readonly NoParent<Concatenation>[],
     outside: Elements,
@@ -94,7 +98,10 @@ function overrunsItsOwnBeginning(source: string, flags: string): string | undefi
   return search(expression.alternatives, [], true);
 }
 
-/** What follows a `^` is tried only once, so it makes nothing slow. Other assertions hold somewhere in a hostile text. */
+/**
+ * Removes assertions. A branch after `^` is tried only once and is harmless. Crafted input can satisfy any
+ * other assertion.
+ */
 function withoutAssertions(flags: string): Transformer {
   const nothing: NoParent<Element> = { type: 'Alternation', alternatives: [] };
   const isStart = ({ kind, negate, alternatives: [inner] }: NoParent<Assertion>) => {

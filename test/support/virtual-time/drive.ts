@@ -1,6 +1,6 @@
 import type { VirtualClock } from './virtual-clock.ts';
 
-/** Lets a promise come to its end, with the time that it wants to sleep. */
+/** Advances the clock until the promise settles. */
 export async function drive<T>(clock: VirtualClock, promise: Promise<T>): Promise<T> {
   let ended = false;
   const end = () => {

@@ -1,8 +1,8 @@
 import { mock } from 'node:test';
 
 /**
- * Runs `work` while `setTimeout` of this process stands still but for what `work` lets pass: a time limit then ends at a moment
- * of the test's choice, and however slow the machine is, none ends before. Connections go on as always.
+ * Runs `work` with `setTimeout` mocked, so that timeouts only fire when `work` advances time, however slow
+ * the machine is. Network I/O is unaffected.
  */
 export async function withHeldTimers<T>(
   work: (pass: (milliseconds: number) => void) => Promise<T>,
@@ -11,7 +11,7 @@ export async function withHeldTimers<T>(
   try {
     return await work((milliseconds) => {
       mock.timers.tick(milliseconds);
-      // got acts on a limit one timer later.
+      // got handles a timeout one timer tick later.
       mock.timers.tick(1);
     });
   } finally {

@@ -1,8 +1,8 @@
 import { type Clock, scaledClock, systemClock } from '../../../src/lib/clock.ts';
 
-/** A clock for simulated clusters: faster than the wall's, and a test can skip time in which nothing it waits for happens. */
+/** A clock for simulated clusters that runs faster than real time and can skip ahead. */
 export interface LeapingClock extends Clock {
-  /** Moves time forward at once. Sleepers are not woken early, they have slept less than they asked for. */
+  /** Skips time immediately. Pending sleeps are not woken early. */
   leap(milliseconds: number): void;
 }
 

@@ -14,17 +14,17 @@ import type { VirtualClock } from './virtual-clock.ts';
 /** One run of the operator in this process, on a virtual clock. */
 export interface OperatorRun {
   readonly logger: RecordingLogger;
-  /** Undefined until it has ended; what it rejected with, if it did. */
+  /** Returns undefined while the operator runs, and afterwards its error, if any. */
   ended(): { readonly error: unknown } | undefined;
-  /** As on SIGTERM. Time may have to pass until it has ended. */
+  /** Simulates SIGTERM. The shutdown may need the clock to advance. */
   stop(): void;
-  /** As on SIGKILL: it says not one word more. What it had sent may still arrive. */
+  /** Simulates SIGKILL. Requests that were already sent may still take effect. */
   kill(): void;
-  /** As on SIGSTOP, though it still hears of changes: it acts on nothing, and answers wait for it. */
+  /** Simulates SIGSTOP. Watch events still arrive, but the operator does not act, and responses are held. */
   pause(): void;
-  /** It goes on where it was, late. */
+  /** Simulates SIGCONT. */
   resume(): void;
-  /** Whether it is the one that acts. Always where there is no election. */
+  /** Whether this run is the leader. Always true without leader election. */
   leads(): boolean;
 }
 
@@ -36,9 +36,9 @@ export interface OperatorRunOptions {
   readonly random: () => number;
   /** Whether it looks for guests that are Kubernetes nodes. */
   readonly looksForNodes?: boolean;
-  /** What lies between the operator and the API server, if anything. */
+  /** Wraps the operator's API client. */
   readonly over?: (client: ApiClient) => ApiClient;
-  /** It acts only while it holds this lease. */
+  /** Enables leader election with this Lease. */
   readonly election?: {
     readonly lease: NamespacedName;
     readonly identity: string;
@@ -46,7 +46,7 @@ export interface OperatorRunOptions {
   };
 }
 
-/** For operators that need none. */
+/** A stub for operators that never connect to another Kubernetes cluster. */
 export function noOtherCluster(): never {
   throw new Error('there is no other Kubernetes cluster');
 }
@@ -117,7 +117,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
   }
 }
 
-/** The same, but while the process is paused nothing is sent, and no answer comes to it. */
+/** Wraps `target` so that requests and responses are held while the process is paused. */
 function pausable<T extends object>(target: T, awake: () => Promise<void> | undefined): T {
   return new Proxy(target, {
     get(object, name) {
@@ -135,7 +135,7 @@ function pausable<T extends object>(target: T, awake: () => Promise<void> | unde
   });
 }
 
-/** The same, but a dead process calls nobody. */
+/** Wraps `target` so that a killed process makes no more calls. */
 function mortal<T extends object>(target: T, killed: AbortSignal): T {
   return new Proxy(target, {
     get(object, name) {

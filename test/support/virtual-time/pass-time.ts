@@ -2,8 +2,8 @@ import type { Traffic } from './traffic.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 /**
- * Lets time pass for the operator and the clusters, from one sleeper to the next and only while nothing is under way between
- * them, at most `milliseconds` and until `done`; says whether it was done.
+ * Advances time from one timer to the next, but only while no request is in flight. Stops at `done` or after
+ * `milliseconds`, and returns whether `done` was reached.
  */
 export async function passTime(
   clock: VirtualClock,
@@ -17,7 +17,7 @@ export async function passTime(
     if (done()) return true;
     const due = clock.nextDue();
     if (due === undefined || due > end) break;
-    // Whole milliseconds: what is left of a fraction must not keep the sleeper asleep.
+    // Round up, so that a fraction of a millisecond does not keep the timer from firing.
     await clock.advance(Math.max(0, Math.ceil(due - clock.now())));
   }
   await clock.advance(Math.max(0, end - clock.now()));

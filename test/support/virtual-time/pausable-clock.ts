@@ -3,9 +3,9 @@ import type { Clock } from '../../../src/lib/clock.ts';
 /** A process's view of a clock: while it is paused (SIGSTOP) time goes on, but none of its timers fire. */
 export interface PausableClock extends Clock {
   pause(): void;
-  /** Whoever was due meanwhile wakes up late, in the order in which they were due. */
+  /** Fires the overdue timers, in order of their due times. */
   resume(): void;
-  /** Sets the wall clock forward or back; elapsed time does not notice. */
+  /** Sets the wall clock forward or back, without affecting monotonic time. */
   leapWall(milliseconds: number): void;
 }
 

@@ -5,18 +5,21 @@ import type { Clock } from '../../../src/lib/clock.ts';
 import type { ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 
 /**
- * What is under way over real sockets while the virtual clock stands still. The clock may go on once nothing is: then how fast
- * the machine is decides nothing.
+ * Tracks requests in flight on real sockets. The virtual clock only advances when there are none, so results
+ * do not depend on the machine's speed.
  */
 export interface Traffic {
-  /** The same client; its calls are under way until answered, its writes until every watch of their kind has shown them. */
+  /**
+   * Wraps a client. A call is in flight until its response arrives, and a write until every watch of its kind
+   * has delivered it.
+   */
   ofApi(client: ApiClient): ApiClient;
   ofProxmox(client: ProxmoxClient): ProxmoxClient;
-  /** For those clients of Proxmox: who sleeps on it between two attempts is not under way. */
+  /** Wraps a Proxmox client's clock, so that a request waiting to retry does not count as in flight. */
   clientClock(clock: Clock): Clock;
-  /** For the simulator: a request that it holds back is not under way. */
+  /** Wraps the simulator's clock, so that a delayed request does not count as in flight. */
   serverClock(clock: Clock): Clock;
-  /** Resolves when nothing is under way and nobody has anything left to do. */
+  /** Resolves when no request is in flight and no work is pending. */
   quiet(): Promise<void>;
 }
 
@@ -25,9 +28,9 @@ interface OpenWatch {
   seen: number;
 }
 
-/** Requests that a client has open at one endpoint; more wait for their turn (`proxmox/client.ts`). */
+/** The Proxmox client's limit of concurrent requests per endpoint. */
 const REQUESTS_AT_ONCE = 3;
-/** Rounds of the event loop after which whoever was woken has come to a sleep or a request. */
+/** The event loop turns that a woken task needs to reach its next sleep or request. */
 const SETTLING_ROUNDS = 6;
 
 export function createTraffic(): Traffic {
@@ -81,7 +84,7 @@ export function createTraffic(): Traffic {
     try {
       for await (const event of client.watch<T>(kind, options, signal)) {
         yield event;
-        // Asked for the next one, so this one was dealt with.
+        // The consumer has asked for the next event, so it has handled this one.
         const version =
           event.type === 'Bookmark' ? event.resourceVersion : event.object.metadata.resourceVersion;
         watch.seen = Math.max(watch.seen, Number(version));

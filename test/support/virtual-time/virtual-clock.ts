@@ -8,7 +8,10 @@ interface Sleeper {
 
 /** A clock that stands still until `advance` is called. */
 export interface VirtualClock extends Clock {
-  /** Moves time forward. Wakes sleepers in the order in which they are due, and lets each run before it wakes the next. */
+  /**
+   * Moves time forward. Wakes sleepers in the order in which they are due, and lets each run before it wakes
+   * the next.
+   */
   advance(milliseconds: number): Promise<void>;
   /** When the next sleeper is due, in milliseconds since the epoch. Undefined when nobody sleeps. */
   nextDue(): number | undefined;
