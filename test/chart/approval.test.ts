@@ -14,7 +14,7 @@ import type { CommandResult } from '../support/processes/run-command.ts';
 const SYSTEM = 'pve-cslb-system';
 const NAMESPACE = 'team';
 const APPROVED = 'pve-cslb.io/approve';
-/** Who has the rights of the roles `edit` and `admin`, as far as the chart adds to them, and a GitOps tool with those of `edit`. */
+/** The chart's roles for a user with `edit`, a user with `admin`, and a GitOps tool with `edit`. */
 const PEOPLE = { editor: ['editor'], admin: ['editor', 'approver'], gitops: ['editor'] } as const;
 type Person = keyof typeof PEOPLE;
 
@@ -175,7 +175,7 @@ describe('approval as a separate permission, on a real API server,', () => {
   });
 
   it('cannot hide Secrets from an editor, whose Kubernetes role can read them', async () => {
-    // The part of the role `edit` that Kubernetes brings along. The chart adds to the same role.
+    // Read the built-in part of the `edit` role, into which the chart's role is also aggregated.
     const role = JSON.parse(
       await lab.kubectl(['get', 'clusterrole', 'system:aggregate-to-edit', '--output=json']),
     );

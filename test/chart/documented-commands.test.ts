@@ -15,7 +15,7 @@ function read(page: string): string {
   return readFileSync(new URL(page, ROOT), 'utf8');
 }
 
-/** The blocks of a section that are typed into a shell, without what indents them in lists. */
+/** Returns a section's shell blocks, without list indentation. */
 function blocksOf(page: string, heading: string): readonly string[] {
   const section = page.split(/^(?=## )/m).find((each) => each.startsWith(`## ${heading}\n`)) ?? '';
   return [...section.matchAll(/^( *)```sh\n(.*?)^ *```$/gms)].map(({ 1: indent = '', 2: block = '' }) =>
@@ -37,10 +37,10 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
     writeFileSync(join(directory, 'pve-root-ca.pem'), authority.certificate);
     const [, values = ''] = /^```yaml values\n(.*?)^```$/ms.exec(page) ?? [];
     writeFileSync(join(directory, 'lab.yaml'), values);
-    // As after `git clone` and `cd`.
+    // Imitate the directory layout after `git clone` and `cd`.
     symlinkSync('.', join(directory, 'pve-cslb-operator'));
     symlinkSync(fileURLToPath(new URL('helm', ROOT)), join(directory, 'helm'));
-    // The tests of the image build it.
+    // These tools are stubs, because the image tests cover the build.
     for (const program of ['git', 'docker']) symlinkSync('/bin/true', join(directory, program));
   });
 
@@ -49,7 +49,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
     rmSync(directory, { recursive: true });
   });
 
-  /** As a person types them, only that a watch ends. */
+  /** Runs a block as a user would, except that watches time out. */
   function type(block: string): Promise<CommandResult> {
     const script = block.replaceAll('--watch', '--watch --request-timeout=2s');
     const environment = {
@@ -114,7 +114,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
   });
 
   it('uninstall, and leave nothing', async () => {
-    // There is no kubelet, so no operator made it.
+    // Without a kubelet, no operator has run to create the Lease.
     await controlPlane.kubectl(['create', '--filename=-'], JSON.stringify(LEASE));
     await succeeds(blocksOf(page, 'Uninstall'));
     const left = await names('deployments', 'secrets', 'leases', 'customresourcedefinitions');
@@ -127,7 +127,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
     const [, notes = ''] = stdout.split('\nNOTES:\n');
     const commands = notes.replaceAll(/ \\\n */g, ' ').match(/^ +(kubectl|helm) .*$/gm) ?? [];
     expect(commands).to.have.length(3);
-    // The notes have to do without a file that they do not show.
+    // The chart's notes must not depend on a file that they do not show.
     rmSync(join(directory, 'lab.yaml'));
     await succeeds(commands);
     expect(await names('pve', 'bpol', 'secrets')).to.include.members([

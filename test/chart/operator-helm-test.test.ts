@@ -21,7 +21,7 @@ async function testPod(values: object = {}) {
   return { pod, spec: pod.spec as unknown as PodSpec };
 }
 
-/** Answers as the API server and as the operator at once, and notes what it is asked. */
+/** Starts a server that acts as both the API server and the operator, and records its requests. */
 function serve(answers: Readonly<Record<string, { readonly status: number; readonly text: string }>>) {
   const asked: string[] = [];
   const server = createServer((request, response) => {
@@ -47,7 +47,7 @@ describe('the helm test of the operator chart', () => {
     running = undefined;
   });
 
-  /** Runs the command of the pod with its environment, but for where things are. */
+  /** Runs the pod's command with its environment, but with local addresses and paths. */
   async function run(values: object, answers: Parameters<typeof serve>[0]) {
     const { spec } = await testPod(values);
     const [container] = spec.containers;
@@ -75,7 +75,7 @@ describe('the helm test of the operator chart', () => {
   it("is a separate pod with the operator's image and ServiceAccount", async () => {
     const { pod, spec } = await testPod();
     const { container, pod: operator, spec: deployment } = await renderOperator();
-    // Helm keeps hooks when it uninstalls: one that passed is not to be left behind.
+    // Helm keeps hooks on uninstall, so a successful one must be deleted right away.
     expect(pod.metadata.annotations).to.include({
       'helm.sh/hook': 'test',
       'helm.sh/hook-delete-policy': 'before-hook-creation,hook-succeeded',

@@ -13,14 +13,14 @@ import { runHelmTest } from '../support/pods/test-pod.ts';
 const SYSTEM = 'pve-cslb-system';
 const OPERATOR = 'pve-cslb-operator';
 const ACCOUNT = { namespace: SYSTEM, name: OPERATOR };
-/** Under the strictest Pod Security Standard, as the API server enforces it. */
+/** A namespace that enforces the strictest Pod Security Standard. */
 const NAMESPACE = {
   apiVersion: 'v1',
   kind: 'Namespace',
   metadata: { name: SYSTEM, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
 };
 
-/** What nobody has granted, of each kind of harm. */
+/** Permissions that the operator must not have, covering each kind of risk. */
 const FORBIDDEN: readonly string[] = [
   'list secrets',
   'watch secrets',
@@ -62,7 +62,7 @@ describe('the charts, installed with their defaults on a real API server,', () =
     lab = await openChartLab();
     await lab.kubectl(['create', '--filename=-'], JSON.stringify(NAMESPACE));
     const place = ['--namespace', SYSTEM];
-    // It must not stand in the operator's own way.
+    // The approval check must not block the operator itself.
     const values = { ...(await portValues()), rbac: { requireApproveVerb: true } };
     await lab.helm(['install', OPERATOR, chartFolder('pve-cslb-operator'), ...place], values);
     operator = await lab.startOperator(SYSTEM, OPERATOR);
@@ -134,7 +134,7 @@ describe('the charts, installed with their defaults on a real API server,', () =
       'events.events.k8s.io [] [] [create patch]',
       'secrets [] [] [get]',
       'configmaps [] [] [get]',
-      // So that a maintenance never shuts down a node of this Kubernetes cluster.
+      // The operator lists Nodes so that a maintenance never shuts one down.
       'nodes [] [] [list]',
     ]);
   });

@@ -12,7 +12,7 @@ interface Refused {
   readonly because: string;
 }
 
-/** What the schema lets pass and the chart refuses, each with its sentence. */
+/** Values that pass the schema but that the templates reject, with their messages. */
 const CONTRADICTIONS: readonly Refused[] = [
   {
     what: 'several replicas without leader election',
@@ -124,7 +124,7 @@ const CONTRADICTIONS: readonly Refused[] = [
   },
 ];
 
-/** What the schema refuses, with what helm says of it. */
+/** Values that the schema rejects, with helm's messages. */
 const MISFITS: readonly Refused[] = [
   {
     what: 'an unknown key',

@@ -19,7 +19,7 @@ interface Alert {
 
 interface Threshold {
   readonly color: string;
-  /** Null: from the lowest value on. */
+  /** The step's lower bound, or null for the base step. */
   readonly value: number | null;
 }
 

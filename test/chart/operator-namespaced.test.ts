@@ -51,7 +51,7 @@ describe('the operator, installed for one namespace of two,', () => {
 
   it('does not know of the other one', async () => {
     expect(theirs.simulator.requests()).to.deep.equal([]);
-    // What the CRD gives an object that nobody has looked at yet.
+    // This is the CRD's default status, so the object was never reconciled.
     expect((await lab.objects('team-b').policy('lab')).status).to.deep.equal({ observedGeneration: -1 });
     const elsewhere = lab.controlPlane
       .requestsOf(ACCOUNT)

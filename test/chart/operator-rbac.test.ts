@@ -16,7 +16,7 @@ interface Binding {
   readonly subjects: readonly object[];
 }
 
-/** What the controllers do in a namespace, and nothing else. */
+/** The exact permissions that the controllers need in a namespace. */
 const RULES: readonly Rule[] = [
   {
     apiGroups: ['pve-cslb.io'],
@@ -28,7 +28,7 @@ const RULES: readonly Rule[] = [
     resources: ['balancepolicies/status', 'nodemaintenances/status', 'pveclusters/status'],
     verbs: ['patch'],
   },
-  // For the finalizer while a node reboots.
+  // The patch sets the finalizer while a node reboots.
   { apiGroups: ['pve-cslb.io'], resources: ['nodemaintenances'], verbs: ['patch'] },
   {
     apiGroups: ['pve-cslb.io'],
@@ -40,14 +40,14 @@ const RULES: readonly Rule[] = [
   { apiGroups: [''], resources: ['configmaps'], verbs: ['get'] },
 ];
 
-/** So that no maintenance shuts one down. Nodes are in no namespace. */
+/** The cluster-wide permission to list Nodes, so that no maintenance shuts one down. */
 const LIST_NODES: Rule = { apiGroups: [''], resources: ['nodes'], verbs: ['list'] };
 
 function rulesOf(object: RenderedObject): readonly Rule[] {
   return object.rules as readonly Rule[];
 }
 
-/** The rights that an object of this kind is bound to, as `namespace/name`, or `/name` for the whole cluster. */
+/** Returns the rules bound to the ServiceAccount, by `namespace/name`, or by `/name` if cluster-wide. */
 async function bound(values: object): Promise<ReadonlyMap<string, readonly Rule[]>> {
   const objects = await renderChart({ chart: CHART, values });
   const account = objects.find(({ kind }) => kind === 'ServiceAccount')?.metadata.name ?? 'operators';

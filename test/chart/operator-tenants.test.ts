@@ -20,13 +20,13 @@ import { type LoopbackServer, startLoopbackServer } from '../support/proxmox-api
 
 const SYSTEM = 'pve-cslb-system';
 const OPERATOR = 'pve-cslb-operator';
-/** What Node takes of the chart's memory limit. */
+/** The heap size that Node derives from the chart's memory limit. */
 const HEAP = [{ name: 'NODE_OPTIONS', value: '--max-old-space-size=256' }];
 
-/** 32 MiB of empty lists in 48 KiB: parsed, they take more than the operator may have. */
+/** 32 MiB of empty lists, compressed to 48 KiB. Parsing them would exceed the operator's memory limit. */
 const BOMB = gzipSync(`{"data":[${'[[]],'.repeat(6_700_000)}0]}`);
 
-/** Enough to keep every worker busy twice in a row, if nothing kept some free for others. */
+/** Enough clusters to occupy every worker twice over, if none were reserved for other tenants. */
 const MANY = 2 * WORKERS;
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
@@ -62,7 +62,7 @@ describe('a tenant with hostile objects harms no other tenant:', () => {
     for (const object of objects) await lab.controlPlane.api.create(object);
   }
 
-  /** As many PveClusters in one namespace, all with the same endpoint, Secret and CA. */
+  /** Creates `count` PveClusters in one namespace, all with the same endpoint, Secret and CA. */
   async function addClusters(
     namespace: string,
     count: number,
@@ -88,7 +88,9 @@ describe('a tenant with hostile objects harms no other tenant:', () => {
     return server;
   }
 
-  /** Somebody else's cluster, created now, is soon ready and balanced, and the operator has not been restarted. */
+  /**
+   * Asserts that another tenant's new cluster soon becomes ready and balanced, without an operator restart.
+   */
   async function expectNeighbourIsServed(): Promise<void> {
     const namespace = await newNamespace('neighbour');
     const { proxy } = await lab.simulate(skewedCluster(namespace));
@@ -111,7 +113,7 @@ describe('a tenant with hostile objects harms no other tenant:', () => {
     });
     const namespace = await newNamespace('hostile');
     const names = await addClusters(namespace, 8, server);
-    // They share the memory of their namespace, so chance decides which of them is refused first.
+    // The clusters share their namespace's memory budget, so any of them may be rejected first.
     const clusters = await waitFor(
       'one of the clusters is refused',
       () => Promise.all(names.map((name) => lab.objects(namespace).cluster(name))),

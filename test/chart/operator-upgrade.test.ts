@@ -9,13 +9,13 @@ const SYSTEM = 'pve-cslb-system';
 const OPERATOR = 'pve-cslb-operator';
 const EARLIER = fileURLToPath(new URL('../fixtures/charts/pve-cslb-operator', import.meta.url));
 const POLICIES = 'balancepolicies.pve-cslb.io';
-/** Those of the earlier version. */
+/** The CRDs of the earlier version. */
 const CRDS = ['balancepolicies.pve-cslb.io', 'pveclusters.pve-cslb.io'];
 const NEW_CRDS = ['guestreports.pve-cslb.io', 'nodemaintenances.pve-cslb.io'];
 
 const SPEC = { clusterRef: { name: 'lab' }, mode: 'Approve' };
 
-/** With the field that the earlier kind lacks. */
+/** Returns a policy with a field that the earlier CRD lacks. */
 const policy = (name: string) =>
   JSON.stringify({
     apiVersion: 'pve-cslb.io/v1alpha1',
@@ -65,7 +65,7 @@ describe('a release of the operator, from packaged charts', () => {
     await helm('upgrade', OPERATOR, current);
     await served(policy('new'));
     expect(await field(`${POLICIES}/new`, '.spec.approvalTimeout')).to.equal('12h');
-    // The objects of before have the field's default.
+    // Existing objects get the field's default.
     expect(await field(`${POLICIES}/old`, '.spec.approvalTimeout')).to.equal('24h');
     expect(await field(`${POLICIES}/old`, '.metadata.uid')).to.equal(uid);
     expect(await image()).not.to.match(/:0\.0\.1$/);
@@ -142,7 +142,7 @@ describe('a release of the operator, from packaged charts', () => {
   async function remains(): Promise<readonly string[]> {
     const kinds = (await lab.kubectl(['api-resources', '--verbs=list', '--output=name']))
       .split('\n')
-      // Secrets of helm itself have another label; Events and reviews are of nobody.
+      // Helm's own Secrets have a different label, and Events and reviews belong to no release.
       .filter((kind) => kind !== '' && !kind.startsWith('events'));
     const output = await lab.kubectl([
       'get',

@@ -24,8 +24,8 @@ const SCHEMA: Schema = JSON.parse(readFileSync(join(FOLDER, 'values.schema.json'
 const VALUES: object = parse(readFileSync(join(FOLDER, 'values.yaml'), 'utf8'));
 
 /**
- * Objects of Kubernetes that are handed on as they are: the API server knows their fields and they grow with its versions.
- * A key that it does not know it refuses, or helm says so.
+ * Values that are passed to Kubernetes unchanged, because their fields depend on its version. The API server
+ * or helm reports unknown keys.
  */
 const HANDED_ON = [
   'affinity/nodeAffinity',
@@ -54,7 +54,7 @@ function resolve(schema: Schema): Schema {
   return name === undefined ? schema : (SCHEMA.$defs?.[name] ?? {});
 }
 
-/** Every schema in it with its path, entries of lists as `*`. */
+/** Yields every subschema with its path, using `*` for list entries. */
 function* walk(schema: Schema, path: readonly string[]): Generator<readonly [string, Schema]> {
   const resolved = resolve(schema);
   yield [path.join('/'), resolved];
@@ -68,7 +68,7 @@ function isOpen({ type, additionalProperties }: Schema): boolean {
   return additionalProperties === undefined || additionalProperties === true;
 }
 
-/** Peers and rules of NetworkPolicies are in several places. */
+/** Normalizes the paths of NetworkPolicy peers and rules, which appear in several places. */
 function inOnePlace(path: string): string {
   return path
     .replace(/^.*\/(to|from)\/\*\/(namespaceSelector|podSelector)$/, 'peers/*/$2')
@@ -108,7 +108,7 @@ describe('null among the values of the operator chart', () => {
     const needed = documented.filter(
       ({ key, default: value }) => (typeof value !== 'object' && value !== '') || key.endsWith('.ports'),
     );
-    // Without the registry, the repository alone names the image. The others are newer than a release, whose values lack them.
+    // The repository alone can name the image. The other keys are missing from an earlier release's values.
     const optional = [
       'image.registry',
       'rbac.requireApproveVerb',
@@ -172,7 +172,7 @@ describe('the schema of the values of the operator chart', () => {
       .flatMap(([path, { properties = {} }]) => {
         const keys = path === '' ? [] : path.split('/');
         const value = keys.reduce<unknown>((parent, key) => child(parent, key), VALUES);
-        // Empty, it stands for an object of Kubernetes whose fields nobody has to be told.
+        // An empty value stands for a Kubernetes object whose fields need no documentation.
         if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) return [];
         return Object.keys(properties)
           .filter((key) => !(key in value))

@@ -17,7 +17,7 @@ interface Refused {
   readonly because: string;
 }
 
-/** What the schema cannot tell in a sentence. */
+/** Errors that the templates report, because the schema cannot give a clear message. */
 const CONTRADICTIONS: readonly Refused[] = [
   {
     what: 'credentials beside a Secret that exists',
@@ -81,7 +81,7 @@ const CONTRADICTIONS: readonly Refused[] = [
   },
 ];
 
-/** What the schema refuses. */
+/** Values that the schema rejects. */
 const UNKNOWN: readonly Refused[] = [
   {
     what: 'a key at the top',

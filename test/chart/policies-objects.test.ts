@@ -41,7 +41,7 @@ function metadata(chart: string) {
   return parse(readFileSync(join(chartFolder(chart), 'Chart.yaml'), 'utf8'));
 }
 
-/** Of a Secret. */
+/** Decodes a Secret's data. */
 function decoded({ data }: RenderedObject): object {
   const entries = Object.entries(data ?? {});
   return Object.fromEntries(

@@ -4,7 +4,7 @@ import { type RenderedObject, renderChart } from '../support/chart/render-chart.
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { installCrds } from '../support/crds/install-crds.ts';
 
-/** Of the Prometheus Operator, which is not installed. */
+/** Whether an object belongs to the Prometheus Operator, which is not installed. */
 const isForeign = ({ apiVersion }: RenderedObject) => apiVersion.startsWith('monitoring.coreos.com/');
 
 for (const chart of ['pve-cslb-operator', 'pve-cslb-policies']) {

@@ -13,7 +13,7 @@ import { installCrds } from '../support/crds/install-crds.ts';
 import { clusterManifest, policyManifest } from '../support/crds/manifests.ts';
 import { MANIFEST_CASES } from '../support/manifest-cases/manifest-cases.ts';
 
-/** Half of what etcd takes. */
+/** Half of etcd's size limit. */
 const MAX_OBJECT_BYTES = 768 * 1024;
 
 describe('the CRDs on an API server', () => {
@@ -42,7 +42,7 @@ describe('the CRDs on an API server', () => {
   }
 
   describe('agree with offline validation:', () => {
-    /** Nothing when the manifest is accepted. */
+    /** Returns the rejection message, or '' if the manifest is accepted. */
     async function refusalOf(manifest: string): Promise<string> {
       const { apiVersion, kind } = parse(manifest);
       // kubectl itself refuses a version that the server does not have.

@@ -9,7 +9,10 @@ import { waitFor } from '../support/processes/wait-for.ts';
 const GUEST = 900;
 const NODES_RIGHT = 'list-nodes';
 
-/** Empties the namespace as kube-controller-manager does: in no order, so the rights of the operator may go first. */
+/**
+ * Empties a namespace as kube-controller-manager does. The order is arbitrary, so the operator may lose its
+ * permissions first.
+ */
 async function emptyNamespace({ controlPlane, kubectl }: Lab, namespace: string): Promise<void> {
   await controlPlane.kubectl(['delete', 'namespace', namespace, '--wait=false']);
   const kinds = 'rolebindings,roles,secrets,configmaps,pveclusters,nodemaintenances';

@@ -13,7 +13,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const DEMO = join(ROOT, 'scripts', 'demo.ts');
 const OPERATOR = 'system:serviceaccount:pve-cslb-system:pve-cslb-operator';
 
-/** A demo under way, with what it has written. */
+/** A running demo and its output. */
 interface RunningDemo {
   readonly child: ChildProcess;
   output(): string;
@@ -28,12 +28,12 @@ function startDemo(): RunningDemo {
   return { child, output: () => written };
 }
 
-// In a file of its own, so that it runs beside the whole course, which takes minutes.
+// These tests have their own file so that they run in parallel with the full demo, which takes minutes.
 describe('npm run demo, interrupted or mistyped,', () => {
   it('gives the operator no permission that it does not need, and leaves nothing behind at Ctrl-C', async () => {
     const kubectl = join(await ensureControlPlane(process.env), 'kubectl');
     const demo = startDemo();
-    // And its output is complete.
+    // The `close` event also waits for the end of the output.
     const ended = once(demo.child, 'close');
     await eventually(() => demo.output().includes(': Running') || demo.child.exitCode !== null);
     const [, kubeconfig = ''] = /KUBECONFIG=(\S+)/.exec(demo.output()) ?? [];
@@ -69,7 +69,7 @@ describe('npm run demo, interrupted or mistyped,', () => {
       'leases.coordination.k8s.io [] [pve-cslb-operator] [get update]',
     ]);
     expect(await rightsIn('default')).to.deep.equal([]);
-    // They are sent in the background.
+    // Events are sent in the background.
     await waitFor(
       'an Event of the plan',
       () => ask('get', 'events', '--output', 'jsonpath={.items[*].reason}'),

@@ -7,7 +7,7 @@ import { expect } from 'chai';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 describe('npm run demo, to its end,', function () {
-  // Most of it is the maintenance.
+  // The maintenance takes most of the time.
   this.timeout(900_000);
 
   it('balances the cluster and reboots nodes, with readable output outside a terminal', async () => {
@@ -39,7 +39,7 @@ describe('npm run demo, to its end,', function () {
     expect(output).to.match(/^ +\d+\.\d s {2}pve5: Rebooting$/m);
     expect(output).to.match(/^kernel +lab +Reboot +6\/6 +True +Complete +\d+m/m);
     expect(output).to.include('Rebooted two nodes. No guest was shut down.');
-    // Neither colours nor a cursor that moves.
+    // The output has no colours or cursor movements.
     expect(output).to.not.include('\u001b');
   });
 });

@@ -9,7 +9,7 @@ import { createTestNamespace, sharedControlPlane } from '../support/control-plan
 import { installCrds } from '../support/crds/install-crds.ts';
 import { DOCUMENTED_MANIFESTS, isChange } from '../support/documentation/documented-manifests.ts';
 
-// Flux's, Argo CD's and other people's kinds are not there.
+// The installed API versions. Those of Flux, Argo CD and other projects are missing.
 const KNOWN: ReadonlySet<unknown> = new Set(['v1', API_VERSION]);
 
 const EXAMPLES = Map.groupBy(

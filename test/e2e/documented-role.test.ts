@@ -88,7 +88,7 @@ describe('with the role and the token that docs/guides/proxmox.md makes, the ope
 
   for (const privilege of CLUSTER_WIDE.tokenAcl.flatMap(({ privileges }) => privileges)) {
     it(`explains what ${privilege} is for if it is missing, and moves nothing`, async () => {
-      // The row of the documentation; the first where there are two, since the other one is about propagation.
+      // If the docs have two rows for a privilege, take the first. The second is about propagation.
       const row = DOCUMENTED_PRIVILEGES.find(({ name }) => name.startsWith(`${privilege} on `));
       const name = privilege.toLowerCase().replace('.', '-');
       const whose = privilege === 'VM.Audit' ? 'userAcl' : 'tokenAcl';

@@ -20,9 +20,9 @@ import {
   holdersOf,
 } from '../support/third-party/gitops-manager.ts';
 
-/** Until a migration at 2Mi a second is over. */
+/** Long enough for a migration at 2Mi per second to finish. */
 const AN_HOUR_MS = 3_660_000;
-/** Some seconds' worth: about as long as the migration takes. */
+/** These applies take a few seconds, about as long as the migration. */
 const APPLIES = 8;
 const OPERATOR = 'pve-cslb-operator by Apply of /status: status';
 
@@ -106,7 +106,7 @@ for (const tool of [FLUX, ARGO_CD]) {
     it('does not change when the same manifest is applied again, and shows no difference', async () => {
       const { proxy } = await lab.addCluster('same', skewedCluster('same'));
       const cluster = pveCluster(lab.named('same'), proxy.url, { probeInterval: '1h' });
-      // Evaluated once, so that nothing but the applies could change it.
+      // The policy is evaluated only once, so that only the applies could change it.
       const lists = {
         windows: [{ schedule: '0 0 * * *', duration: '24h' }],
         rules: [{ name: 'home', type: 'Pin', guests: { vmids: [103] }, nodes: ['pve1'] }],
@@ -127,7 +127,7 @@ for (const tool of [FLUX, ARGO_CD]) {
         const second = await manager.apply(wanted);
         expect(second.metadata.resourceVersion).to.equal(first.metadata.resourceVersion);
         expect(holdersOf(second)).to.include.members([`${fieldManager} by Apply: spec`, OPERATOR]);
-        // Who does not insist meets no conflict, either: the operator holds nothing of what is in Git.
+        // An apply without force has no conflict either, because the operator owns none of the fields in Git.
         const politely = ['apply', '--server-side', `--field-manager=${fieldManager}`, '--filename=-'];
         expect(await lab.kubectl(politely, JSON.stringify(wanted))).to.include('serverside-applied');
       }
@@ -240,7 +240,7 @@ describe('a policy that is pruned', () => {
 
   it('is gone immediately, and its migration runs to its end', async () => {
     const { cluster } = await startMigration('gone');
-    // kubectl waits until it is gone, which a finalizer would keep from happening.
+    // kubectl waits for the deletion, so a finalizer would make this time out.
     await lab.kubectl(['delete', 'bpol/gone', '--timeout=60s']);
     expect(cluster.migrations().map(({ vmid, exitStatus }) => [vmid, exitStatus])).to.deep.equal([
       [101, undefined],

@@ -48,8 +48,8 @@ function isDesired(object: unknown): object is DesiredObject {
 }
 
 /**
- * Leaves out kinds that only other tools install, those that would change the API server for other tests, and the hooks of helm,
- * which are no part of a sync.
+ * Leaves out kinds that only other tools install, those that would change the API server for other tests, and
+ * the hooks of helm, which are no part of a sync.
  */
 function isApplied({ apiVersion, kind, metadata }: DesiredObject): boolean {
   const [group = ''] = apiVersion.split('/');

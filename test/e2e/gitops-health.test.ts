@@ -24,7 +24,7 @@ import { type ArgoCdHealth, argoCdVerdict } from '../support/third-party/argo-cd
 import { documentedExpressions, fluxVerdict } from '../support/third-party/flux-health.ts';
 import { type KStatus, kstatus } from '../support/third-party/kstatus.ts';
 
-/** What kstatus, Argo CD and Flux with the documented expressions make of an object. */
+/** An object's health in kstatus, Argo CD, and Flux with the documented expressions. */
 type Judgements = readonly [KStatus, ArgoCdHealth, KStatus];
 
 const IN_ORDER: Judgements = ['Current', 'Healthy', 'Current'];
@@ -126,7 +126,7 @@ describe('a GitOps health check', () => {
 
   it('sees that a policy is healthy when the migration is over', async () => {
     moving.clock.leap(3_660_000);
-    // Which of two policies of one age has the cluster is chance, so `Ready` may have another reason.
+    // Either of two equally old policies may hold the cluster, so the reason of `Ready` can vary.
     const balanced = await lab.policyWhen(
       'moving',
       'is balanced',

@@ -16,12 +16,12 @@ import { WIDGET } from '../support/kubernetes/widget.ts';
 import { runCommand } from '../support/processes/run-command.ts';
 import { startTunnelProxy, type TunnelProxy } from '../support/processes/tunnel-proxy.ts';
 
-/** What a server sees of somebody: each header that says who he is, with all its values. */
+/** The identity headers that a server receives, with all their values. */
 type Seen = Readonly<Record<string, readonly string[]>>;
 
 interface Case {
   readonly what: string;
-  /** Below a folder of its own. */
+  /** The files to create in the case's own directory. */
   readonly files: Readonly<Record<string, object>>;
   readonly env?: Readonly<Record<string, string>>;
   readonly sees: Seen;
@@ -63,7 +63,7 @@ describe('kubectl cslb, with the kubeconfigs of kubectl,', () => {
     rmSync(folder, { recursive: true });
   });
 
-  /** An API server that has nothing, and the issuer of tokens. */
+  /** Acts as an empty API server and as the token issuer. */
   function answer({ url = '', headersDistinct }: IncomingMessage, response: ServerResponse): void {
     response.setHeader('Content-Type', 'application/json');
     if (url.includes('openid-configuration')) {
@@ -190,7 +190,7 @@ describe('kubectl cslb, with the kubeconfigs of kubectl,', () => {
     ];
   }
 
-  /** The order of keys in the JSON of a plugin makes no difference. */
+  /** Normalizes the headers, so that the key order in a plugin's JSON does not matter. */
   function readable({ authorization = [], ...others }: Seen): unknown {
     const [, token = ''] = authorization[0]?.split(' ') ?? [];
     const [hello = '', ...rest] = Buffer.from(token, 'base64').toString().split(' ');

@@ -23,7 +23,7 @@ describe('kubectl cslb, with an operator running,', () => {
   let operator: OperatorProcess;
   const shells = new Map<Person, PluginShell>();
 
-  /** What `kubectl cslb` does in the namespace of the test. Commands that are pasted run it by kubectl. */
+  /** Runs `kubectl cslb` in-process in the test's namespace. Pasted commands go through the real kubectl. */
   async function as(person: Person, words: string) {
     const io = recordedIo({ env: { KUBECONFIG: shells.get(person)?.environment.KUBECONFIG ?? '' } });
     const args = [...words.split(' '), '--namespace', lab.namespace];
@@ -37,7 +37,7 @@ describe('kubectl cslb, with an operator running,', () => {
     return stdout;
   }
 
-  /** Does what an answer says, as it is printed. */
+  /** Runs the command that an output suggests, exactly as printed. */
   async function paste(person: Person, printed: string): Promise<string> {
     const [command = ''] = printed.match(PRINTED_COMMAND) ?? [];
     const result = await shells.get(person)?.run(command);

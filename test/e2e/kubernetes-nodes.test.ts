@@ -69,7 +69,7 @@ describe('the operator whose Kubernetes nodes are guests', () => {
     const labels = await follows('its label has followed the migration', (host) => host !== 'pve1');
     const guest = pve.simulator.cluster.guests().find(({ vmid }) => vmid === 101);
     expect(labels).to.deep.equal({ 'kubernetes.io/hostname': name, [HOST]: guest?.node });
-    // As HA or a person does.
+    // Move the guest as HA or a user would.
     pve.simulator.control.moveGuest(101, 'pve4');
     await follows('its label has followed that, too', (host) => host === 'pve4');
   });

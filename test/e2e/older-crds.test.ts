@@ -8,7 +8,7 @@ import { balancePolicy, conditionOf } from '../support/lab/lab-objects.ts';
 import { readReleases } from '../support/released/release-folder.ts';
 import { openStoredWorld, type StoredWorld } from '../support/released/stored-world.ts';
 
-/** It lacks most fields, and its placement rules have no keys. */
+/** The oldest release. Its CRDs lack most fields, and its placement rules have no list keys. */
 const OLDEST = '7f9d7f4';
 const MINUTE = 60_000;
 const never = new AbortController().signal;
@@ -47,7 +47,7 @@ describe('an operator that is newer than its CustomResourceDefinitions', () => {
 
   const readyMessage = async (name: string) => conditionOf(await read(name), 'Ready')?.message;
 
-  /** As Helm 4 and Flux do. */
+  /** Applies a policy server-side, as Helm 4 and Flux do. */
   async function apply(name: string, ...tags: readonly string[]): Promise<void> {
     const rules = tags.map((tag) => ({ name: tag, type: 'Pin', guests: { tags: [tag] }, nodes: ['pve1'] }));
     const policy = balancePolicy({ name, namespace }, { cluster: 'lab', mode: 'DryRun' });

@@ -16,7 +16,7 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
 
   after(() => lab.close());
 
-  /** So that ages, which count in seconds, differ. */
+  /** Waits a second after an object's creation, so that the next creation timestamp differs. */
   const aSecondAfter = (object: { readonly metadata: { readonly creationTimestamp?: string } }) =>
     waitFor(
       'a second has passed',
@@ -24,7 +24,7 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
       (age) => age > 1_000,
     );
 
-  // Each on a cluster of its own and all at the same time: it takes until the next probe that the operator sees it mended.
+  // The cases run concurrently on separate clusters, because the operator only sees a fix at the next probe.
   describe('of a PveCluster:', () => {
     const places = new Map<string, Place>();
 

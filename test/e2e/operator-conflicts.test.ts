@@ -32,7 +32,7 @@ describe('when another client writes a policy at the same time, the operator', (
 
   const addPolicy = (name: string) => lab.addPolicy(name, { maxMigrations: 1, interval: '1h' });
 
-  /** Makes every write that was computed before it a stale one. */
+  /** Changes the policy, so that every write prepared earlier conflicts. */
   const touch = (name: string) =>
     lab.patch(BALANCE_POLICIES, name, { metadata: { annotations: { touched: String(Date.now()) } } });
 

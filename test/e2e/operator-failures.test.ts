@@ -24,7 +24,7 @@ describe('an unsuccessful migration', () => {
     await lab.addPolicy('failed', {
       interval: '1h',
       historyLimit: 2,
-      // One after the other, so that the second one begins after the failure.
+      // Migrate serially, so that the second migration starts after the failure.
       migration: { containers: 'Restart', concurrency: { total: 1 } },
     });
     const { status } = await lab.policyWhen(
@@ -42,7 +42,7 @@ describe('an unsuccessful migration', () => {
     const balanced = await lab.policyWhen('failed', 'has balanced the cluster', (policy) => {
       return policy.status?.totals?.succeeded === 2;
     });
-    // The one that failed is left alone for a while.
+    // The guest that failed is in cooldown.
     expect(outcomesOf(balanced.status)).to.deep.equal(['102 Succeeded', '201 Succeeded']);
     expect(balanced.status?.totals).to.deep.equal({ succeeded: 2, failed: 1 });
     expect(cluster.migrateRequests()).to.equal(3);
@@ -54,7 +54,7 @@ describe('an unsuccessful migration', () => {
     const request = holdMigrateRequest(cluster.proxy, 101);
     await lab.addPolicy('refused', { interval: '1h', maxMigrations: 1 });
     const held = await request;
-    // Between the last look at the guest and the request.
+    // Lock the guest between the preflight check and the request.
     cluster.simulator.control.lockGuest(101, 'backup');
     await held.release();
     const { status } = await lab.policyWhen(

@@ -7,7 +7,7 @@ import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { stateOf } from '../support/lab/lab-objects.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
-/** Until a migration is over, and the statistics show it. */
+/** Long enough for a migration to finish and show in the statistics. */
 const AN_HOUR_MS = 3_660_000;
 
 describe('when a user interferes with a migration', () => {
@@ -23,7 +23,7 @@ describe('when a user interferes with a migration', () => {
 
   const isRunning = ({ status }: StoredPolicy) => status?.migrations?.[0]?.upid !== undefined;
 
-  /** Fails where the operator writes at the same moment. */
+  /** Deletes a policy's status. Fails if the operator writes concurrently. */
   async function wipeStatus(name: string): Promise<string> {
     const { status: _, ...wiped } = await lab.policy(name);
     return lab.kubectl(['replace', '--subresource=status', '--filename=-'], JSON.stringify(wiped));
@@ -32,7 +32,7 @@ describe('when a user interferes with a migration', () => {
   async function startMigration(name: string, hotNodes: 1 | 2): Promise<LabCluster> {
     const scenario = skewedCluster(name, { hotNodes, migrationBandwidth: '2Mi' });
     const cluster = await lab.addCluster(name, scenario);
-    // Of two planned migrations one is to come when the first is under way.
+    // The second planned migration must still be waiting while the first is in flight.
     const migration = { containers: 'Restart', concurrency: { total: 1 } } as const;
     await lab.addPolicy(name, { interval: '1h', migration });
     await lab.policyWhen(name, 'is migrating', isRunning);

@@ -5,10 +5,10 @@ import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { holdMigrateRequest, holdOutcome } from '../support/lab/operator-requests.ts';
 
-/** For so long that a task is still running when the test has done something else. */
+/** A bandwidth so low that a task is still running after the test's other steps. */
 const AN_HOUR_OF_TRANSFER = '2Mi';
 
-// One operator, killed once: at that moment each policy is at another point of its one migration.
+// The operator is killed once, while each policy is at a different stage of its migration.
 describe('the operator, killed with SIGKILL and started again,', () => {
   let lab: Lab;
   let notSent: LabCluster;
@@ -43,7 +43,7 @@ describe('the operator, killed with SIGKILL and started again,', () => {
   async function addClusterAndPolicy(name: string, migrationBandwidth?: string): Promise<LabCluster> {
     const options = migrationBandwidth === undefined ? {} : { migrationBandwidth };
     const cluster = await lab.addCluster(name, skewedCluster(name, options));
-    // One evaluation, one migration: whatever else there is in the end is one too many.
+    // Allow one evaluation and one migration, so that any further migration is a duplicate.
     await lab.addPolicy(name, { maxMigrations: 1, interval: '1h' });
     return cluster;
   }
@@ -54,7 +54,7 @@ describe('the operator, killed with SIGKILL and started again,', () => {
   const isSettled = ({ status }: StoredPolicy) =>
     status?.migrations?.length === 0 && status.history !== undefined && status.history.length > 0;
 
-  /** That each was stopped at its point, lest the tests prove nothing. */
+  /** Asserts that each policy was stopped at the intended stage. Otherwise the tests would prove nothing. */
   async function expectStoppedInTime(): Promise<void> {
     const pending = [{ vmid: 101, state: 'Pending', known: false }];
     expect(entriesOf(await lab.policy('not-sent'))).to.deep.equal(pending);

@@ -30,7 +30,7 @@ describe('two operators', () => {
     const operator = lab.startOperator([
       '--leader-elect',
       ...['--leader-election-namespace', lab.namespace],
-      // The deadline is that of real operators: shorter ones are missed on a busy machine, where others start.
+      // Use the production renew deadline, because a busy machine misses shorter ones.
       ...['--leader-election-lease-duration', '11s'],
       ...['--leader-election-renew-deadline', '10s'],
       ...['--leader-election-retry-period', '1s'],
@@ -73,7 +73,7 @@ describe('two operators', () => {
     await lab.addPolicy('lab', { maxMigrations: 1 });
     const write = await intent;
     first.pause();
-    // The intent is stored, and its answer waits for the one that wakes up.
+    // The intent is stored, and the paused operator gets the response when it resumes.
     expect(await write.forward()).to.equal(200);
     await write.release();
     await hasLogged(second, 'Acquired the lease');
@@ -102,7 +102,7 @@ describe('two operators', () => {
 
   it("expose what happened in the current leader's metrics", async () => {
     const policy = `namespace="${lab.namespace}"`;
-    // What is read from statuses is as old as the operator's watch: the last write may still be on its way.
+    // These metrics come from the operator's watch, which may not have seen the last write yet.
     const samples = await waitFor(
       'the metrics show the last status',
       () => scrape(second),
@@ -164,7 +164,7 @@ describe('two operators', () => {
     operator.interrupt();
     expect(await operator.ended()).to.equal(1);
     held.cut();
-    // It had no time to give the lease back, which runs out.
+    // The operator had no time to release the lease, so it has to expire.
     expect(await holder()).to.not.equal('');
   });
 });

@@ -6,7 +6,7 @@ import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { holdMigrateRequest } from '../support/lab/operator-requests.ts';
 import { BAD_GATEWAY } from '../support/outages/fault-effects.ts';
 
-// Each answer is lost on a cluster of its own, all at the same time.
+// The cases run concurrently on separate clusters.
 describe('a migrate request whose response is lost is not sent again', () => {
   let lab: Lab;
   let cutBefore: LabCluster;
@@ -20,7 +20,7 @@ describe('a migrate request whose response is lost is not sent again', () => {
     cutAfter = await addClusterAndPolicy('cut-after');
     hanging = await addClusterAndPolicy('hanging', { requestTimeout: '5s' });
     gateway = await addClusterAndPolicy('gateway');
-    // Each as soon as it comes: how the operator fares with one of them must not wait for the others.
+    // Handle each request as it arrives, so that no case waits for another.
     const disturbed = Promise.all([
       holdMigrateRequest(cutBefore.proxy, 101).then((request) => request.cut()),
       holdMigrateRequest(cutAfter.proxy, 101).then(async (request) => {

@@ -19,7 +19,7 @@ function guest(
   return { vmid, ...usual, demand: { cpu, memory }, ...traits };
 }
 
-/** pve1 has too much to compute, pve2 too much memory in use, and pve5 is to be emptied. */
+/** pve1 is short of CPU, pve2 is short of memory, and pve5 must be drained. */
 const GUESTS: readonly GuestDocument[] = [
   ...[101, 104].map((vmid) => guest(vmid, 3, '1Gi')),
   ...[102, 103].map((vmid) => guest(vmid, 3, '1Gi', { tags: ['replica'] })),
@@ -37,14 +37,14 @@ const PLACEMENT: PolicySpec['placement'] = {
     { name: 'db', type: 'AntiAffinity', guests: { vmids: [101, 301] } },
     { name: 'web', type: 'Affinity', guests: { vmids: [301, 302] } },
     { name: 'licensed', type: 'Pin', guests: { vmids: [401] }, nodes: ['pve4'] },
-    // Broken to begin with.
+    // This rule is initially violated.
     { name: 'replicas', type: 'AntiAffinity', guests: { tags: ['replica'] } },
   ],
   drainNodes: ['pve5'],
   reserve: { memory: '10%' },
 };
 
-/** The same in the simulator's own words. */
+/** The same constraints in the simulator's format. */
 const JUDGE: JudgeDocument = {
   rules: [
     { name: 'db', type: 'apart', guests: [101, 301] },
@@ -66,7 +66,7 @@ function scenario(name: string): ScenarioDocument {
   return { ...skewedCluster(name), nodes, guests: GUESTS, judge: JUDGE };
 }
 
-/** Between the fullest and the emptiest of the nodes that are not drained, as they are. */
+/** Returns the true spreads among the nodes that are not drained. */
 function spreads({ simulator }: LabCluster): readonly number[] {
   const nodes = simulator.cluster.nodes().filter(({ name }) => name !== 'pve5');
   const shares = [

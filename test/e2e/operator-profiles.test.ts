@@ -9,14 +9,14 @@ import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { stateOf } from '../support/lab/lab-objects.ts';
 import { holdMigrateRequest } from '../support/lab/operator-requests.ts';
 
-/** On pve1 and so small that CSLB would move it before any other. */
+/** Returns a guest on pve1 that is so small that CSLB would move it first. */
 function small(vmid: number, traits: Partial<GuestDocument>): GuestDocument {
   const demand = { cpu: 0.1, memory: '100Mi' };
   const usual = { name: `small-${vmid}`, node: 'pve1', cpus: 4, memory: '64Gi' };
   return { vmid, type: 'qemu', ...usual, demand, ...traits };
 }
 
-/** The guest that CSLB moves first, with what a test wants of it. */
+/** Returns the guest that CSLB moves first, with the given traits. */
 function first(traits: Partial<GuestDocument>): GuestDocument {
   return small(101, { memory: '16Gi', demand: { cpu: 0.5, memory: '7Gi' }, ...traits });
 }

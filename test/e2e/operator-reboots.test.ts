@@ -13,7 +13,10 @@ import { openScenarioWorld } from '../support/scenarios/scenario-world.ts';
 const HOUR_MS = 3_600_000;
 const GUESTS_PER_NODE = 3;
 
-/** With 60 guests and an API server in memory: test/integration/maintenance/rolling-reboot.test.ts. */
+/**
+ * Returns a reduced cluster. test/integration/maintenance/rolling-reboot.test.ts covers all 60 guests with an
+ * in-memory API server.
+ */
 function smallCluster(morePrivileges: readonly string[] = []): ScenarioDocument {
   const { guests = [], ...cluster } = rebootCluster({}, morePrivileges);
   return { ...cluster, guests: guests.filter(({ vmid }) => vmid % 100 < GUESTS_PER_NODE) };
@@ -80,11 +83,11 @@ describe('the operator that reboots nodes', () => {
         await operator.kill();
         if (act.length > 0) await lab.kubectl([...act, 'nmaint/kernel']);
         lab.startOperator();
-        // Until it has booted, and has been up for some minutes.
+        // Skip ahead until the node has been up for some minutes.
         pve.clock.leap(120_000);
         await waitFor('the node is up', isDown, (down) => !down);
         pve.clock.leap(360_000);
-        // Fails when the time is up. It prints nothing about an object that is gone already.
+        // kubectl fails on timeout, and prints nothing if the object is already gone.
         await lab.kubectl(['wait', end, 'nmaint/kernel', '--timeout=120s']);
         expect(pve.simulator.cluster.violations()).to.deep.equal([]);
         const writes = await waitFor('the lock is released', pve.otherWrites, (all) =>

@@ -7,7 +7,7 @@ import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { holdMigrateRequest } from '../support/lab/operator-requests.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
-/** Until a migration is over, and the statistics show it. */
+/** Long enough for a migration to finish and show in the statistics. */
 const AN_HOUR_MS = 3_660_000;
 
 describe('during a migration', () => {
@@ -71,7 +71,7 @@ describe('during a migration', () => {
     const beginning = await startHeld('unwritten');
 
     await lab.killApiServer();
-    // Now there is a task that nothing but the operator's memory knows of, and another one ends unseen.
+    // Now one task is known only in the operator's memory, and another ends unobserved.
     await beginning.request.release();
     await waitFor(
       'the task runs',
@@ -114,7 +114,7 @@ describe('during a migration', () => {
     await expectOneMigration('wiped', cluster);
   });
 
-  /** A migration whose request is on its way. */
+  /** Starts a migration and holds its request at the proxy. */
   async function startHeld(name: string) {
     const scenario = skewedCluster(name, { migrationBandwidth: '2Mi' });
     const cluster = await lab.addCluster(name, scenario);

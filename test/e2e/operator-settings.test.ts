@@ -4,7 +4,7 @@ import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { isObserved, type PolicySpec, stateOf } from '../support/lab/lab-objects.ts';
 
-/** Until a migration at 2Mi a second is over. */
+/** Long enough for a migration at 2Mi per second to finish. */
 const AN_HOUR_MS = 3_660_000;
 
 describe('the operator does what a policy says:', () => {

@@ -33,7 +33,7 @@ describe('the web UI, in a real browser,', () => {
     if (folder) rmSync(folder, { recursive: true });
   });
 
-  /** Its faults, and what it may not do by its own policy, are in `faults`. */
+  /** Opens the web UI, and collects its errors and Content Security Policy violations in `faults`. */
   async function open(address: string): Promise<{ readonly page: Page; readonly faults: readonly string[] }> {
     const page = await browser.newPage({ reducedMotion: 'reduce' });
     const faults: string[] = [];
@@ -91,7 +91,7 @@ describe('the web UI, in a real browser,', () => {
   it('speaks of no policy if a cluster has none', async () => {
     const metadata = { namespace: 'proxmox', name: 'lab', uid: 'c', resourceVersion: '1' };
     const status = { conditions: [{ type: 'Ready', status: 'True', reason: 'Succeeded' }] };
-    // Only what the page reads.
+    // The object only has the fields that the web UI reads.
     const cluster = { kind: 'PveCluster', metadata, status } as unknown as StoredCluster;
     const clusters = viewClusters({ policies: [], clusters: [cluster], maintenances: [] }, Date.now());
     const state = { source: 'A test', clusters, trouble: null, rights: {} };

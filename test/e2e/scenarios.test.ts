@@ -1,4 +1,4 @@
 import { testScenarios } from '../support/scenarios/scenario-tests.ts';
 
-// Those of reboots are in a file of their own, so that both run beside one another.
+// The reboot scenarios have their own file, so that both sets run in parallel.
 testScenarios('scenarios', (name) => !name.startsWith('reboot'));

@@ -31,7 +31,9 @@ describe('a tenant of another namespace', () => {
     for (const close of closing) await close();
   });
 
-  /** A PveCluster and a policy that migrates, without anything in between that would have another certificate. */
+  /**
+   * Creates a PveCluster and an automatic policy. It bypasses the proxy, which has a different certificate.
+   */
   async function balance(namespace: string, name: string, { url, caCertificate }: Simulator, spec = {}) {
     await lab.create(SECRETS, credentials({ name: `${name}-pve`, namespace }, OPERATOR_TOKEN));
     await lab.create(CONFIG_MAPS, authority({ name: `${name}-ca`, namespace }, caCertificate));

@@ -5,10 +5,10 @@ import { createTestNamespace, sharedControlPlane } from '../support/control-plan
 import { installCrds } from '../support/crds/install-crds.ts';
 import { policyManifest } from '../support/crds/manifests.ts';
 
-/** As many as a policy may have windows. */
+/** The maximum number of windows in a policy. */
 const BATCH = 32;
 
-/** Names that no list has, and what is none. */
+/** Unlisted time zone names, and invalid ones. */
 const OTHERS = [
   ...[
     'UTC',

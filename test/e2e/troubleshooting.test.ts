@@ -21,7 +21,7 @@ function answersOf(section: string): readonly Answer[] {
   return blocks.map(({ 1: command = '', 2: output = '' }) => ({ command, output }));
 }
 
-/** The same words in the same order; numbers, ids of tasks and the width of columns may differ. */
+/** Normalizes output so that numbers, task IDs and column widths do not matter. */
 function shapeOf(output: string): string {
   return (
     output

@@ -27,7 +27,7 @@ for (const release of readReleases()) {
     let connection: Connection;
     let namespace: string;
     let world: StoredWorld;
-    /** The cluster, before this operator saw it. */
+    /** The PveCluster's `Ready` condition before the upgrade. */
     let ready: string;
 
     before(async () => {
@@ -40,7 +40,7 @@ for (const release of readReleases()) {
     afterEach(() => world.close());
     after(() => connection.kubeConfig.close());
 
-    /** Starts this operator. Gives the policy as it was before. */
+    /** Starts the current operator, and returns the policy as it was before. */
     async function open(name: string, change = (situation: Situation) => situation): Promise<StoredPolicy> {
       const situation = release.situations[name];
       if (!situation) throw new Error(`${release.name} has no situation ${name}`);
@@ -62,7 +62,7 @@ for (const release of readReleases()) {
       return `${stateOf(cluster, 'Ready')} since ${conditionOf(cluster, 'Ready')?.lastTransitionTime}`;
     }
 
-    /** This operator has probed the cluster, and found it as ready as the last one did. */
+    /** Asserts that the current operator has probed the cluster, and that `Ready` is unchanged. */
     async function expectReadyAsBefore(): Promise<void> {
       expect(world.simulator.requests().map(({ path }) => path)).to.include('/access/permissions');
       expect(ready).to.match(/^True /);

@@ -32,7 +32,7 @@ describe('a container of the image', () => {
     return path;
   }
 
-  /** @param args from the places where it finds the files */
+  /** @param args Builds the arguments from the files' paths in the container. */
   function cslb(
     args: (...places: readonly string[]) => readonly string[],
     files: readonly string[] = [],

@@ -20,7 +20,7 @@ describe('the image', () => {
 
   const locate = (path: string) => join(image.root, path);
 
-  /** Paths, from its root, of what `find` finds with these conditions, in the image or a part of it. */
+  /** Runs `find` in the image or in a part of it, and returns the paths relative to where it started. */
   async function find(conditions: readonly string[], part = ''): Promise<readonly string[]> {
     const args = [locate(part), ...conditions, '-printf', '/%P\n'];
     const { stdout, stderr, code } = await runCommand('find', args, process.env);

@@ -16,7 +16,7 @@ interface View {
   readonly services: Readonly<Record<string, number>>;
 }
 
-/** What a program prints that is shown this. */
+/** Runs a program with a container view, and returns its output. */
 async function shown(view: View, program: string): Promise<string> {
   const url = new URL(VIEW);
   url.searchParams.set('view', JSON.stringify(view));

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { soak } from '../support/soak/soak.ts';
 
-/** One storm and the calm stretch after it. */
+/** One storm and the calm phase after it. */
 const HOURS = 4;
 const STORM_HOURS = 2;
-/** Of about ten seconds; busy machines take their time. */
+/** A test takes about ten seconds, but much longer on a busy machine. */
 const TIMEOUT_MS = 600_000;
 
 /** The short form of `npm run soak`. */

@@ -28,7 +28,7 @@ const UNRESTRICTED = ['commands', 'main.ts'];
 const PARTS = [...Object.keys(MAY_IMPORT), ...UNRESTRICTED];
 const MAX_LINES = 400;
 
-/** Packages that the project keeps, by the folder that loads them. To import only their types is not enough. */
+/** Packages that must stay in use, by the directory that loads them. Type-only imports do not count. */
 const KEPT_PACKAGES = {
   src: ['@kubernetes/client-node', 'ajv', 'got', 'pino', 'yaml'],
   test: ['chai', 'nock'],
@@ -63,7 +63,10 @@ interface Import {
   readonly specifier: string;
 }
 
-/** Static, side-effect, dynamic and type imports and re-exports, of our own files only; package.json holds only data. */
+/**
+ * Static, side-effect, dynamic and type imports and re-exports, of our own files only; package.json holds
+ * only data.
+ */
 function importsOf(file: string): Import[] {
   const patterns = [
     /^\s*(?:import|export)\b[^'"`;]*?\bfrom\s*['"]([^'"]+)['"]/gm,

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 
 const TEXT = readFileSync(new URL('../../Dockerfile', import.meta.url), 'utf8');
 
-/** Its instructions, one a line, in stages; before the first FROM there is a stage of arguments. */
+/** The Dockerfile's instructions by stage. The arguments before the first FROM count as a stage. */
 const STAGES: readonly (readonly string[])[] = TEXT.replaceAll(/^#.*\n/gm, '')
   .replaceAll(/\\\n\s*/g, '')
   .split(/^(?=FROM )/m)
@@ -15,7 +15,7 @@ function stageFrom(start: RegExp): readonly string[] {
   throw new Error(`The Dockerfile has no stage ${start.source}.`);
 }
 
-// `test/image` builds it, for the architecture of the machine that runs the tests.
+// `test/image` runs the actual build, for the host's architecture only.
 describe('the Dockerfile', () => {
   it('runs commands on the builder only, so that every architecture can be built anywhere', () => {
     const running = STAGES.filter((stage) => stage.some((line) => line.startsWith('RUN ')));

@@ -4,7 +4,7 @@ import { regularExpressionsIn, whySlow } from '../support/source/regular-express
 
 const FOLDERS = ['src', 'simulator'].map((name) => fileURLToPath(new URL(`../../${name}`, import.meta.url)));
 
-/** Each takes half a minute or longer for some text of a megabyte. */
+/** Expressions that take at least half a minute on some input of one megabyte. */
 const SLOW = [
   String.raw`-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----`,
   String.raw`\/+$`,
@@ -23,7 +23,7 @@ const LINEAR = [
 ];
 
 describe('regular expressions', () => {
-  // Whoever writes a Secret, a ConfigMap, a spec, or the answers of a Proxmox host could stop the operator for everybody.
+  // Otherwise a crafted Secret, ConfigMap, spec or Proxmox response could stall the operator for all tenants.
   it('take linear time for any text, in all of src and simulator', () => {
     const expressions = FOLDERS.flatMap(regularExpressionsIn);
     expect(expressions.length).to.be.greaterThan(100);

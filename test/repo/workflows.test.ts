@@ -146,7 +146,7 @@ describe('the workflows', () => {
     const setup = job?.steps?.find(({ uses }) => uses?.startsWith('actions/setup-node@'));
     const { packages } = JSON.parse(read('package-lock.json'));
 
-    // A newer one would do for the build, and would end up in the files.
+    // A newer Node would be used for the build, and would end up in the release files.
     expect(setup?.with?.['node-version']).to.be.below(24);
     expect(job?.steps?.map(({ run = '' }) => run).join('\n')).to.include('node_modules/node-linux-*/LICENSE');
     for (const platform of ['linux-x64', 'linux-arm64']) {

@@ -9,7 +9,7 @@ import { nodeDirectory, OLDER_NODES } from '../../support/processes/other-node.t
 import { runCommand } from '../../support/processes/run-command.ts';
 
 const PROJECT = fileURLToPath(new URL('../../../', import.meta.url));
-/** What the checkout has besides is not needed to install it. */
+/** The only files of the checkout that an installation needs. */
 const COPIED = [
   '.npmrc',
   'package.json',
@@ -22,7 +22,7 @@ const COPIED = [
   'src',
 ];
 
-/** Installs the project as people do, and not from this checkout, since that builds in it. */
+/** Installs the project as users do. It uses a copy, because installing builds in the source directory. */
 type Installation = (copy: string, prefix: string, node: string) => Promise<void>;
 
 const INSTALLATIONS: ReadonlyMap<string, Installation> = new Map([
@@ -33,7 +33,7 @@ const INSTALLATIONS: ReadonlyMap<string, Installation> = new Map([
 async function installTarball(copy: string, prefix: string, node: string): Promise<void> {
   symlinkSync(join(PROJECT, 'node_modules'), join(copy, 'node_modules'));
   const tarball = await run('npm', ['pack', copy, '--silent', '--pack-destination', copy]);
-  // Without a network, as it contains all it needs.
+  // Install offline, because the tarball is self-contained.
   await run(
     'npm',
     ['install', '--global', '--offline', '--engine-strict', '--prefix', prefix, join(copy, tarball.trim())],

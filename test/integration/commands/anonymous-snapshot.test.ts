@@ -19,7 +19,7 @@ const KINDS: readonly NameKind[] = [
   ...(['cluster', 'node', 'guest', 'tag', 'pool', 'storage', 'volume', 'net', 'rule', 'mapping'] as const),
 ];
 
-/** Names of policies, which have no place in a snapshot. */
+/** Names that come from a policy, and never appear in a snapshot. */
 const POLICY_NAMES = /^(?:rule-\d+|no-(?:node|tag|pool)-\d+|zebra[\w-]*)$/;
 
 describe('cslb snapshot --anonymise', () => {
@@ -32,7 +32,7 @@ describe('cslb snapshot --anonymise', () => {
     return { report: JSON.parse(stdout), notes: stderr.replaceAll(/\s+/g, ' ') };
   }
 
-  /** Plans a snapshot with and without its names, and expects the same but for them. */
+  /** Asserts that the original and the anonymised snapshot give the same plan, apart from names. */
   async function expectSamePlan(snapshot: Snapshot, policyText: string): Promise<number> {
     const policy = await readPolicyFile('-', recordedIo({ stdin: policyText }));
     const { names } = anonymise(snapshot);

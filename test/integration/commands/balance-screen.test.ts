@@ -9,7 +9,7 @@ import { openTerminal, type TestTerminal } from '../../support/commands/terminal
 import { waitFor } from '../../support/processes/wait-for.ts';
 
 const ARGS = ['balance', '--tolerance', '0.3'];
-/** Ten minutes, however slow this machine is. */
+/** Makes migrations last ten minutes, which is enough even on a slow machine. */
 const SLOW_MIGRATIONS = { speed: 20, migrationBandwidth: '1Mi' };
 const ESCAPE = '\u001b';
 const COLOUR = new RegExp(`${ESCAPE}\\[3\\dm`);
@@ -102,7 +102,7 @@ describe('cslb balance on a terminal', () => {
     await simulator.clock.sleep(60_000);
     const terminal = openTerminal({ columns: 90, rows: 30 });
     const program = checkoutProgram([]);
-    // It gives the program a real terminal.
+    // `script` gives the program a real terminal.
     const command = [program.binary, ...program.args, ...ARGS].map((word) => `'${word}'`).join(' ');
     const typed = spawn(
       'script',

@@ -113,7 +113,7 @@ describe('cslb balance', () => {
     const lab = await labs.start();
     const { env, advance } = lab;
     const stop = new AbortController();
-    // It sleeps for the first time once its migration has begun.
+    // The command first sleeps after its migration has started.
     const sleep = async () => {
       stop.abort(new Error('Received SIGINT'));
       stop.signal.throwIfAborted();

@@ -13,7 +13,7 @@ const ACL = [
   { path: '/', privileges: ['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit'] },
 ];
 
-/** Without the variables that decide what is trusted. */
+/** Returns the environment without the trusted CA. */
 function withoutCa({ env }: LiveLab): Record<string, string> {
   const { CSLB_CA_FILE: _, ...others } = env as Record<string, string>;
   return others;
@@ -245,7 +245,7 @@ describe('how commands connect to a cluster', () => {
   });
 
   it('needs no migration privilege to read, and reports what it could not see', async () => {
-    // Those of the role PVEAuditor that matter here.
+    // These are the relevant privileges of the PVEAuditor role.
     const lab = await labWith('Sys.Audit', 'VM.Audit', 'Datastore.Audit', 'Pool.Audit');
     const { env } = lab;
     const clock = lab.clock();

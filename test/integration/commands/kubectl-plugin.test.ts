@@ -35,7 +35,7 @@ describe('kubectl-cslb', () => {
         kubeconfig,
         JSON.stringify({ ...config, users: [{ name: 'admin', user: { exec: LOGIN } }] }),
       );
-      // As kubectl does: it gives the KUBECONFIG on, and runs the program by its path.
+      // Like kubectl, pass KUBECONFIG on and run the program by its path.
       const env = { ...process.env, KUBECONFIG: kubeconfig, KUBERC: 'off' };
       const { stdout, stderr } = await promisify(execFile)(process.execPath, [program, 'status'], { env });
       expect(stdout).to.include('BalancePolicy lab in namespace proxmox');

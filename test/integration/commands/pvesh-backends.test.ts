@@ -26,13 +26,13 @@ interface SshCase {
 
 const ARGS = ['balance', '--tolerance', '0.3'];
 
-/** pve1 carries too much, and qemu/101 moves to pve3. The cluster is asked through pve2. */
+/** pve1 is overloaded, and qemu/101 moves to pve3. The command connects through pve2. */
 describe('cslb through pvesh', function () {
   // Each of the many calls starts some processes.
   this.timeout('10m');
   const on = nodeLab('pve2');
 
-  /** More time than usual passes when it sleeps, so that fewer calls are made. */
+  /** Runs a command. Its sleeps advance the clock further than usual, to reduce the number of calls. */
   function run(args: readonly string[], env: Readonly<Record<string, string>>): Promise<CslbRun> {
     return runCslb(args, {
       env: { XDG_STATE_HOME: on.folder, ...env },
@@ -66,7 +66,10 @@ describe('cslb through pvesh', function () {
     await ended;
   }
 
-  /** The process of the task looks at it all the time. One that is to end ends the task instead. */
+  /**
+   * Lets the migration finish once its worker has polled the task again. A dying worker would abort the task
+   * instead.
+   */
   async function letItEnd(): Promise<void> {
     const before = requests('GET', '/log');
     await waitFor(
@@ -90,7 +93,7 @@ describe('cslb through pvesh', function () {
       expect(stdout).to.match(
         /qemu\/101 'db-1' pve1 → pve3: Migrated\. Downtime: \d+ms\.\n1 of 1 migration succeeded\.\n$/,
       );
-      // Neither the end of pve2 nor that of its connection to pve1 concerns the migration.
+      // The migration runs on pve1, so it survives the loss of pve2 or of the connection.
       expect(on.node.units()).to.deep.equal(['pve1']);
     });
 
@@ -145,7 +148,7 @@ describe('cslb through pvesh', function () {
     afterEach(() => reaper.reap());
 
     it('leaves a migration alone when it is killed with its session, and the next run follows it', async () => {
-      // The key of the configuration does not fit, and the named one does.
+      // The key in the ssh configuration is wrong, and the explicitly named key is right.
       user.configure({ pve2: server.port, dead: 1 }, { identity: 'stranger' });
       const env = { ...user.env, CSLB_SSH_KEY_FILE: join(on.folder, 'user') };
       await killInMigration(ssh, env);

@@ -27,7 +27,7 @@ describe('cslb snapshot', () => {
     expect(await pveRequest(simulator, `/nodes/pve1/${guest}/migrate`, request)).to.include({ status: 200 });
   }
 
-  /** Of the live cluster and of its snapshot, by policy. */
+  /** Returns the plans for the live cluster and for its snapshot, by policy. */
   async function plans({ env }: LiveLab) {
     const file = join(labs.folder, 'lab.json');
     expect(await runCslb(['snapshot', file], { env })).to.deep.equal({ code: 0, stdout: '', stderr: '' });

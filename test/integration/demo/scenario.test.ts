@@ -64,7 +64,7 @@ function settingsOfPolicy(): BalanceSettings {
   return balanceSettings(validation.object.spec);
 }
 
-/** Plans and carries plans out until one is not to be, `secondsBetween` apart; gives all plans. */
+/** Plans and executes every `secondsBetween` until there is nothing to execute. Returns all plans. */
 async function balance(
   { clock, proxmox, settings, simulator }: World,
   secondsBetween: number,
@@ -92,7 +92,7 @@ async function balance(
 }
 
 describe("the demo's scenario", () => {
-  // The operator's interval of 10 s, faster and much slower, in the time of the cluster.
+  // These values cover the operator's 10 s interval in simulated time, and shorter and much longer ones.
   for (const seconds of [180, 200, 220, 400, 900]) {
     it(`is badly skewed and balanced after 6 to 12 live migrations, evaluated every ${seconds} s`, () =>
       inWorld(async (world) => {

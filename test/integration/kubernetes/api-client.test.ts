@@ -297,7 +297,7 @@ describe('the API client', () => {
       const next = await newServerIdentity();
       await server.goDown();
       await server.comeUp(next);
-      // The first may still find its connection closed.
+      // The first request may still hit the closed connection.
       await caught(read());
       const untrusted = await caught(read());
       expect(untrusted).to.include({ code: 'ApiServerUnavailable' });

@@ -22,7 +22,10 @@ import { eventually } from '../../support/processes/eventually.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 const REQUEST_TIMEOUT_MS = 60_000;
-/** With jitter. The reflector's pauses pass in tenths of them; what is longer is a limit, and passes only by hand. */
+/**
+ * The longest backoff, including jitter. Backoffs run ten times faster here. Longer waits are timeouts, which
+ * the test advances manually.
+ */
 const MAX_BACKOFF_MS = 36_000;
 const SPEED = 10;
 
@@ -144,7 +147,7 @@ describe('the reflector, over a connection', () => {
 
   it('watches an idle cluster silently, and ends each watch that the server forgets', async () => {
     server.script('list', list('10'));
-    // In one chunk, so that with the change the bookmark has arrived.
+    // Send one chunk, so that the bookmark arrives together with the change.
     server.script('watch', stream([added('a', '11') + bookmark('30')]), stream([added('b', '31')]));
     const { changes, limits, warnings, start } = reflect();
     start();
@@ -152,7 +155,7 @@ describe('the reflector, over a connection', () => {
     const isOver = () => server.requests.find(({ sort }) => sort === 'watch')?.isOver();
     await limits.advance(300_000);
     expect(isOver()).to.equal(false);
-    // No further: the next watch is to be answered before its time is up.
+    // Advance no further, so that the next watch gets its response before it times out.
     await limits.advance((limits.nextDue() ?? 0) - limits.now());
     await eventually(() => changes.length === 2);
     expect(isOver()).to.equal(true);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { soakReboots } from '../../support/maintenance/reboot-soak.ts';
 
-/** Of half a minute on a quiet machine. */
+/** The test takes half a minute on an idle machine. */
 const TIMEOUT_MS = 1_800_000;
 
 /** The short form of `npm run soak -- --reboots`. */

@@ -8,7 +8,7 @@ import { freePort } from '../../support/processes/free-port.ts';
 import { createReaper, type Reaper } from '../../support/processes/reaper.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
 
-// The API server is away all the time, which an operator must bear.
+// The API server is unreachable throughout, which the operator must tolerate.
 describe('the process of the operator', () => {
   let directory: string;
   let reaper: Reaper;
@@ -62,7 +62,7 @@ describe('the process of the operator', () => {
     ['that rejects a promise nobody waits for', 'Promise.reject(new Error("a bug"))'],
   ] as const) {
     it(`ends with exit code 1 and a last log line at an error ${what}`, async () => {
-      // As soon as the operator listens for such errors.
+      // Trigger the error as soon as the operator has installed its handler.
       const code = `const timer = setInterval(() => {
         if (process.listenerCount('uncaughtException') === 0) return;
         clearInterval(timer);

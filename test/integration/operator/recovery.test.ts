@@ -32,7 +32,7 @@ describe('after a short outage of Proxmox', () => {
 
   const isReady = () => world.policy('Ready').startsWith('True') && world.cluster('Ready').startsWith('True');
 
-  /** Until everything is Ready, seconds. */
+  /** Returns the seconds until everything is Ready. */
   async function recovery(): Promise<number> {
     const milliseconds = await world.pass(2 * HOUR_MS, isReady);
     return (milliseconds ?? Number.POSITIVE_INFINITY) / 1_000;

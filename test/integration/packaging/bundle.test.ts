@@ -28,7 +28,7 @@ describe('the built program', () => {
 
   after(() => rmSync(folder, { recursive: true }));
 
-  /** The sources that are loaded with this one, without those that are loaded only when needed. */
+  /** Returns the sources that an entry point loads eagerly. */
   function loadedWith(source: string): readonly string[] {
     const entry = Object.keys(outputs).find((path) => outputs[path]?.entryPoint === source);
     if (entry === undefined) throw new Error(`${source} has no file of its own.`);
@@ -68,7 +68,7 @@ describe('the built program', () => {
     expect(models).to.deep.equal([]);
   });
 
-  /** What a script prints when the operator has been loaded. The script runs before it. */
+  /** Preloads a script, loads the operator, and returns what the script printed. */
   async function afterLoading(script: string): Promise<string> {
     const preload = `data:text/javascript,${encodeURIComponent(script)}`;
     const args = ['--import', preload, join(folder, 'cslb.mjs'), 'operator', '--help'];

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { runCommand } from '../../support/processes/run-command.ts';
 
-/** As on a Node that is too old for the program. */
+/** Flags that imitate a Node version too old for the sources. */
 const OLD_NODE = ['--import', 'data:text/javascript,delete process.threadCpuUsage'];
 
 describe('cslb in a checkout', () => {

@@ -20,7 +20,7 @@ describe('the single executable file, without Node on the PATH', () => {
     executable = join(folder, 'cslb');
     await bundleProgram(join(folder, 'program'));
     buildExecutable(join(folder, 'program'), executable);
-    // It must find nothing there while it runs.
+    // The executable must not depend on the build directory.
     rmSync(join(folder, 'program'), { recursive: true });
     for (const name of ['pve-cslb', 'kubectl-cslb']) symlinkSync('cslb', join(folder, name));
   });

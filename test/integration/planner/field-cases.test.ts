@@ -3,10 +3,10 @@ import type { StrategyName } from '../../../src/balancing/model/plan.ts';
 import { type FieldResponse, planFieldCase } from '../../support/commands/field-case.ts';
 
 interface FieldCase {
-  /** Of the files in `test/fixtures/field`: `name.snapshot.json` and `name.strategy.yaml`. */
+  /** The base name of the files in `test/fixtures/field`: `name.snapshot.json` and `name.strategy.yaml`. */
   readonly name: string;
   readonly strategy: StrategyName;
-  /** What is right. */
+  /** A description of the expected behavior. */
   readonly right: string;
   readonly check: (answer: FieldResponse) => void;
 }
@@ -235,7 +235,7 @@ const CASES: readonly FieldCase[] = [
   },
 ];
 
-/** Guests leave this node alone. */
+/** Checks that guests leave only this node. */
 function relieves(node: string): FieldCase['check'] {
   return ({ report }) => {
     expect(new Set(report.migrations.map(({ source }) => source))).to.deep.equal(new Set([node]));

@@ -17,7 +17,7 @@ import { inventoryOf, type Responses } from '../../support/proxmox-api/recorded-
 
 const GIB = 2 ** 30;
 
-/** Guests that do not run leave drained nodes alone, by themselves or with others. */
+/** Returns settings that allow the move. Stopped guests and their groups only leave drained nodes. */
 function policyFor({ vmid, node }: Guest, index: ClusterIndex): BalanceSettings {
   const moved = [vmid, ...index.movesWith(vmid)];
   const drainNodes = moved.some((each) => index.guest(each)?.status === 'stopped') ? [node] : [];
@@ -31,12 +31,12 @@ function policyFor({ vmid, node }: Guest, index: ClusterIndex): BalanceSettings 
 interface Request {
   readonly guest: Guest;
   readonly target: string;
-  /** All that HA moved. */
+  /** All guests that HA moved. */
   readonly moved: readonly number[];
   readonly index: ClusterIndex;
 }
 
-/** Migrations that HA carries out and leaves alone, and that the planner does not make. */
+/** Migrations that HA would accept and not undo, but that the planner avoids. */
 const CAUTION: readonly { readonly why: string; applies(request: Request): boolean }[] = [
   {
     why: 'HA gathers a group from several nodes by one request. A plan weighs one node that is relieved, and records one.',

@@ -3,10 +3,12 @@ import { createAdditiveCluster } from '../../../bench/planner/oracle/additive-cl
 import { type KnownPlan, readKnownPlans } from '../../../bench/planner/shared-cases.ts';
 import { scoreRecordedCase } from '../../../bench/planner/shared-results.ts';
 
-/** Of five migrations. */
+/** The maximum number of runs, with five migrations each. */
 const MAX_RUNS = 10;
 
-/** Clusters for which plans are known that an earlier search did not find (test/fixtures/planner/known-plans). */
+/**
+ * Clusters for which plans are known that an earlier search did not find (test/fixtures/planner/known-plans).
+ */
 describe('Optimize on clusters with a known plan', () => {
   let cases: readonly KnownPlan[] = [];
 
@@ -29,7 +31,7 @@ describe('Optimize on clusters with a known plan', () => {
   });
 
   it('reaches the tolerance by small runs', async () => {
-    // The others are larger, and no harder.
+    // The other cases are larger, but no harder.
     for (const known of cases.filter(({ costAtMost }) => costAtMost === undefined)) {
       const settings = { ...known.settings, strategy: 'Optimize', maxMigrations: 5 } as const;
       let { cluster } = known;

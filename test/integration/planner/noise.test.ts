@@ -12,7 +12,7 @@ import { cluster, gib, guest, node, settings } from '../../support/balancing/clu
 import { planRounds, returnsOf } from '../../support/balancing/planned-rounds.ts';
 import { fieldSnapshot } from '../../support/commands/field-case.ts';
 
-/** Of five minutes: two days. */
+/** Two days of five-minute rounds. */
 const ROUNDS = 576;
 
 describe('Optimize with loads that vary by a tenth over two days', () => {
@@ -37,7 +37,7 @@ describe('Optimize with loads that vary by a tenth over two days', () => {
   ] as const) {
     it(`moves no guest more than ${limit} times (${family})`, () => {
       const start = generateCase(findFamily(family), { nodes: 6, guests: 60 }, 1);
-      // Half of the tolerance, as policies have it.
+      // Policies also aim at half of the tolerance.
       const wanted = {
         ...start.settings,
         targetSpread: start.settings.tolerance / 2,
@@ -48,7 +48,7 @@ describe('Optimize with loads that vary by a tenth over two days', () => {
 
       const ofEach = [...Map.groupBy(done, ({ vmid }) => vmid).values()];
       expect(Math.max(...ofEach.map(({ length }) => length))).to.be.at.most(limit);
-      // Else the test would show nothing.
+      // Without migrations, the test would prove nothing.
       expect(done).to.have.length.above(5);
     });
   }
@@ -79,7 +79,10 @@ describe('Cslb, planning repeatedly for two days', () => {
   });
 });
 
-/** Three to six nodes, most guests on the first ones; many a guest is a large part of its node. */
+/**
+ * Returns three to six nodes with most guests on the first ones. Many guests are large relative to their
+ * node.
+ */
 function smallCluster(seed: number): Cluster {
   const random = createRandom(seed);
   const below = (limit: number) => Math.floor(random() * limit);

@@ -5,7 +5,7 @@ import { type Score, score } from '../../../bench/planner/score.ts';
 import { exactGap, meanOf } from '../../../bench/planner/summary.ts';
 
 const MAX_MEAN_GAP = 0.05;
-/** What the solver itself leaves open. */
+/** The solver's own optimality gap. */
 const PROOF_GAP = 0.001;
 
 interface Result {

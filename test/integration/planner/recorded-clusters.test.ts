@@ -6,10 +6,10 @@ import { meanOf } from '../../../bench/planner/summary.ts';
 import { createRandom, shuffled } from '../../../src/lib/random.ts';
 
 const GIB = 2 ** 30;
-/** Of spreads in percentage points that are compared with recorded ones, which have three digits. */
+/** The tolerance in percentage points for comparisons with recorded spreads, which have three decimals. */
 const ROUNDING = 0.001;
 
-/** The recorded cases (test/fixtures/planner), planned as `cslb plan` does, beside what a plain greedy reaches. */
+/** Plans the cases in test/fixtures/planner as `cslb plan` does, and compares them with a greedy planner. */
 describe('Optimize on the recorded clusters', () => {
   const results: { readonly shared: SharedCase; readonly score: Score }[] = [];
 

@@ -4,9 +4,9 @@ import { type FieldResponse, planFieldCase } from '../../support/commands/field-
 type Report = FieldResponse['report'];
 
 interface FieldCase {
-  /** Of the files in `test/fixtures/field`: `name.snapshot.json` and `name.Optimize.yaml`. */
+  /** The base name of the files in `test/fixtures/field`: `name.snapshot.json` and `name.Optimize.yaml`. */
   readonly name: string;
-  /** What is right. */
+  /** A description of the expected behavior. */
   readonly right: string;
   readonly check: (report: Report, notes: string) => void;
 }

@@ -16,7 +16,7 @@ const SECRET = '11111111-2222-3333-4444-555555555555';
 const WIDE = documentedAccess(['Role, user and token']);
 const NARROW = documentedAccess(['Narrower paths']);
 
-/** A VM and a container, one that HA moves, and one with disks of its node. */
+/** A VM, a container, an HA guest, and a guest with local disks. */
 const MIGRATIONS = [
   { vmid: 100, type: 'qemu', node: 'pve1', withLocalDisks: false },
   { vmid: 200, type: 'lxc', node: 'pve1', withLocalDisks: false },
@@ -60,7 +60,7 @@ describe('the access that docs/guides/maintenance.md adds', () => {
 describe('the narrowest access of docs/guides/proxmox.md', () => {
   const simulators = runningSimulators();
 
-  /** Everything that the operator reads or asks for, and what it was refused. */
+  /** Makes every request that the operator uses, and reports which were denied. */
   async function use(release: Release, access: DocumentedAccess) {
     const scenario = everythingScenario(release, { users: [userWith(access, SECRET)] });
     const simulator = await simulators.start(scenario);

@@ -113,7 +113,7 @@ describe('Proxmox cluster through the endpoints of several nodes, against the si
     ]) {
       expect((await operatorError(call())).code).to.equal('NodeUnreachable');
     }
-    // That a node is dead says nothing about the endpoint that was asked for it.
+    // A dead node must not count against the endpoint that proxied the request.
     expect(cluster.activeEndpoint).to.equal(simulator.urls.pve3);
     simulator.control.setNodeOnline('pve1');
     expect(await cluster.readTask(upid, signal)).to.deep.include({

@@ -22,7 +22,7 @@ async function probe(endpoints: readonly string[], trust: TlsTrust) {
   }
 }
 
-/** An endpoint of somebody who wants to be taken for this cluster. */
+/** Starts an endpoint that impersonates this cluster. */
 async function impostorOf(victim: Simulator) {
   const impostor = await startImpostor({ scenario: labScenario() }, victim.identity.authority);
   closing.push(() => impostor.stop());
@@ -75,7 +75,7 @@ describe('the identity of a cluster', () => {
   it('is not proven when another endpoint answered a part of the probe', async () => {
     const simulator = await simulators.start();
     const impostor = await impostorOf(simulator);
-    // So the true cluster is asked for its certificates, which it shows to whoever can log in.
+    // This sends the certificate request to the real cluster, which serves it to any authenticated user.
     impostor.control.addFault({ matches: { path: CERTIFICATES }, effect: { kind: 'loseRequest' }, times: 9 });
     const found = await probe([impostor.url, simulator.url], { insecureSkipVerify: true });
     expect(simulator.requests().filter(({ path }) => CERTIFICATES.test(path))).to.have.lengthOf(1);

@@ -22,7 +22,7 @@ const HA = {
 type Connected = ReturnType<typeof createProxmoxCluster>;
 type Call = (cluster: Connected) => Promise<string>;
 
-/** Every call that reads, and what it tells in a word. */
+/** Returns every read call, each summarizing its result as a short string. */
 function callsAbout(upid: string): Readonly<Record<string, Call>> {
   return {
     probe: async (cluster) => `${(await cluster.probe(signal)).missingPrivileges.length} missing`,
@@ -54,7 +54,7 @@ function callsAbout(upid: string): Readonly<Record<string, Call>> {
   };
 }
 
-/** What the call tells, or why it cannot. Anything but an OperatorError fails the test. */
+/** Returns the call's result or its error. Any error other than an OperatorError fails the test. */
 async function told(call: Call, cluster: Connected): Promise<string> {
   try {
     return await call(cluster);
@@ -64,7 +64,7 @@ async function told(call: Call, cluster: Connected): Promise<string> {
   }
 }
 
-/** Whether a connection that has asked once does not ask again. */
+/** Whether a connection caches the response. */
 function isKnown(name: string, path: string): boolean {
   return (
     ['/access/ticket', '/cluster/replication'].includes(path) ||
@@ -73,23 +73,26 @@ function isKnown(name: string, path: string): boolean {
   );
 }
 
-/** What may be told of an answer that is none: of one node or guest only where the answer is about that. */
+/**
+ * Returns the acceptable results for an invalid response. A response about one node or guest may only affect
+ * that one.
+ */
 function expectedOf(
   name: string,
   path: string,
   kind: (typeof MALFORMATIONS)[number],
   good: string,
 ): readonly string[] {
-  // A log is a help and no more, and of the version only the time of the answer is wanted.
+  // Logs are optional, and the version response is only needed for its timestamp.
   if ((path.endsWith('/log') && name !== 'taskTargets') || (name === 'readTime' && kind === 'nullData'))
     return [good, 'UnexpectedAnswer'];
-  // What a probe wants to know is known without it.
+  // The call succeeds without this response.
   if (path.endsWith('/rrddata') || (name === 'probe' && path.endsWith('/qemu'))) return [good];
   const [, node] = /^\/nodes\/(pve\d)\/(?:status|qemu)$/.exec(path) ?? [];
   if (node !== undefined && name === 'inventory') return [withUnknown(good, node)];
   const refused = name.startsWith('examine') ? ['Unread', 'UnexpectedAnswer'] : ['UnexpectedAnswer'];
   if (name === 'readShutdownImpact') refused.push(good.replace('Safe', 'Unknown'));
-  // Not everything has numbers, and some of them do not matter.
+  // Some responses have no numbers, or only irrelevant ones.
   const harmless = [good, 'Unknown Unknown Unknown, 0 guests'];
   return kind === 'stringNumbers' ? [...refused, ...harmless] : refused;
 }
@@ -153,7 +156,7 @@ describe('invalid responses to each read of the operator', () => {
         const asked = simulator.requests().slice(before);
         for (const { path, status } of asked) {
           seen.add(path);
-          // Answers that are errors are another matter.
+          // Error responses are out of scope here.
           if (status !== 200) continue;
           const matches = { path: new RegExp(`^${path.replaceAll(/[.*+?^$()|]/g, '\\$&')}$`) };
           const cluster = connect(simulator);

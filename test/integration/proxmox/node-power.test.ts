@@ -136,7 +136,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     const by = "pve2 reboots. NodeMaintenance 'lab/kernel', 2026-12-24T01:00:00Z, uid-0, uid-1";
     expect(await take(other)).to.deep.equal({ kind: 'Held', by });
     expect(await power.releaseRebootLock(other.id, signal)).to.equal(false);
-    // Its answer was lost, or it is left from another node.
+    // The holder can retake its lock after a lost response, or if it is left over from another node.
     expect(await take({ ...one, node: 'pve1' })).to.deep.equal({ kind: 'Taken' });
     expect(await power.releaseRebootLock(one.id, signal)).to.equal(true);
     simulator.control.loseNextResponse({ method: 'POST', path: /^\/pools$/ }, { afterActing: true });

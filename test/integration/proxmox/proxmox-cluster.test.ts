@@ -22,7 +22,7 @@ describe('Proxmox cluster against the simulator', () => {
       () => cluster.close(),
       () => simulator.stop(),
     );
-    // Statistics of the first rounds.
+    // Wait for the first statistics.
     await clock.advance(60_000);
     return [simulator, cluster];
   }

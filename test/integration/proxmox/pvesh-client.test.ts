@@ -32,7 +32,7 @@ describe('the client through pvesh', function () {
     chmodSync(file, 0o755);
   }
 
-  /** A `pvesh` in Perl, as the real one, with an API that notes when it is loaded. */
+  /** Creates a `pvesh` in Perl, like the real one, whose API module records when it is loaded. */
   function perlProgram(script: string): ProxmoxClient {
     const file = join(on.folder, 'perl', 'PVE', 'API2.pm');
     mkdirSync(dirname(file), { recursive: true });

@@ -85,7 +85,7 @@ describe('what may move in a simulated cluster', () => {
       () => cluster.close(),
       () => simulator.stop(),
     );
-    // Statistics of the first rounds.
+    // Wait for the first statistics.
     await clock.advance(60_000);
     return cluster;
   }
@@ -200,7 +200,7 @@ describe('what may move in a simulated cluster', () => {
     const networks = [
       { name: 'vmbr0' },
       { name: 'vmbr1', nodes: ['pve1', 'pve3'] },
-      // Our user may not see VNets: whether pve2 has it is for Proxmox to say.
+      // The user cannot see VNets, so Proxmox has to decide whether pve2 has this one.
       { name: 'web', type: 'vnet', nodes: ['pve1', 'pve3'] },
     ] as const;
     const plugged = (bridge: string) => ({
@@ -276,7 +276,7 @@ describe('what may move in a simulated cluster', () => {
     expect(await findings(scenario('9.1', guests, { ha: { rules } }))).to.deep.equal({
       100: 'pve2 pve3',
       101: 'pve2',
-      // HA has taken it to the node that it prefers, and would have it nowhere else.
+      // HA has moved the guest to its preferred node, and allows no other.
       102: '',
       103: 'pve2',
       104: 'MovesWithOthers',
@@ -299,7 +299,7 @@ describe('what may move in a simulated cluster', () => {
 
     expect(await findings(scenario('8.4', guests, { ha: { groups } }))).to.deep.equal({
       100: 'pve2',
-      // HA has taken it to the node that it prefers, and would have it nowhere else.
+      // HA has moved the guest to its preferred node, and allows no other.
       101: '',
       102: 'pve2 pve3',
     });

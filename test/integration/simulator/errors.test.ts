@@ -19,7 +19,7 @@ function post(form: Readonly<Record<string, string>>): RequestOptions {
   return { method: 'POST', form };
 }
 
-/** What is asked, and the example of what PVE answers. */
+/** Requests, each with the fixture of PVE's response. */
 const CASES: readonly {
   readonly fixture: string;
   readonly path: string;
@@ -144,7 +144,7 @@ const CASES: readonly {
   })),
 ];
 
-/** What only releases that are not simulated answer, or what has tests of its own. */
+/** Fixtures that come from unsimulated releases, or that have their own tests. */
 const ELSEWHERE = [
   '200_ok_head',
   '400_missing_target_8.3',
@@ -200,7 +200,7 @@ describe('the simulator rejects', () => {
       prepare?.(simulator);
       const answer = await pveRequest(simulator, path, options);
       expect([answer.status, answer.reason]).to.deep.equal([expected.status, expected.reason]);
-      // The order in which Perl writes an object's keys says nothing.
+      // Perl's key order is arbitrary.
       if (expected.body?.startsWith('{'))
         expect(JSON.parse(answer.body)).to.deep.equal(JSON.parse(expected.body));
       else expect(answer.body).to.equal(expected.body ?? '');

@@ -18,7 +18,7 @@ import {
 } from '../../support/proxmox-api/ha-verdicts.ts';
 import { createWorld } from '../../support/simulator/scenarios.ts';
 
-/** More than any recorded cluster needs to come to rest. */
+/** More rounds than any recorded cluster needs to converge. */
 const MAX_ROUNDS = 20;
 
 describe("The simulator's HA", () => {
@@ -35,7 +35,8 @@ describe("The simulator's HA", () => {
   it('responds to every recorded request as Proxmox did, and moves the same guests afterwards', () => {
     for (const recording of recordings) {
       const cluster = worldOf(recording);
-      // Of equal nodes HA takes the one with fewer guests that run. A recording does not tell that of guests in other states.
+      // HA breaks ties by the number of running guests. A recording only reveals that number if all guests
+      // are started.
       const tellsAll = Object.values(recording.guests).every(({ state = 'started' }) => state === 'started');
       for (const [request, { verdict, moved, afterwards = [] }] of Object.entries(recording.requests)) {
         const { sid, target } = splitRequest(request);
@@ -52,7 +53,7 @@ describe("The simulator's HA", () => {
 
 function worldOf({ nodes, guests, rules }: HaRecording): Cluster {
   const cluster = createWorld({
-    // Later releases refuse what this one undoes.
+    // Later releases reject the moves that 9.1 undoes.
     cluster: { name: 'lab', version: '9.1' },
     nodes: Object.entries(nodes).map(([name, state]) => ({
       name,
@@ -108,7 +109,7 @@ function placeGuests(cluster: Cluster, { guests }: HaRecording): void {
   for (const guest of guestsOf(cluster)) arrive(cluster, guest, guests[serviceId(guest)]?.node ?? guest.node);
 }
 
-/** As if the migration took no time: so it was in the recordings. */
+/** Completes a migration instantly, as in the recordings. */
 function arrive(cluster: Cluster, guest: Guest, node: string): void {
   if (guest.node !== node) moveGuest(cluster, guest, node);
   if (guest.service) Object.assign(guest.service, { node, request: undefined });
@@ -131,7 +132,7 @@ function outcomeOf(cluster: Cluster, sid: string, target: string): Required<HaVe
   };
 }
 
-/** Lets HA move what it wants elsewhere, until it is content. */
+/** Runs HA until it moves no more guests. */
 function settle(cluster: Cluster, guests: readonly Guest[]): readonly string[] {
   const moves: string[] = [];
   for (let round = 0; round < MAX_ROUNDS; round += 1) {

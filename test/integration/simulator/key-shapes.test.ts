@@ -9,7 +9,7 @@ import { keyShape } from '../../support/simulator/key-shape.ts';
 import { pveGet } from '../../support/simulator/pve-request.ts';
 import { createVirtualClock, type VirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
-/** Paths of the examples whose names do not say them, with what must have happened first. */
+/** The API paths of the fixtures whose names do not imply them. */
 const PATHS: Readonly<Record<string, string>> = {
   GET_cluster_ha_groups: '/cluster/ha/groups',
   'GET_cluster_ha_resources_{sid}': '/cluster/ha/resources/vm:100',
@@ -33,10 +33,10 @@ const PATHS: Readonly<Record<string, string>> = {
   GET_pools_poolid_prod: '/pools?poolid=prod',
 };
 
-/** Of single tasks and other clusters, or of users with fewer rights: other tests are about them. */
+/** Fixtures that other tests cover: single tasks, other clusters, and users with fewer privileges. */
 const ELSEWHERE = /_\{upid\}_|_none$|_standalone$|never_used$|without_Sys|right_after|^POST_|^DELETE_/;
 
-/** What somebody configured in the examples' cluster and nobody here, and what says something of one storage type. */
+/** Keys that only the fixtures' cluster has configured, or that are specific to one storage type. */
 const NOT_CONFIGURED = [
   '.console: string',
   '[] .path',

@@ -7,7 +7,7 @@ import { keyShape } from '../../support/simulator/key-shape.ts';
 import { pveGet, pveRequest } from '../../support/simulator/pve-request.ts';
 import { runningSimulators } from '../../support/simulator/running-simulators.ts';
 
-/** What a path's answer has on some releases and on others not (docs/development/proxmox-api.md §9). */
+/** Response content that differs between releases (docs/development/proxmox-api.md §9). */
 const DIFFERENCES: readonly {
   readonly path: string;
   readonly has: RegExp;
@@ -38,7 +38,7 @@ const DIFFERENCES: readonly {
   { path: '/cluster/ha/status/current', has: /^\[fencing\]/, on: ['9.2'] },
 ];
 
-/** What is not there at all on some. */
+/** Endpoints that some releases lack. */
 const PRESENT: readonly { readonly path: string; readonly status: Readonly<Record<Release, number>> }[] = [
   { path: '/cluster/ha/rules', status: { '8.4': 501, '9.1': 200, '9.2': 200 } },
   { path: '/cluster/ha/groups', status: { '8.4': 200, '9.1': 500, '9.2': 500 } },

@@ -9,7 +9,7 @@ import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../support/balancing/placement-settings.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4'];
-/** Whoever pulls the guests back and forth does so for ever. Clusters of this size need far fewer plans. */
+/** The limit that detects endless oscillation. Clusters of this size need far fewer plans. */
 const MAX_PLANS = 40;
 
 const anyGuest = fc.record({
@@ -23,11 +23,11 @@ const anyGuest = fc.record({
 const anyCase = fc.record({
   guests: fc.array(anyGuest, { minLength: 6, maxLength: 14 }),
   maxMigrations: fc.constantFrom(1, 3, 100),
-  /** Who wins may change with the marks. */
+  /** The threshold can change which goal wins. */
   memoryMark: fc.constantFrom(0.5, 0.9),
 });
 
-/** Rules, relief and evenness, which all want to move the same guests. */
+/** Returns settings in which rules, overload relief and balancing compete for the same guests. */
 function wishes(maxMigrations: number, memoryMark: number): BalanceSettings {
   const rules = [
     rule('Spread', [], { name: 'web', tags: ['web'] }),
@@ -47,7 +47,7 @@ function wishes(maxMigrations: number, memoryMark: number): BalanceSettings {
   });
 }
 
-/** Carries out plan after plan until nothing migrates any more, also once nobody rests or minds where it came from. */
+/** Applies plans until nothing migrates, even after cooldowns and the ban on returning have expired. */
 function settle(start: Cluster, settings: BalanceSettings): Cluster {
   let cluster = start;
   let continues = false;

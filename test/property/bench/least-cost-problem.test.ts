@@ -22,7 +22,8 @@ function leastCostByTrial(plannerCase: PlannerCase): number {
     const verdict = evaluatePlan(cluster, settings, migrations);
     if (verdict.costBytes / GIB >= least || !isWithinTolerance(plannerCase, verdict)) continue;
     if (verdict.violations.after + verdict.undrained.after > 0) continue;
-    // Order and room on the way are no part of the problem; who may move at all, and where to, is.
+    // The problem ignores order and intermediate capacity, but respects unmovable guests and forbidden
+    // targets.
     const never = verdict.forbidden.filter(({ what }) => !what.includes('keeps it apart'));
     const breaksPair = verdict.violations.before === 0 && movesPart(plannerCase, migrations);
     if (never.length === 0 && !breaksPair && hasRoomAtTheEnd(plannerCase, migrations))
@@ -46,7 +47,7 @@ function hasRoomAtTheEnd(
   { cluster, settings }: PlannerCase,
   migrations: readonly OracleMigration[],
 ): boolean {
-  // Those that leave go first: then the room at each arrival is at least that at the end.
+  // If departures come first, each arrival finds at least the final free capacity.
   const { overRoom } = evaluatePlan(cluster, settings, migrations);
   if (overRoom.length === 0) return true;
   return cluster.nodes.every((node) => {

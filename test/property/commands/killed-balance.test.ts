@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { type BalanceWorld, createBalanceWorld } from '../../support/commands/balance-world.ts';
 import type { CrashPoint } from '../../support/policies/killable-calls.ts';
 
-/** Runs until one has come to its end and found the cluster balanced, as cron would. */
+/** Repeats the command as cron would, until a run completes and finds the cluster balanced. */
 async function untilBalanced(crash?: CrashPoint): Promise<BalanceWorld> {
   const world = createBalanceWorld();
   if (crash) world.calls.crashAt(crash);

@@ -37,7 +37,7 @@ interface Place {
   readonly keys: readonly (string | number)[];
 }
 
-/** PVE 8 knows no rules. */
+/** Imitates PVE 8, which has no HA rules. */
 function withoutRules(reader: ProxmoxReader): ProxmoxReader {
   return {
     async get(path) {
@@ -47,7 +47,7 @@ function withoutRules(reader: ProxmoxReader): ProxmoxReader {
   };
 }
 
-/** Where anything can be replaced in the answers. */
+/** Returns the location of every value in the responses. */
 function placesIn(responses: Record<string, unknown>): readonly Place[] {
   const places: Place[] = [];
   function walk(path: string, keys: readonly (string | number)[], value: unknown): void {

@@ -25,9 +25,9 @@ const VALUES: Readonly<Record<Exclude<keyof typeof BALANCE_OPTIONS, 'policy' | '
   containers: 'restart',
   'proxlb-tags': '',
 };
-/** For something to include again. */
+/** Exclusions for the include options to override. */
 const EXCLUDED = { CSLB_EXCLUDE_NODES: 'pve9', CSLB_EXCLUDE_VMIDS: '900', CSLB_EXCLUDE_TYPES: 'lxc' };
-/** Those of the connection that pve-cslb has. */
+/** The connection options that pve-cslb has. */
 const CONNECTION = [
   'proxmox-backend',
   'proxmox-node',
@@ -78,7 +78,8 @@ describe('docs/guides/coming-from-pve-cslb.md', () => {
     const files = [...page.matchAll(/^```\n((?:[A-Z]+=.*\n)*)((?:\*.*\n)+)```$/gm)];
     expect(files).to.have.lengthOf(2);
     for (const [, variables = '', lines = ''] of files) {
-      // It has no other variables, a percent sign ends the command, and the program is not in /usr/bin.
+      // cron sets no other variables, a percent sign would end the command, and the program is not in
+      // /usr/bin.
       expect(variables).to.match(/^PATH=\/usr\/local\/bin:\/usr\/bin:\/bin\n$/);
       expect(lines).to.match(/^\*\/15 \* \* \* \* root pve-cslb [^%\n]+\n$/);
     }

@@ -15,7 +15,7 @@ const KINDS: readonly (readonly [string, typeof CLUSTER_SITUATIONS])[] = [
   ['BalancePolicy', POLICY_SITUATIONS],
 ];
 
-/** What Flux makes of what Argo CD calls so, by the documented expressions. */
+/** The Flux status that the documented expressions give for each Argo CD health. */
 const FLUX: Readonly<Record<ArgoCdHealth, KStatus>> = {
   Healthy: 'Current',
   Suspended: 'Current',

@@ -12,7 +12,7 @@ const PAGE = readFileSync(
   'utf8',
 ).replaceAll(/\s+/g, ' ');
 
-/** What the first group of the pattern finds. */
+/** Returns the pattern's first capture group in the page. */
 function said(pattern: RegExp): string {
   const [, found] = pattern.exec(PAGE) ?? [];
   if (found === undefined) throw new Error(`docs/operations/operator.md does not say ${pattern}.`);

@@ -13,7 +13,7 @@ describe('docs/operations/security.md', () => {
         .replaceAll(/ \\\n\s*/g, ' ')
         .match(/kubectl create secret .*/g),
     );
-    // Those for Kubernetes clusters hold the address itself.
+    // Secrets for Kubernetes clusters already contain the address.
     const secrets = commands.filter((command) => command && !command.includes('pve-cslb.io/kubernetes'));
     expect(secrets).to.not.be.empty;
     for (const secret of secrets) {

@@ -11,7 +11,7 @@ describe('what a controller does with an error', () => {
       const outcome = outcomeOfError(error);
       expect(outcome.stalled).to.equal(action === 'Stall' || action === 'User');
       expect(REASONS).to.have.property(outcome.reason);
-      // Who stalls must tell somebody.
+      // Every error that stalls must emit an Event.
       if (outcome.stalled) expect(outcome.event).to.equal(true);
     });
   }

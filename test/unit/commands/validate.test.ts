@@ -26,7 +26,7 @@ describe('cslb validate', () => {
 
   it('says of each object in a file of several documents that it is valid, and skips other kinds', async () => {
     const secret = JSON.stringify({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'other' } });
-    // Whoever saves all objects of a namespace has these too.
+    // A dump of a whole namespace also contains GuestReports.
     const report = JSON.stringify({ apiVersion: 'pve-cslb.io/v1alpha1', kind: 'GuestReport' });
     const text = ['', clusterManifest({}), secret, report, policyManifest({}), ''].join('\n---\n');
     const file = join(directory, 'good.yaml');

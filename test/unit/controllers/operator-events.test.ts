@@ -98,7 +98,7 @@ describe('a change to objects', () => {
     await clock.advance(1_000);
     expect(ready()).to.equal('False ClusterNotReady');
     expect(ready('PveCluster')).to.equal('False CredentialsNotFound');
-    // However long it was wrong.
+    // The duration of the error makes no difference.
     await clock.advance(3_600_000);
     client.put(SECRET);
     await clock.advance(12_000);

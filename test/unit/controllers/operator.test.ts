@@ -264,7 +264,7 @@ describe('the operator', () => {
     expect(before).to.be.greaterThan(1);
     client.remove(kind, 'other/lab');
     await clock.advance(10);
-    // The deleted one itself.
+    // The only read is that of the deleted object.
     expect(reads() - before).to.equal(1);
   });
 });

@@ -13,7 +13,7 @@ const RULES = ['a', 'b', 'c'].map((name) => ({
 const keyed = (...names: readonly string[]) =>
   Object.fromEntries(names.map((name) => [`k:{"name":"${name}"}`, { '.': {}, 'f:name': {} }]));
 
-/** What the operator reads of a policy with three rules, by what each field manager owns of them. */
+/** Reads a policy with three rules, given the rules that each field manager owns. */
 function read(...owned: readonly (object | undefined)[]) {
   const managedFields = owned.map((rules) => ({
     manager: 'helm',

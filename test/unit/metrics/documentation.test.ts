@@ -5,7 +5,7 @@ import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts'
 
 const NAME = /^(pve_cslb|controller_runtime|workqueue|leader_election|rest_client|process)_[a-z_]+$/;
 
-/** What there really is. */
+/** Returns the metrics that the operator actually registers. */
 async function registered(): Promise<readonly DocumentedMetric[]> {
   const { registry } = createOperatorMetrics({
     version: '0',
@@ -32,7 +32,7 @@ function labelNames(metric: unknown): readonly string[] {
   return Array.isArray(metric.labelNames) ? metric.labelNames.map(String) : [];
 }
 
-/** As Prometheus wants it: the name ends with the unit. */
+/** Derives the unit from the name's suffix, following the Prometheus convention. */
 function unitOf(name: string): string {
   if (/_seconds(_total)?$/.test(name)) return 'seconds';
   if (/_bytes(_total)?$/.test(name)) return 'bytes';

@@ -7,10 +7,13 @@ import {
   releasedMetrics,
 } from '../../support/prometheus/released-page.ts';
 
-/** They depend on the process and its number of controllers. Their names and labels are those of other projects. */
+/**
+ * Standard metrics named after other projects' conventions. They depend on the process and its number of
+ * controllers.
+ */
 const COMMON = /process_|workqueue_|controller_runtime_|rest_client_/;
 
-/** The expressions of a release that give another answer now. */
+/** Returns a release's expressions whose result has changed. */
 function changed({ expressions, page }: ReleasedMetrics, now: MetricsPage): readonly string[] {
   const [answerThen, answerNow] = [queryResultsFrom(page), queryResultsFrom(now)];
   return Object.values(expressions).filter(
@@ -20,7 +23,9 @@ function changed({ expressions, page }: ReleasedMetrics, now: MetricsPage): read
   );
 }
 
-/** Without the reasons for which no guest stays: there are others than in the first release. */
+/**
+ * Drops the block reasons with zero guests, because the set of reasons has changed since the first release.
+ */
 function withoutIdleReasons(page: MetricsPage): MetricsPage {
   return new Map(
     [...page].filter(([series, value]) => value !== 0 || !series.startsWith('pve_cslb_blocked_guests')),

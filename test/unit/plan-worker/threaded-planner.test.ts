@@ -27,9 +27,9 @@ const LARGE = clusterOf(1_001);
 describe('the planner of the operator', () => {
   let clock: VirtualClock;
   let logger: RecordingLogger;
-  /** What the threads were told, in order. */
+  /** The messages sent to the threads, in order. */
   let told: string[];
-  /** Ends what a thread plans now. */
+  /** Settles the plan that a thread is working on. */
   let answer: PromiseWithResolvers<Plan>;
   let canStart: boolean;
   let planner: Planner;

@@ -101,7 +101,7 @@ describe('windows', () => {
       fc.property(
         fc.constantFrom(...schedules),
         fc.constantFrom('10m', '3h', '30h'),
-        // Around both changes of the clocks.
+        // These are the two daylight saving time transitions.
         fc.constantFrom(Date.UTC(2026, 2, 29), Date.UTC(2026, 9, 25)),
         fc.array(fc.integer({ min: -DAY, max: DAY }), { minLength: 2, maxLength: 5 }),
         (schedule, duration, day, offsets) => {

@@ -22,7 +22,7 @@ function view(status: BalancePolicyStatus, spec = {}, others = {}): ClusterView 
 
 function pveCluster(name: string, conditions: readonly ReturnType<typeof condition>[]): StoredCluster {
   const metadata = { namespace: 'proxmox', name, uid: name, resourceVersion: '1' };
-  // Only what the view reads.
+  // The object only has the fields that the view reads.
   return { kind: 'PveCluster', metadata, status: { conditions } } as unknown as StoredCluster;
 }
 

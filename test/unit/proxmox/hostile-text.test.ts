@@ -16,7 +16,7 @@ import { credentialsIn } from '../../../src/resources/secret-data.ts';
 
 const LENGTH = 4 * 1024 ** 2;
 
-/** What somebody who wants us to be busy would repeat. */
+/** Fragments that an attacker would repeat to make parsing slow. */
 const REPEATED = [
   '-----BEGIN CERTIFICATE-----',
   '-----BEGIN CERTIFICATE-----\n',
@@ -68,7 +68,7 @@ const READERS: Readonly<Record<string, (text: string) => unknown>> = {
   'a quantity of a spec': (text) => [parseBytes(text), parseDuration(text)],
 };
 
-// There is nothing to time: before they were mended, some of these took hours.
+// The test timeout is enough as a check, because a slow parser takes hours on this input.
 describe('four megabytes of hostile text are parsed quickly,', () => {
   for (const [name, read] of Object.entries(READERS)) {
     it(`as ${name}`, () => {

@@ -11,7 +11,7 @@ const signal = new AbortController().signal;
 const UPID = 'UPID:pve1:000956CC:0AD0BE16:6921A596:qmigrate:102:balancer@pve!operator:';
 const LOG = `/nodes/pve1/tasks/${encodeURIComponent(UPID)}/log`;
 
-/** What controllers ask for is what is provided: this compiles or it does not. */
+/** Creates the cluster. The compiler checks that it satisfies the controllers' interface. */
 function cluster(
   answers: Record<string, unknown>,
   openAccount?: OpenAccount,

@@ -54,7 +54,10 @@ describe('cslb balance', () => {
   }
 });
 
-/** A new name would hide the runs of all who never set `--state`. */
+/**
+ * Saves the state at the release's default path. A new path would lose the state of users who never set
+ * `--state`.
+ */
 function saveWhereItWas(runs: { readonly identity: string }, env: LiveLab['env']): void {
   const [cluster] = runs.identity.split('/');
   const digest = createHash('sha256').update(runs.identity).digest('hex').slice(0, 8);

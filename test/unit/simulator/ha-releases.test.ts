@@ -4,9 +4,10 @@ import { createWorld } from '../../support/simulator/scenarios.ts';
 import { wait } from '../../support/simulator/world.ts';
 
 /**
- * Where guest 100, whose group wants it on pve2, and guest 101, which a rule wants on pve3, are a minute later.
+ * Returns the nodes of guests 100 and 101 after a minute. An HA group assigns 100 to pve2, and an HA rule
+ * assigns 101 to pve3.
  *
- * @param versions Of the nodes. The first one decides for HA.
+ * @param versions The nodes' versions. The first determines HA's behavior.
  */
 function placesAfter(versions: readonly [string, string, string]): readonly string[] {
   const guest = { type: 'qemu', cpus: 1, memory: '4Gi' } as const;

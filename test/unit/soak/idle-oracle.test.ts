@@ -13,7 +13,7 @@ interface Told {
   readonly generation?: number;
   readonly reason?: string;
   readonly resting?: readonly number[];
-  /** When tasks of ours were begun. */
+  /** The start times of the operator's tasks. */
   readonly begun?: readonly number[];
 }
 

@@ -14,7 +14,7 @@ const documents = {
   '9.1': soakCluster(createRandom(1), 1, '9.1'),
 };
 
-/** A moment of the soak's cluster at which everything is well. */
+/** Returns a healthy state of the soak cluster, with changes. */
 function momentOf(changes: {
   readonly guests?: Readonly<Record<number, Partial<GuestView>>>;
   readonly nodes?: Readonly<Record<string, Partial<NodeView>>>;
@@ -105,7 +105,7 @@ const KEPT_APART = optimizing({
 const SPREAD = optimizing({ rules: [{ name: 'db', type: 'Spread', guests: { vmids: [100, 101] } }] });
 const TWO_EACH = { ...spec.migration, concurrency: { total: 2, perNode: 2 } };
 
-/** Of each rule a move that breaks it and no other. */
+/** For each rule, moves that violate only that rule. */
 const VIOLATIONS: Readonly<Record<RuleName, readonly (readonly [string, Invented])[]>> = {
   state: [
     ['a paused VM', { move: [214, 'pve5', 'pve1'] }],

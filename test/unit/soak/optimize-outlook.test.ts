@@ -9,7 +9,7 @@ import type { Outlook } from '../../support/soak/tolerance-oracle.ts';
 const GIB = 1024 ** 3;
 
 interface Invented {
-  /** Nodes of 32 GiB and 16 CPUs; a guest takes 4 GiB and one CPU. By node: VMIDs. */
+  /** The VMIDs on each node. A node has 32 GiB and 16 CPUs, and a guest uses 4 GiB and one CPU. */
   readonly on: Readonly<Record<string, readonly number[]>>;
   readonly spec?: object;
   readonly rests?: readonly number[];

@@ -203,7 +203,7 @@ describe("the soak's tolerance oracle", () => {
     const tolerance = createToleranceOracle(lookAheadOfCslb(DOCUMENT), COOLDOWN_MS);
     expect(tolerance.isAtRest(situationOf({ evaluated: 0 }))).to.equal(false);
     expect(tolerance.isAtRest(situationOf({ evaluated: 0, evenly: true }))).to.equal(true);
-    // What HA has queued runs as no task yet, and is in no history.
+    // A migration that HA has queued has neither a task nor a history entry yet.
     expect(tolerance.isAtRest(situationOf({ evaluated: 0, evenly: true, inFlight: 1 }))).to.equal(false);
   });
 });

@@ -16,7 +16,7 @@ import { plannerCase, strangeCase } from '../../../support/balancing/planner-cas
 
 const size = fc.record({ gibs: fc.integer({ min: 1, max: 48 }), cpuCount: fc.integer({ min: 1, max: 8 }) });
 const tags = fc.subarray(['web', 'db']);
-/** The position of a guest that the new one is like. */
+/** The index of the guest on which the new one is modelled. */
 const like = fc.option(fc.nat());
 
 const wish = fc.record({ size, tags, like });
@@ -106,7 +106,7 @@ describe('whatever the cluster, the node chosen for a new guest', () => {
       { numRuns: 20 },
     );
     expect(staying).to.be.above(10);
-    // Only a guest for which a single node has room may have to make way for others there.
+    // Only a guest that fits on a single node may have to make way for others there.
     expect(moved).to.be.at.most(2);
   });
 });

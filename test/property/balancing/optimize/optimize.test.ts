@@ -20,12 +20,12 @@ function plan({ cluster, settings }: PlannerCase) {
   return makePlan(cluster, settings);
 }
 
-/** The plan if it may have as many migrations as it likes. */
+/** Returns the plan without an effective migration limit. */
 function planWholeWay({ cluster, settings }: PlannerCase) {
   return makePlan(cluster, { ...settings, maxMigrations: 1_000 });
 }
 
-/** Whether more would be done if more migrations were allowed: then the next plan goes on. */
+/** Whether the migration limit truncates the plan, so that the next plan continues it. */
 function isCut(one: PlannerCase): boolean {
   return planWholeWay(one).migrations.length > one.settings.maxMigrations;
 }
@@ -100,7 +100,7 @@ describe('whatever the cluster, Optimize', () => {
       expect(violations.after).to.be.at.most(violations.before);
       expect(undrained.after).to.be.at.most(undrained.before);
       if (violations.before + undrained.before > 0) return;
-      // The first part of a longer way may widen one spread, but its end does not.
+      // A truncated plan may widen a spread, but the complete plan must not.
       const { spreads } = evaluatePlan(one.cluster, one.settings, planWholeWay(one).migrations);
       const widest = ({ cpu, memory }: typeof spreads.after) => Math.max(cpu, memory);
       expect(widest(spreads.after)).to.be.at.most(

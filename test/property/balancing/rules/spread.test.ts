@@ -6,7 +6,7 @@ import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
 
 const anyCase = fc.record({
-  /** By node: small guests of the rule that may move, and such that may not. */
+  /** Each node has a number of movable and of unmovable members of the rule. */
   nodes: fc.array(fc.tuple(fc.integer({ min: 0, max: 6 }), fc.integer({ min: 0, max: 1 })), {
     minLength: 2,
     maxLength: 6,

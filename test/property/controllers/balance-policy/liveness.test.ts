@@ -46,7 +46,7 @@ const anyTrouble: fc.Arbitrary<Trouble> = fc.oneof(
       ({ proxmox }) =>
         proxmox.haCourse(id, course),
   ),
-  // Not back: the fake's tasks would wait for the clock to catch up.
+  // The clock only jumps forward, because the fake's tasks would otherwise wait for it to catch up.
   fc.integer({ min: 1, max: 5 }).map(
     (hours): Trouble =>
       ({ proxmox }) => {
@@ -60,7 +60,7 @@ const anyTrouble: fc.Arbitrary<Trouble> = fc.oneof(
   ),
 );
 
-/** Somebody brings back the nodes, and starts every guest. */
+/** Restores all nodes and starts every guest. */
 function mend({ proxmox }: PolicyWorld): void {
   for (const faults of [proxmox.unreachable, proxmox.offline, proxmox.badNodes]) faults.clear();
   for (const guest of proxmox.guests.values()) {

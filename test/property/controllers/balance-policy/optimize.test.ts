@@ -7,7 +7,7 @@ import type { FakeProxmoxCluster } from '../../../support/proxmox-cluster/fake-p
 
 const HOUR = 3_600_000;
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5', 'pve6'];
-/** Of the fake cluster. */
+/** The memory of a fake node. */
 const NODE_GIB = 100;
 const OWN_GIB = 5;
 
@@ -43,7 +43,7 @@ const anyCase: fc.Arbitrary<Case> = fc.record({
   maxMigrations: fc.integer({ min: 1, max: 12 }),
 });
 
-/** What contradicts itself so plainly is refused when it is applied. */
+/** Cases without the obvious contradictions that validation rejects. */
 const anyAcceptedCase = anyCase.filter(
   ({ apart, together, pinned, drained }) =>
     apart.every((guests) => guests.filter((guest) => together.includes(guest)).length < 2) &&
@@ -74,7 +74,7 @@ function specOf({ apart, spread, together, pinned, drained, reserve, limits, max
   };
 }
 
-/** Looks at the cluster whenever a migration is asked for; what it finds wrong is gathered. */
+/** Checks the cluster at each migrate request, and collects the violations. */
 function watch(proxmox: FakeProxmoxCluster, input: Case): readonly string[] {
   const wrong: string[] = [];
   const sizes = new Map(input.guests.map((guest, index) => [vmidOf(index), guest.gib]));
@@ -149,7 +149,7 @@ describe('a policy with the strategy Optimize', () => {
           const atWork = /Migrating|Settling|Progressing|Imbalanced/.test(`${ready} ${balanced}`);
           return balanced !== '' && !atWork && (world.policy().status?.migrations ?? []).length === 0;
         };
-        // Guests that never migrate well keep a policy pausing, for longer each time.
+        // Guests whose migrations always fail keep a policy in exponential backoff.
         const pauses = () =>
           input.guests.some(({ fails }) => fails) &&
           conditionOf(world, 'Ready') === 'False MigrationsFailing';
@@ -159,7 +159,7 @@ describe('a policy with the strategy Optimize', () => {
         expectSoundRecord(world);
         expect(rested, JSON.stringify(world.policy().status?.conditions)).to.equal(true);
       }),
-      // Each is a world of its own, so that making a failing one smaller would take very long.
+      // Each run simulates a whole world, so shrinking would take too long.
       { numRuns: 4, endOnFailure: true },
     );
     // It would be easy to keep every rule and move nothing.

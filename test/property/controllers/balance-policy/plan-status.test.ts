@@ -10,12 +10,12 @@ import {
 } from '../../../support/balancing/cluster-arbitraries.ts';
 import { statusProblems } from '../../../support/crds/crd-status.ts';
 
-/** As wild as the checks on what Proxmox answers let them be. */
+/** The most extreme statistics that response validation accepts. */
 const bounded: StatsArbitraries = {
   number: (realistic) => extreme.number(realistic).map((number) => Math.min(number, Number.MAX_SAFE_INTEGER)),
 };
 
-// A search for a plan takes its time.
+// Optimize gets fewer runs, because its search is slow.
 const RUNS = { Cslb: 300, Optimize: 30 } as const;
 
 describe('the statistics of a plan', () => {

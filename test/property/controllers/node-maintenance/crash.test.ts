@@ -27,7 +27,7 @@ describe('an operator that is killed while it reboots nodes', () => {
   for (const when of ['After', 'Late'] as const) {
     it(`reboots each node and restarts its guests exactly once, whichever call it was killed at (${when.toLowerCase()})`, async () => {
       const calls = await callsUndisturbed();
-      // The time for a reconcile is seldom up.
+      // Reconcile timeouts are rare, so only every fifth call is tried.
       for (let at = 1; at <= calls; at += when === 'Late' ? 5 : 1) {
         const world = begin();
         world.crashAt({ at, when });

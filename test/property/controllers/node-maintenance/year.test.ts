@@ -13,7 +13,7 @@ const QUORUM = quorumOf(NODES);
 const WINDOWS = [{ schedule: '0 1 1-3 * *', duration: '6h' }];
 const SPEC = { windows: WINDOWS, timeouts: { drain: '1h', reboot: '20m' } };
 
-/** What goes wrong in a month, and passes. */
+/** The transient failures of one month. */
 const TROUBLE = fc.record({
   bootMinutes: fc.constantFrom(2, 8, 25),
   backup: fc.option(fc.record({ vmid: fc.nat(2), hours: fc.constantFrom(1, 3) }), {
@@ -28,7 +28,7 @@ const TROUBLE = fc.record({
 
 type Trouble = typeof TROUBLE extends fc.Arbitrary<infer T> ? T : never;
 
-/** Both operators, in turns of twenty seconds. */
+/** Runs both operators in alternating slices of twenty seconds. */
 async function runBoth(worlds: readonly PolicyWorld[], milliseconds: number, done = () => false) {
   const { clock } = worlds[0] ?? { clock: undefined };
   const end = (clock?.monotonic() ?? 0) + milliseconds;
@@ -38,7 +38,7 @@ async function runBoth(worlds: readonly PolicyWorld[], milliseconds: number, don
   }
 }
 
-/** Except nodes that are broken for good. */
+/** Whether all nodes run the newest kernel, except permanently broken ones. */
 function isUpToDate({ proxmox: { power } }: PolicyWorld, newest: string): boolean {
   return NODES.every(
     (node) =>
@@ -47,7 +47,7 @@ function isUpToDate({ proxmox: { power } }: PolicyWorld, newest: string): boolea
   );
 }
 
-/** What keeps the maintenances from their job, beside a node that is broken for good. */
+/** Returns what blocks the maintenances, other than a permanently broken node. */
 function whatWaits([here, there]: readonly [PolicyWorld, PolicyWorld]): readonly string[] {
   return [here.maintenance(), here.maintenance('other/kernel'), there.maintenance()].flatMap(({ status }) => [
     ...(status?.conditions ?? []).filter(({ type }) => type === 'Stalled').map(({ message }) => message),
@@ -61,7 +61,7 @@ function messagesOf(world: PolicyWorld, name?: string): string {
   return (world.maintenance(name).status?.conditions ?? []).map(({ message }) => message).join(' ');
 }
 
-/** The next node that reboots stays off for ever. Somebody does what the status says then. */
+/** Keeps the next rebooted node off permanently, then follows the advice in the status. */
 async function breakNextNode(worlds: readonly [PolicyWorld, PolicyWorld]): Promise<void> {
   const [here, there] = worlds;
   const { power } = here.proxmox;
@@ -123,7 +123,7 @@ describe('two operators and two tenants that reboot the nodes of one cluster for
           const here = createPolicyWorld(NODES.length, 1);
           const there = createPolicyWorld(NODES.length, 1, here);
           here.proxmox.identityProven = false;
-          // It looks for intents at one API server only.
+          // Disable the intent check, which only knows one API server.
           here.proxmox.onStart = () => undefined;
           for (const world of [here, there]) world.setCluster('Ready');
           here.putCluster('other/lab');

@@ -23,7 +23,7 @@ describe('the reflector', () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
         const { client, clock, reflector, start, stop } = reflectedWidgets();
-        // What a consumer that only listens believes to exist.
+        // These are the objects known to a consumer that only sees change events.
         const believed = new Map<string, Widget>();
         const contradictions: string[] = [];
         reflector.onChange((change) => {
@@ -61,7 +61,7 @@ describe('the reflector', () => {
               await clock.advance(action.milliseconds);
           }
         }
-        // Every fault asked for may yet come, each with its pause.
+        // Allow time for every pending fault and its backoff.
         await clock.advance(40 * 36_000);
         stop();
         const present = ['a', 'b', 'c'].map((key) => client.read<Widget>('Widget', `lab/${key}`));

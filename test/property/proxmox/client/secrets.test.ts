@@ -97,7 +97,7 @@ describe('Proxmox client: secrets', () => {
           shown.push(client, await failure(client.get('/version')));
           const outcome = await client.post('/nodes/pve1/qemu/100/migrate', { target: 'pve2' });
           shown.push(outcome);
-          // Half its life later, when the ticket is sent as a password.
+          // After half its lifetime, the ticket is sent as the password to renew it.
           clock.advance(3_700_000);
           loginWorks = false;
           shown.push(await failure(client.get('/version')));

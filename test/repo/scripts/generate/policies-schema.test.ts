@@ -8,7 +8,7 @@ import { DOCUMENTED_MANIFESTS } from '../../../support/documentation/documented-
 const SCHEMA = new URL('../../../../helm/pve-cslb-policies/values.schema.json', import.meta.url);
 const validate = new Ajv({ allErrors: true }).compile(JSON.parse(readFileSync(SCHEMA, 'utf8')));
 
-/** Values of the chart that declare this object, but for what they say in another way. */
+/** Returns chart values that declare this object, without the fields that the chart expresses differently. */
 function valuesOf(object: Record<string, unknown>): object {
   const { kind, spec } = object;
   if (!isRecord(spec)) throw new Error(`A documented ${kind} has no spec.`);
@@ -23,7 +23,7 @@ describe('the schema of the values of clusters and policies', () => {
   for (const { place, objects } of DOCUMENTED_MANIFESTS) {
     const ours = objects
       .filter(isRecord)
-      // The chart is for the other kinds.
+      // The chart does not support NodeMaintenance.
       .filter(({ apiVersion, kind }) => apiVersion === API_VERSION && kind !== 'NodeMaintenance');
     if (ours.length === 0) continue;
     it(`takes the specs of ${place}`, () => {

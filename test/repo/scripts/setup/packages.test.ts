@@ -73,8 +73,8 @@ describe('package-lock.json', () => {
     packages: Record<string, { version?: string; optionalDependencies?: Record<string, string> }>;
   } = JSON.parse(text);
 
-  // Where a version's binary for some platform cannot be had, npm silently leaves it out of the lock, and from then on
-  // refuses every `npm ci`: take another version.
+  // If a version lacks a binary for some platform, npm silently omits it from the lock file, and every later
+  // `npm ci` fails. Choose another version in that case.
   it('holds the optional packages of every platform', () => {
     const present = new Set(Object.keys(locked.packages).map((path) => path.split('node_modules/').at(-1)));
     const wanted = Object.values(locked.packages).flatMap(({ optionalDependencies }) =>

@@ -34,7 +34,7 @@ describe('a value that is fitted into a schema', () => {
 
   for (const { kind, schema } of CRD_FILES) {
     const { status } = schema.properties ?? {};
-    // A report has none.
+    // A GuestReport has no status.
     if (status === undefined) continue;
     const full = withinSums(status, fullest(status));
 
@@ -51,7 +51,7 @@ describe('a value that is fitted into a schema', () => {
         const shapes = schemaViolations(older, fit);
 
         expect([...shapes, ...violatedRules(older, fit, shapes)]).to.deep.equal([]);
-        // Nobody would follow a migration or a reboot that is not stored.
+        // A migration or reboot that is dropped from the status would no longer be tracked.
         for (const field of ['migrations', 'reboot'])
           expect(sizeOf(fit, field)).to.equal(sizeOf(full, field));
       });

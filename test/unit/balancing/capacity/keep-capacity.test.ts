@@ -13,7 +13,10 @@ function sized(vmid: number, onNode: string, gibs: number, traits: Partial<Guest
   return guest(vmid, onNode, { memoryBytes: bytes, memoryMaxBytes: bytes, cpuUsedShare: 0, ...traits });
 }
 
-/** HA would start the guest of 60 GiB on c. Balance wants 40 GiB of other guests there, and leaves no room for it. */
+/**
+ * HA would start the guest of 60 GiB on c. Balance wants 40 GiB of other guests there, and leaves no room for
+ * it.
+ */
 const TIGHT: Cluster = fullyRead(
   cluster({
     nodes: [

@@ -52,7 +52,7 @@ function reasonsOf({ skipped }: Plan): readonly string[] {
   return skipped.map(({ vmid, block, reason }) => `${vmid} ${block}: ${reason}`);
 }
 
-/** What PVE says of guest 101. */
+/** Returns an examination in which PVE reports these dependents for guest 101. */
 function saying(dependents: readonly string[]): { readonly examination: GuestExamination } {
   return { examination: examined({ dependents }) };
 }

@@ -35,7 +35,7 @@ describe('the CPUs that guests are configured with', () => {
 
     expect(comingWith()).to.be.above(1);
     expect(comingWith(3)).to.equal(1);
-    // It has more already, and keeps what it has.
+    // The node already exceeds the ratio, and keeps its guests.
     expect(comingWith(1)).to.equal(0);
     expect(makePlan(uneven, optimize({ placement: { cpuOvercommitRatio: 1 } })).migrations).to.deep.equal([]);
   });

@@ -7,7 +7,7 @@ import { optimize, rule } from '../../../support/balancing/placement-settings.ts
 
 const THREE = ['pve1', 'pve2', 'pve3'];
 
-/** A VM that uses some GiB of those that it is configured with. */
+/** Returns a VM with the given used and configured memory, in GiB. */
 function grown(
   vmid: number,
   on: string,

@@ -83,7 +83,8 @@ describe('a required rule of the policy', () => {
 
 describe('a broken Affinity', () => {
   it('is not made worse by a combination of individually harmless Cslb moves', () => {
-    // Of four guests two are on either hot node: the first may leave one pair, the second would leave the other.
+    // Of four guests two are on either hot node: the first may leave one pair, the second would leave the
+    // other.
     const names = [...NODES, 'pve4', 'pve5', 'pve6'];
     const hot = ['pve1', 'pve2'].flatMap((name, at) => [
       vm(101 + 10 * at, name, 1, 1),

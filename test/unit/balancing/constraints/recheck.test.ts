@@ -25,7 +25,7 @@ const MIGRATION = {
   reason: '',
 } as const;
 
-/** What is said of a planned migration on a cluster that has changed since. */
+/** Rechecks a planned migration against a cluster that has since changed. */
 function whyNot(
   traits: Partial<Guest>,
   clusterTraits: Partial<Cluster> = {},

@@ -32,7 +32,7 @@ interface Situation {
   readonly settings?: SettingsTraits;
 }
 
-/** What is said of moving guest 101 from pve1 to pve2. */
+/** Returns what blocks a move of guest 101 from pve1 to pve2. */
 function blockIn(situation: Situation): readonly [BlockKind, string] | undefined {
   const { target = {} } = situation;
   const fills = [{ node: 'pve2', totalBytes: gib(100), usedBytes: gib(82) }];
@@ -79,7 +79,7 @@ const UNKNOWN_CPU = [
 ] as const;
 const NO_ROOM = ['NoRoom', 'pve2 has no room for its memory'] as const;
 
-/** As PVE reports it, which cannot count its cores. */
+/** An ARM node, whose cores PVE fails to count. */
 const ARM: NodeTraits = {
   architecture: 'aarch64',
   cpuCores: 1,
@@ -102,7 +102,7 @@ function needing(needs: Partial<HardwareRequirements>): Partial<Guest> {
   return { examination: examined({ needs: { ...NO_HARDWARE_NEEDS, ...needs } }) };
 }
 
-/** Connected to a bridge that the node does not have. */
+/** Returns the traits of a guest that uses a bridge which the node lacks. */
 function lacking(name: string): Partial<Guest> {
   return { examination: examined({ lacks: [{ node: name, kind: 'Network', network: 'vmbr1' }] }) };
 }

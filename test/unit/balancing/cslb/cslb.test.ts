@@ -13,7 +13,10 @@ import {
   settings,
 } from '../../../support/balancing/cluster-model.ts';
 
-/** pve1 is heavy, pve2 light, pve3 and pve4 in between. Guests 101, 102 are on pve1, 103 to 105 one on each other. */
+/**
+ * pve1 is heavy, pve2 light, pve3 and pve4 in between. Guests 101, 102 are on pve1, 103 to 105 one on each
+ * other.
+ */
 function skewed(pve2: NodeTraits = {}) {
   return cluster({
     nodes: [

@@ -52,7 +52,7 @@ describe('the problems of a placement', () => {
   it('are empty if everything can be satisfied', () => {
     const rules = [rule('AntiAffinity', [101, 102, 103]), rule('Pin', [101], { nodes: ['pve1'] })];
     expect(problemsOf({ rules, drainNodes: [] })).to.deep.equal([]);
-    // Even where one of the guests has to be, and where HA keeps no more together than another node may have.
+    // A Spread rule has no conflict with a pinned member, or with an HA group that fits within its skew.
     const spread = [rule('Spread', [101, 102, 103], { maxSkew: 2 }), rule('Pin', [101], { nodes: ['pve1'] })];
     expect(problemsOf({ rules: spread, domains: ROOMS }, [resourceAffinity('Positive')])).to.deep.equal([]);
     expect(problemsOf({})).to.deep.equal([]);

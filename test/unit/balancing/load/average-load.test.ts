@@ -13,7 +13,7 @@ const MINUTE = 60_000;
 const NOW = 100 * MINUTE;
 const WINDOW = { now: NOW, milliseconds: 15 * MINUTE };
 
-/** So many minutes ago guests and nodes used these busy CPUs and GiB. */
+/** Returns a past sample with the busy CPUs and GiB of guests and nodes. */
 function sample(minutesAgo: number, loads: Readonly<Record<string, readonly [number, number]>>): LoadSample {
   const parties = Object.entries(loads).map(([party, [busyCpus, memoryGib]]): [LoadKey, object] => [
     Number(party) || party,

@@ -32,7 +32,7 @@ describe('the minimum gain of a plan', () => {
       ],
     });
     const tiny = { cpuUsedShare: 0, memoryBytes: gib(0.1), memoryMaxBytes: gib(0.25) };
-    // It weighs little by CSLB's measure, which is that of one CPU; yet it would make its target the heaviest node.
+    // CSLB weighs usage per CPU, so this guest looks light, but it would make its target the heaviest node.
     const busy = { cpuUsedShare: 0.1, cpuCount: 96, memoryBytes: gib(0.2), memoryMaxBytes: gib(0.25) };
     for (const guests of [[tiny], [tiny, busy], [busy], [tiny, tiny, busy, tiny]]) {
       const plan = makePlan(beside(...guests), settings({ minimumGain: 0.01 }));

@@ -8,7 +8,7 @@ import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/
 
 const THREE = ['pve1', 'pve2', 'pve3'];
 
-/** The migrations that make room for a guest of so much memory, and its node. */
+/** Returns the node for a guest of this size, and the migrations that free capacity there. */
 function roomFor(memoryGib: number, cluster: Cluster, traits: OptimizeTraits = {}) {
   const settings = optimize({ relieveAbove: { cpu: 1, memory: 0.92 }, ...traits });
   const request = {

@@ -34,7 +34,7 @@ function choose(
   return chooseNode(expectGuest(cluster, guest, settings), settings);
 }
 
-/** By node. */
+/** Returns why each other node was not chosen. */
 function reasons({ others }: NodeChoice): Record<string, string> {
   return Object.fromEntries(others.map(({ name, whyNot }) => [name, whyNot]));
 }

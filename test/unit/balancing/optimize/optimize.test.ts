@@ -26,7 +26,8 @@ describe('planOptimize', () => {
   });
 
   it('moves the cheapest guests that suffice', () => {
-    // 10 of the 30 GiB have to go; one migration of 10 GiB costs less than five of 2 GiB, and 20 GiB are too much.
+    // 10 of the 30 GiB have to go; one migration of 10 GiB costs less than five of 2 GiB, and 20 GiB are too
+    // much.
     const small = [1, 2, 3, 4, 5].map((number) => vm(100 + number, 'pve1', 2));
     const guests = [...small, vm(106, 'pve1', 10), vm(107, 'pve1', 20), vm(108, 'pve2', 20)];
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize());
@@ -235,7 +236,7 @@ describe('planOptimize', () => {
       const whole = planOptimize(model, settings);
       let asked = 0;
       const cut = planOptimize(model, settings, (share = 1) => {
-        // The search asks for a share of the time, and the order of migrations for all of it.
+        // The search gets a fraction of the time, and ordering the migrations gets all of it.
         if (share === 1) asked += 1;
         return asked > 10;
       });

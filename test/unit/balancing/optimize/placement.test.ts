@@ -260,7 +260,7 @@ describe('Optimize, with nodes to be drained', () => {
   });
 
   it('counts on no more capacity than a guest leaves behind', () => {
-    // 102 says 45 GiB and occupies 5: where it was there are 5 more then, not 45.
+    // 102 reports 45 GiB but occupies 5 on the host, so moving it frees only 5.
     const small = vm(102, 'pve2', 45, 0, { memoryHostBytes: gib(5) });
     const guests = [
       vm(101, 'pve1', 60),

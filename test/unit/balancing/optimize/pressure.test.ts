@@ -13,7 +13,7 @@ const EVEN = NAMES.flatMap((name, node) =>
 );
 const SETTINGS = optimize({ tolerance: 0.25, minimumGain: 0.5, pressureAbove: { memory: 0.1 } });
 
-/** An hour of minutes, the newest first in `latest`, which repeats its last entry. */
+/** Builds an hour of per-minute pressure samples. `latest` is newest first, and its last entry repeats. */
 function waiting(
   latest: readonly Partial<Pressure>[],
   traits: Partial<OnlineNode> = {},

@@ -16,7 +16,7 @@ function plan(guests: readonly Guest[], traits: OptimizeTraits = {}, names: read
   return planOptimize(loaded(names, guests), optimize({ ...CALM, ...traits }));
 }
 
-/** So many GiB on pve1, in guests of 2 GiB. */
+/** Returns `count` guests of 2 GiB on pve1. */
 function onFirst(count: number): readonly Guest[] {
   return Array.from({ length: count }, (_, index) => vm(101 + index, 'pve1', 2));
 }
@@ -35,7 +35,7 @@ describe('Optimize, between the tolerance and its goal', () => {
     expect(continued).to.deep.include({ balanced: true, evensOut: 'InPart' });
     expect(continued.migrations).to.have.length(1);
 
-    // Three migrations gain 10 points together: minimumGain judges the whole way.
+    // Three migrations gain 10 points together, and minimumGain applies to their total.
     const judged = plan(onFirst(10), { continues: true, maxMigrations: 1, minimumGain: 0.1 });
     expect(judged.migrations).to.have.length(1);
     const slight = plan(onFirst(10), { continues: true, minimumGain: 0.13 });

@@ -17,7 +17,10 @@ import {
   settings,
 } from '../../../support/balancing/cluster-model.ts';
 
-/** The nodes HA lets guest 101 go to. Guests 102 and 103 are on pve2 and pve3; pve4 is not known, pve5 offline. */
+/**
+ * The nodes HA lets guest 101 go to. Guests 102 and 103 are on pve2 and pve3; pve4 is not known, pve5
+ * offline.
+ */
 function allowedTargets(
   rules: readonly HaRule[],
   service: Partial<HaService> | 'NotManaged' = {},

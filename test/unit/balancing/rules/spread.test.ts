@@ -14,7 +14,7 @@ const ROOMS = [
   { name: 'room-b', nodes: ['pve3', 'pve4'] },
 ];
 
-/** Guests of 1 GiB with the tag `web`, so many on each node. */
+/** Guests of 1 GiB with the tag `web`, with `counts` giving the number per node. */
 function replicas(counts: readonly number[], traits: Partial<Guest> = {}): readonly Guest[] {
   const names = counts.flatMap((count, at) => Array.from({ length: count }, () => `pve${at + 1}`));
   return names.map((name, at) => vm(101 + at, name, 1, 0, { tags: ['web'], ...traits }));

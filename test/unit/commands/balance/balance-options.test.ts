@@ -15,7 +15,7 @@ interface Case {
   readonly file?: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly args?: readonly string[];
-  /** What is not as without any option. */
+  /** The settings that differ from the defaults. */
   readonly gives: Found;
 }
 

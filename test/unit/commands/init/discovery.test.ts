@@ -3,7 +3,9 @@ import { expect } from 'chai';
 import { createIdentity } from '../../../../simulator/access/certificates.ts';
 import { discoverEndpoints } from '../../../../src/commands/init/discovery.ts';
 
-/** Returns a cluster whose node certificates contain the names pveN and pveN.example, and one address each. */
+/**
+ * Returns a cluster whose node certificates contain the names pveN and pveN.example, and one address each.
+ */
 async function clusterWith(...ips: string[]) {
   const named = ips.map((ip, index) => ({ name: `pve${index + 1}`, ip, addresses: [ip] }));
   const identity = await createIdentity('lab', named, Date.now());

@@ -67,7 +67,7 @@ describe('the HTTP server of the operator', () => {
 
   it('does not wait for idle connections at the stop', async () => {
     const url = await start({ '/a': () => text(200, 'first') });
-    // Kept alive by the client.
+    // The client keeps this connection alive.
     await (await fetch(`${url}/a`)).text();
     await server.close();
   });

@@ -25,7 +25,7 @@ function screenOf(
   return dashboard(observe(undefined, demoPolicy(status), NOW), { ...size, now: NOW, style });
 }
 
-/** Like fast-check's own 'binary', which first makes a table of all there are. */
+/** Any code point. fast-check's own 'binary' unit would first build a table of all of them. */
 const anyCharacter = fc
   .oneof(fc.integer({ min: 0, max: 0xd7ff }), fc.integer({ min: 0xe000, max: 0x10ffff }))
   .map((code) => String.fromCodePoint(code));

@@ -22,7 +22,7 @@ describe('opening a browser', () => {
   let folder: string;
 
   before(function () {
-    // Others have another program for it.
+    // Other platforms open the browser with a different program.
     if (process.platform !== 'linux') this.skip();
     folder = mkdtempSync(join(tmpdir(), 'cslb-opener-'));
   });

@@ -23,7 +23,7 @@ function beforeOutcome({ proxmox }: PolicyWorld, happens: () => void): void {
 describe('the API server', () => {
   it('saying that the policy changed before an intent: nothing is posted, and it continues', async () => {
     const world = createSerialPolicyWorld();
-    // Before it: that it was not evaluated yet, and the evaluation.
+    // The first two writes store the initial status and the evaluation.
     world.api.failNth('applyStatus', 3, apiError(409));
     await world.run(500);
     expect(world.proxmox.requests).to.deep.equal([]);
@@ -37,7 +37,7 @@ describe('the API server', () => {
       world.api.failNth('applyStatus', 3, apiError(undefined, lost), { after });
       await world.run(500);
       expect(world.proxmox.requests).to.deep.equal([]);
-      // Who knows that nothing was sent need not wait for what might come of it.
+      // The operator knows that it sent nothing, so it need not wait for a task.
       expect(await world.run(MINUTE_MS, () => world.proxmox.requests.length > 0)).to.equal(true);
       expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
       expect(world.proxmox.requests.filter(({ vmid }) => vmid === 100)).to.have.lengthOf(1);

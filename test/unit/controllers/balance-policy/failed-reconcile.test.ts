@@ -88,7 +88,8 @@ describe('a policy that cannot do its job', () => {
     const world = createSerialPolicyWorld();
     const { uid } = world.api.read('PveCluster', 'lab/lab')?.metadata ?? { uid: '' };
     await world.run(5_000);
-    // The probe read generation 2 from the API server; the cache still has 1, and nothing tells when it has caught up.
+    // The probe read generation 2 from the API server; the cache still has 1, and nothing tells when it has
+    // caught up.
     world.setCluster({ ...world.readyCluster(), uid, generation: 2 });
     await world.run(5_000);
     world.putCluster('lab', { generation: 2 });

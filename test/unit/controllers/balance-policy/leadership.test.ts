@@ -38,7 +38,7 @@ describe('an operator whose leadership is unconfirmed', () => {
   it('does not post a recorded intent if leadership lapses in between, and remembers that', async () => {
     const world = begin();
     let questions = 0;
-    // Certain at the intent, not any more at the POST.
+    // Leadership is certain when the intent is stored, but no longer at the POST.
     world.leadership = {
       isCertain: () => {
         questions += 1;

@@ -51,7 +51,7 @@ describe('several policies on one cluster', () => {
 
   it('stay exclusive while the caches lag', async () => {
     const world = begin();
-    // What the caches show is what was true before anything happened.
+    // The caches keep showing the initial state.
     const stale = structuredClone(world.api.all('BalancePolicy')) as ReturnType<
       NonNullable<PolicyWorld['cachedPolicies']>
     >;
@@ -105,7 +105,7 @@ describe('several policies on one cluster', () => {
         first ??= world.proxmox.now();
         onStart(request);
       };
-      // Asked again and again, so that it begins as soon as it may.
+      // Request a run every second, so that the policy starts as early as it may.
       for (let second = 0; second < 120 && first === undefined; second += 1) {
         world.apply('young', { annotations: { 'pve-cslb.io/requested-at': String(second) } });
         await world.run(1_000);
@@ -120,7 +120,7 @@ describe('several policies on one cluster', () => {
 
   it('hand over when the holder is stalled', async () => {
     const world = begin();
-    // Past the validation of the API server.
+    // This bypasses the API server's validation.
     const broken = world.policy('old');
     world.api.put({ ...broken, spec: { ...broken.spec, weights: { cpu: 0, memory: 0 } } });
     await world.run(5 * MINUTE_MS);
@@ -182,7 +182,7 @@ describe('several policies on one cluster', () => {
 
   it('start nothing on another physical cluster of what was planned for the one before', async () => {
     const world = createPolicyWorld();
-    // They keep the sources busy, so that the run has to wait.
+    // These tasks keep the sources busy, so that the run has to wait.
     for (const vmid of [105, 205]) world.proxmox.startForeign(vmid, 'pve5', { milliseconds: 5 * MINUTE_MS });
     world.apply('lab', { spec: { ...SPEC, interval: '1h' } });
     await world.run(MINUTE_MS);
@@ -220,7 +220,7 @@ describe('a guest with an open entry', () => {
     const world = createPolicyWorld();
     const spec = { interval: '1m', migration: { concurrency: { total: 6, perNode: 2 } } };
     world.apply('other', { spec: { ...spec, mode: 'DryRun' } });
-    // They keep pve2 busy, so that 200 has to wait.
+    // These tasks keep pve2 busy, so that 200 has to wait.
     for (const vmid of [205, 206]) world.proxmox.startForeign(vmid, 'pve5', { milliseconds: 15_000 });
     world.apply('lab', { spec });
     await world.run(5_000);
@@ -246,7 +246,7 @@ describe('a guest with an open entry', () => {
 function failedAt(id: string) {
   const target = id === 'a' ? 'pve3' : 'pve4';
   const guest = { vmid: 100, type: 'qemu', name: 'vm-100', source: 'pve1', target } as const;
-  // Half a minute ahead of the clock of the cluster, whose nodes' may be apart.
+  // The time is half a minute ahead of the cluster's, because node clocks may differ.
   return { id, ...guest, outcome: 'Failed', endTime: '2026-01-01T07:00:30Z' };
 }
 

@@ -70,7 +70,7 @@ describe('a wiped status', () => {
     await world.run(5_000);
     for (const { upid } of world.proxmox.tasks) world.proxmox.withoutLog.add(upid);
     world.wipeStatus();
-    // The old process still knows them.
+    // Restart, because the old process still has the migrations in memory.
     world.restart();
     await world.run(5 * MINUTE_MS);
     const ready = world.policy().status?.conditions?.find(({ type }) => type === 'Ready');
@@ -84,7 +84,7 @@ describe('a wiped status', () => {
     await world.run(5_000);
     world.proxmox.withoutLog.add(world.proxmox.tasks[1]?.upid ?? '');
     world.wipeStatus();
-    // The old process still knows them.
+    // Restart, because the old process still has the migrations in memory.
     world.restart();
     await world.run(1_000);
     expect(inFlight(world).map(({ vmid }) => vmid)).to.deep.equal([100]);
@@ -96,7 +96,7 @@ describe('a wiped status', () => {
     await world.run(5_000);
     for (const { upid } of world.proxmox.tasks) world.proxmox.withoutLog.add(upid);
     world.wipeStatus();
-    // The old process still knows them.
+    // Restart, because the old process still has the migrations in memory.
     world.restart();
     await world.run(MINUTE_MS);
     expect(world.proxmox.requests).to.have.lengthOf(2);

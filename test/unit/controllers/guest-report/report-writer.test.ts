@@ -59,7 +59,7 @@ describe('the reports of why each guest stays', () => {
     start();
   });
 
-  /** Gives the writes that it takes. */
+  /** Runs an evaluation, and returns the API writes that it caused. */
   async function evaluate(found: readonly Guest[], of = policy()): Promise<readonly string[]> {
     const before = client.calls.length;
     const model = cluster({ nodes: NODES, guests: found });

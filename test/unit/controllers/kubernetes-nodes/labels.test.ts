@@ -59,7 +59,7 @@ function createWorld(labels: NodeLabels | undefined, placement: object = {}) {
       });
     },
     labelsOf: (name: string) => api.read<KubernetesObject>('Node', `/${name}`)?.metadata.labels,
-    /** Lets the operator look again and again, for so long. */
+    /** Lets the operator poll for this long. */
     async run(milliseconds: number) {
       const end = clock.now() + milliseconds;
       while (clock.now() < end) {

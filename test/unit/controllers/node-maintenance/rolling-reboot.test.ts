@@ -250,7 +250,7 @@ describe('a maintenance that reboots nodes', () => {
     const first = rebooted(world).length;
     expect(first).to.be.greaterThan(0);
     expect(maintenanceCondition(world, 'Ready')).to.equal('True OutsideWindow');
-    // None was emptied in vain.
+    // No node was drained without being rebooted.
     const begun = world.events.filter(({ reason }) => reason === 'NodeDraining');
     expect(begun).to.have.lengthOf(first);
     expect(await world.run(96 * HOUR, () => isComplete(world))).to.equal(true);

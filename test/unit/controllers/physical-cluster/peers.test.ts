@@ -64,7 +64,7 @@ function claim(uid: string, traits: Partial<Claim> = {}): Claim {
 }
 
 describe('the holder of a cluster', () => {
-  /** What the first of them hears. */
+  /** Returns the lock's holder after the first claimant tries to acquire it. */
   function holderOf([own, ...others]: readonly Claim[]): string | undefined {
     return own && (createClusterLocks().acquire(PROVEN.identity, peer(own), others.map(peer), 0) ?? own.uid);
   }

@@ -199,7 +199,7 @@ describe('the connection that a PveCluster asks for', () => {
           handler = (request, response) => void echo(request, response, status);
           await reconcile();
           shown.push(stored());
-          // When a login is tried again, and a ticket renewed.
+          // After this time, a login is retried and a ticket is renewed.
           clock.advance(3_700_000);
           handler = answer;
           await reconcile();

@@ -332,7 +332,7 @@ describe('reconcileCluster', () => {
     expect(world.condition('Ready')).to.equal('False DuplicateCluster');
     expect(kstatus(world.stored())).to.equal('Failed');
     expect(world.told.at(-1)).to.deep.include({ kind: 'NotReady', reason: 'DuplicateCluster' });
-    // The older one stays the one that is used, whoever is looked at first.
+    // The older PveCluster stays in use, regardless of the reconcile order.
     await world.reconcile('default/older');
     expect(world.condition('Ready', 'default/older')).to.equal('True Succeeded');
     const known = world.stored('default/older');
@@ -367,7 +367,7 @@ describe('reconcileCluster', () => {
       const world = await beside(() => {});
       expect(world.condition('IdentityProven')).to.equal('True IdentityProven');
       expect(world.condition('Ready')).to.equal('False DuplicateCluster');
-      // And so no longer when it proves nothing itself.
+      // The conflict also ends if this PveCluster's own identity is unproven.
       world.proxmox.identityProven = false;
       await world.reconcile();
       expect(world.condition('Ready')).to.equal('True Succeeded');

@@ -14,7 +14,7 @@ describe('the proxy that the environment names', () => {
     expect(proxyFor('https://k8s.example', {})).to.equal(undefined);
   });
 
-  // As kubectl reads NO_PROXY.
+  // These cases follow kubectl's interpretation of NO_PROXY.
   for (const [noProxy, exempt, others] of [
     ['*', ['k8s.example', '10.0.0.1'], []],
     ['k8s.example', ['k8s.example', 'lab.k8s.example'], ['my-k8s.example']],

@@ -55,7 +55,7 @@ describe('a kubeconfig', () => {
     const env = { KUBECONFIG: `${lab}:${join(folder, 'missing')}::${other}` };
     expect(loadKubeConfig({ env })).to.include({ server: 'https://lab.example:6443', namespace: 'of-lab' });
     expect(loadKubeConfig({ env, context: 'other' }).server).to.equal('https://other.example:6443');
-    // An operator has its option from the same variable.
+    // The operator's --kubeconfig option takes its value from the same variable.
     expect(loadKubeConfig({ env, kubeconfig: env.KUBECONFIG }).server).to.equal('https://lab.example:6443');
   });
 

@@ -18,7 +18,7 @@ describe('the leader elector', () => {
     await clock.advance(8_500);
     expect(paused.elector.isCertain()).to.equal(true);
     await clock.advance(1_000);
-    // Uncertain before anybody else can lead.
+    // The leader becomes uncertain before another replica can take over.
     expect(paused.elector.isCertain()).to.equal(false);
     expect(other.isAcquired()).to.equal(false);
     await clock.advance(8_000);
@@ -137,7 +137,7 @@ describe('the leader elector', () => {
     expect(leader.elector.isCertain()).to.equal(true);
     expect(other.isAcquired()).to.equal(false);
     leader.clock.leapWall(2 * 86_400_000);
-    // As after the machine slept: uncertain until the next renewal.
+    // As after a system suspend, leadership is uncertain until the next renewal.
     expect(leader.elector.isCertain()).to.equal(false);
     await clock.advance(2_000);
     expect(leader.elector.isCertain()).to.equal(true);

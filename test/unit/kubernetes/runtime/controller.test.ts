@@ -119,7 +119,7 @@ describe('runController', () => {
     const reconciled: string[] = [];
     const { clock, logger, queue } = start((key) => {
       reconciled.push(key);
-      // Not even a rejection: thrown before there is a promise.
+      // Throw synchronously instead of returning a rejected promise.
       if (key === 'lab/bad') throw new TypeError('a bug');
       return Promise.resolve(done);
     });

@@ -11,7 +11,7 @@ function backlog(workers: number, ...keys: readonly string[]) {
   return created;
 }
 
-/** What as many idle workers get. */
+/** Takes keys until the backlog hands out no more. */
 function takeAll(from: ReturnType<typeof backlog>): readonly string[] {
   const key = from.take();
   return key === undefined ? [] : [key, ...takeAll(from)];

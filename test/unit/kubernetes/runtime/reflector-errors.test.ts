@@ -24,7 +24,7 @@ describe('the reflector', () => {
       await start();
       changes.length = 0;
 
-      // While nobody watches.
+      // Change objects while no watch is open.
       client.endWatches(error);
       client.remove('Widget', 'lab/gone');
       client.put(newWidget('added'));

@@ -4,11 +4,11 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { oneLine, printableJson } from '../../../../src/lib/text/untrusted-text.ts';
 
-/** Without what a terminal or a log would obey. */
+/** Control characters that a terminal or a log viewer would interpret. */
 const UNPRINTABLE = /[\p{Cc}\u2028\u2029\u202A-\u202E\u2066-\u2069]/u;
 
 const MODULE = new URL('../../../../src/lib/text/untrusted-text.ts', import.meta.url).href;
-/** As much as the operator gets from the chart. */
+/** The heap size that the operator has with the chart's defaults. */
 const HEAP = { maxOldGenerationSizeMb: 256 };
 
 describe('foreign text', () => {

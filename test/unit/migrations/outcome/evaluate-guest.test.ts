@@ -42,7 +42,10 @@ interface Observation extends LostResponseFindings {
   readonly target: GuestReading;
 }
 
-/** 120 s after the intent, with a quiet read 15 s before: the moment from which silence is taken for an answer. */
+/**
+ * Returns an observation 120 s after the intent, with an idle read 15 s earlier. From then on, the absence of
+ * activity is conclusive.
+ */
 function observation(traits: Partial<Observation> = {}): Observation {
   const { newerTasks = [] } = traits;
   return {
@@ -156,7 +159,7 @@ describe('the end of a task', () => {
     ['migration problems', 'on its source and locked', present('migrate'), ABSENT, 'Failed'],
     ['migration problems', 'on the target and locked', ABSENT, present('migrate'), 'Succeeded'],
     ['unexpected status', 'on neither', ABSENT, ABSENT, 'Unknown'],
-    // Somebody has moved it on.
+    // A user has moved the guest to a third node.
     ['OK', 'on neither', ABSENT, ABSENT, 'Succeeded'],
   ];
   for (const [exitStatus, where, source, target, expected] of places) {

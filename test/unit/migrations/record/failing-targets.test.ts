@@ -12,7 +12,7 @@ import { cluster, guest, node } from '../../../support/balancing/cluster-model.t
 const NOW = Date.UTC(2026, 6, 1);
 const MINUTE_MS = 60_000;
 
-/** After these outcomes of migrations to pve2, one after the other, all ended now. */
+/** Returns the status after successive migrations to pve2 with these outcomes, all ending now. */
 function statusAfter(...outcomes: Outcome[]): BalancePolicyStatus {
   return outcomes.reduce<BalancePolicyStatus>(
     (status, outcome) => withTargetOutcome(status, 'pve2', { outcome, message: '', endTime: NOW }),

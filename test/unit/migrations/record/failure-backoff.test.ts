@@ -5,7 +5,7 @@ import type { Outcome } from '../../../../src/migrations/record/migration-record
 
 const NOW = Date.UTC(2026, 6, 1);
 
-/** Newest first. */
+/** Builds a history from outcomes, newest first. */
 function history(...outcomes: Outcome[]): { readonly history: readonly HistoryEntry[] } {
   return {
     history: outcomes.map((outcome, index) => ({

@@ -92,7 +92,7 @@ describe('migratingGuests', () => {
     const root = { user: 'root@pam' };
     const tasks = [running(100, root), running(101, root), running(103, root)];
     expect(migratingGuests([group], tasks)).to.have.lengthOf(4);
-    // The same guest on its way from elsewhere is another matter.
+    // A migration of the same guest from another node counts separately.
     expect(migratingGuests([group], [running(101, { node: 'pve3' })])).to.have.lengthOf(4);
   });
 
@@ -168,7 +168,7 @@ describe('withIncomingMemory', () => {
     expect(withIncomingMemory(unread, [entry(100, { memory: '4Gi' })]).incoming).to.deep.equal([
       { node: 'pve2', vmid: 100, bytes: gib(4) },
     ]);
-    // Rules keep others from where it goes, whatever it takes along.
+    // An incoming guest matters for placement rules even if it needs no memory.
     for (const traits of [{ memory: '0' }, {}]) {
       expect(withIncomingMemory(unread, [entry(100, traits)]).incoming).to.deep.equal([
         { node: 'pve2', vmid: 100, bytes: 0 },

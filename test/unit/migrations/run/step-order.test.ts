@@ -13,7 +13,7 @@ import {
 
 const NOW = 1_000_000;
 
-/** `101 pve1 pve2` */
+/** Parses a move such as `101 pve1 pve2`. */
 function move(text: string): GuestMove {
   const [vmid = '', source = '', target = ''] = text.split(' ');
   return { vmid: Number(vmid), source, target };
@@ -136,7 +136,7 @@ describe('a run', () => {
           let inFlight: readonly GuestMove[] = [];
           const done: EndedMove[] = [];
           let time = NOW;
-          // Each round something ends, or a minute passes, which is as long as anything waits for figures.
+          // In each round a migration ends or a minute passes, which is the longest wait for statistics.
           for (let round = 0; round < 4 * plan.length + 4; round += 1) {
             for (const each of [...remaining]) {
               const before = remaining.slice(0, remaining.indexOf(each));

@@ -108,7 +108,7 @@ describe('what a user asks for', () => {
       '🦑'.repeat(500),
     ]) {
       const asked = policy(undefined, { [REQUESTED_AT]: request });
-      // What the API server, which has no lone surrogates, makes of it.
+      // The API server replaces lone surrogates when it stores the value.
       const stored = handledRequests(asked).lastHandledReconcileAt?.toWellFormed();
       expect(handledRequests(asked).lastHandledReconcileAt).to.equal(stored);
     }

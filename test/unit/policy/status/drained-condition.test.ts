@@ -18,7 +18,7 @@ interface Situation {
   readonly seesAllGuests?: boolean;
 }
 
-/** `True Drained: the message`, of a cluster in which pve1 has a guest. */
+/** Returns the condition as `True Drained: the message`, for a cluster in which pve1 has a guest. */
 function drainedIn(situation: Situation): string {
   const { drain, nodes = [], guests = [], strategy = 'Optimize', activity = { kind: 'Acting' } } = situation;
   const { seesAllGuests = true } = situation;

@@ -136,7 +136,7 @@ describe('the conditions of a policy', () => {
     expect(shown(changed)).to.deep.equal(['Migrating', undefined]);
   });
 
-  // Whatever was before must not shine through.
+  // The result must not depend on earlier conditions.
   const pasts = [
     unseenPolicy,
     failedPolicy('Unreachable'),
@@ -170,7 +170,7 @@ describe('the conditions of a policy', () => {
 
   it('never has Reconciling and Stalled at the same time, in whatever order things happen', () => {
     for (const [, first] of POLICY_SITUATIONS) {
-      // The first is only ever written where there is nothing.
+      // The first situation is only ever written to an empty status.
       for (const [, second] of POLICY_SITUATIONS.slice(1)) {
         const conditions = withConditions(withConditions(undefined, first, 1, NOW), second, 1, NOW);
         const both = findCondition(conditions, 'Reconciling') && findCondition(conditions, 'Stalled');

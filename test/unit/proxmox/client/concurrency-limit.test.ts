@@ -4,7 +4,7 @@ import { createConcurrencyLimit } from '../../../../src/proxmox/client/concurren
 const LONG_MS = 1_000_000;
 
 describe('a concurrency limit', () => {
-  /** How many of ten tasks ran at the same time at most, and in which order they began. */
+  /** Runs ten tasks, and returns their peak concurrency and start order. */
   async function run(limit: <T>(task: () => Promise<T>) => Promise<T>, until: (running: number) => boolean) {
     const begun: number[] = [];
     const held: (() => void)[] = [];

@@ -160,7 +160,7 @@ describe('Proxmox client: connections', () => {
       });
       try {
         await client.get('/version');
-        // Each has a connection of its own.
+        // Each POST opens its own connection.
         for (let count = 0; count < 2; count += 1) await client.post('/x', {});
       } finally {
         connecting.mock.restore();
@@ -255,7 +255,7 @@ describe('Proxmox client: connections', () => {
     const server = await start({
       handler(request, response) {
         held.push(response);
-        // The first three wait for each other, so that all of them are seen at once.
+        // Hold the first three requests, so that they are in flight concurrently.
         if (held.length >= 3) for (const each of held.splice(0)) answerOk(request, each);
       },
     });

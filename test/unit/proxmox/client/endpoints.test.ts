@@ -18,7 +18,7 @@ import { withHeldTimers } from '../../../support/virtual-time/held-timers.ts';
 
 const HEADERS = { Server: 'pve-api-daemon/3.0', 'Content-Type': 'application/json;charset=UTF-8' };
 
-/** Of clients that a request may keep waiting for `REQUEST_TIMEOUT_MS`. */
+/** The connect timeout of a client whose request timeout is `REQUEST_TIMEOUT_MS`. */
 const CONNECT_TIMEOUT_MS = REQUEST_TIMEOUT_MS / 3;
 
 function answerOk(_request: IncomingMessage, response: ServerResponse): void {
@@ -53,7 +53,7 @@ describe('Proxmox client: several endpoints', () => {
     return client;
   }
 
-  /** Accepts connections and never says anything. */
+  /** Starts a server that accepts connections and never responds. */
   async function startMute(onGreeting: () => void): Promise<string> {
     const sockets = new Set<{ destroy(): void }>();
     const server = createServer((socket) => {
@@ -224,7 +224,7 @@ describe('Proxmox client: several endpoints', () => {
       const answers = await Promise.all(Array.from({ length: 30 }, () => client.get('/version')));
 
       expect(answers).to.have.lengthOf(30);
-      // Those that were on their way when it was found out; the others waited for their turn and went elsewhere.
+      // Only the requests in flight were lost. The queued ones went to the other endpoint.
       const lost = logger.lines.filter(({ level, fields }) => level === 'debug' && fields.endpoint === mute);
       expect(lost).to.have.lengthOf(3);
     }));

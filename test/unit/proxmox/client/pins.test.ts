@@ -56,7 +56,7 @@ describe('Proxmox client: pinned certificates', () => {
         expect(outcome.kind).to.equal('Unknown');
       }
       expect(received()).to.equal(0);
-      // The same request does arrive where the certificate is taken, so the count counts.
+      // As a control, the same request does arrive if the certificate is trusted.
       const taking = testClient([url], { caCertificates: caCertificate });
       const unanswered = operatorError(taking.get('/version'));
       await eventually(() => received() > 0);

@@ -26,15 +26,15 @@ const HEADERS = {
 const MIGRATE = '/nodes/pve1/qemu/100/migrate';
 const HOUR_MS = 3_600_000;
 
-/** How PVE's own end behaves, as far as logging in goes (docs/development/proxmox-api.md §2.3 to §2.7). */
+/** A model of PVE's login behavior (docs/development/proxmox-api.md §2.3 to §2.7). */
 interface Guard {
   /** Form of each POST /access/ticket. */
   readonly logins: Readonly<Record<string, string>>[];
-  /** Tickets that are good. */
+  /** The valid tickets. */
   readonly valid: Set<string>;
   password: string;
   answer: ((login: Readonly<Record<string, string>>, ticket: string) => object) | undefined;
-  /** What is said to whoever comes with a good ticket. */
+  /** Handles requests that have a valid ticket. */
   reply: (request: IncomingMessage, response: ServerResponse) => void;
 }
 

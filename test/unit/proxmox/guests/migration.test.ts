@@ -27,7 +27,7 @@ function done(data: unknown, { date }: { date: number | undefined } = { date: DA
   return { kind: 'Done', response };
 }
 
-/** @param capable Nodes that can move the state of connections. */
+/** @param capable The nodes that can migrate conntrack state. */
 async function start(
   outcome: PostOutcome,
   migration: MigrationRequest = VM,

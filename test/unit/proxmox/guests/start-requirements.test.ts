@@ -117,7 +117,7 @@ describe('what a node lacks', () => {
     const MINUTE = 60_000;
     const hidden = fixtureError('596_node_hangs');
 
-    /** After how many minutes of asking every minute. */
+    /** Checks once a minute, and returns the minutes until the request is repeated. */
     async function minutesUntilAsked(answer: unknown, target?: string): Promise<number> {
       const source = { '/nodes/pve1/network/net': bridge };
       const reader = fakeReader({ ...source, '/nodes/pve2/network/net': answer, '/nodes/pve2/network': [] });
@@ -158,7 +158,7 @@ describe('what a node lacks', () => {
   });
 
   describe('with several who wait for the same response', () => {
-    /** Each request is answered by hand. */
+    /** Sets up requests whose responses the test supplies manually. */
     function slow() {
       const requests: PromiseWithResolvers<ProxmoxResponse>[] = [];
       const { openAccount, open } = countAccounts();

@@ -131,7 +131,7 @@ describe('inventory', () => {
         ended(101, 'qmigrate', 25),
         ended(102, 'vzdump', 1),
         ended(200, 'vzmigrate', 0),
-        // By another clock.
+        // This task's end time comes from a node with a different clock.
         ended(201, 'qmigrate', -25),
       ];
 

@@ -17,7 +17,7 @@ function setHaState(responses: Responses, state: unknown): void {
   managerOf(responses).node_status.pve3 = state;
 }
 
-/** With guest 100 on it. */
+/** Marks pve3 as dead, with guest 100 on it. */
 function leaveOnDeadNode(responses: Responses, state: string): void {
   setHaState(responses, 'unknown');
   Object.assign(managerOf(responses).service_status['vm:100'], { node: 'pve3', state });

@@ -81,9 +81,9 @@ describe('inventory', () => {
         return cluster.nodes.find(({ name }) => name === 'pve1')?.availability;
       };
       expect(await availability(90_000, 20)).to.equal('Maintenance');
-      // It was up again 10 s later.
+      // The node was up again 10 s later.
       expect(await availability(10, 20)).to.equal('Online');
-      // Nobody shuts the node down after all, or somebody has only stopped its guests.
+      // The shutdown never happened, or a user only stopped the node's guests.
       expect(await availability(90_000, 1_200)).to.equal('Online');
       expect(await availability(90_000, 20, 'jane@pam')).to.equal('Online');
     });
@@ -167,7 +167,7 @@ describe('inventory', () => {
       const responses = clusterResponses();
       responses[logPath] = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_log');
       for (const entry of responses['/cluster/status']) if (entry.name === 'pve1') entry.online = 0;
-      // HA has recovered it.
+      // HA has recovered the guest.
       guestEntry(responses, 102).node = 'pve2';
 
       const inventory = await inventoryOf(responses);

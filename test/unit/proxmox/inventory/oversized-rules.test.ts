@@ -4,7 +4,7 @@ import { readInventory } from '../../../../src/proxmox/inventory/inventory.ts';
 import { createSnapshotReader } from '../../../../src/proxmox/snapshots/snapshot.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
 
-/** A cluster of 5,000 guests, all in HA, with rules that keep so many of them apart. */
+/** A cluster of 5,000 guests, all in HA, with rules that each keep `members` guests apart. */
 function inventoryWith(rules: number, members: number) {
   const responses = largeClusterResponses(100, 5_000);
   const sids = Array.from({ length: 5_000 }, (_, index) => `${index % 4 === 0 ? 'ct' : 'vm'}:${100 + index}`);

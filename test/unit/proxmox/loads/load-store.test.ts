@@ -26,7 +26,7 @@ const RESOURCES = [
   guest(102, 'pve1', 0.1, 20),
 ];
 
-/** For each of the last 59 minutes before the start. */
+/** Returns one row per minute for the hour up to the start. */
 function history(cpu: number, memused: number, arcsize?: number) {
   return Array.from({ length: 60 }, (_, index) => ({
     time: START / 1_000 - (59 - index) * 60,

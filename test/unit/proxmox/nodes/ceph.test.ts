@@ -114,7 +114,7 @@ async function findings(world: CephWorld, outage: Outage = { kind: 'Planned', no
   return assessCeph(outage, await toReading(read(world)));
 }
 
-/** `Doubtful SLOW_OPS`, and `Unsafe` for what no check names. */
+/** Returns the health findings as `Doubtful SLOW_OPS`, or just `Unsafe` if no check is named. */
 async function weights(world: CephWorld) {
   return (await read(world))?.health.map(({ weight, check }) => [weight, check ?? ''].join(' ').trimEnd());
 }

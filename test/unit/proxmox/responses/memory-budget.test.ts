@@ -85,7 +85,7 @@ describe('the estimate of what a JSON text takes', () => {
   });
 
   it('is as high for keys that were chosen to look alike', () => {
-    // Thue–Morse: such texts have the same sum of products, whatever they are multiplied by.
+    // Thue–Morse strings collide under a polynomial hash, whatever its multiplier.
     let pair: readonly [string, string] = ['0', '1'];
     for (let round = 0; round < 7; round += 1) pair = [pair[0] + pair[1], pair[1] + pair[0]];
     const keyOf = (object: number) =>

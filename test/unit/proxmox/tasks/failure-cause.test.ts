@@ -6,7 +6,7 @@ import { failureCause } from '../../../../src/proxmox/tasks/failure-cause.ts';
 const SSH =
   "/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=pve2' -o 'UserKnownHostsFile=/etc/pve/nodes/pve2/ssh_known_hosts' -o 'GlobalKnownHostsFile=none' root@198.51.100.12";
 
-/** As PVE writes it: a time before every line of a migration, none before the last one. */
+/** Builds a migration log as PVE writes it, with a timestamp on every line but the last. */
 function migrationLog(exitStatus: string, ...lines: readonly string[]): readonly string[] {
   return [...lines.map((line) => `2025-11-22 11:59:18 ${line}`), `TASK ERROR: ${exitStatus}`];
 }

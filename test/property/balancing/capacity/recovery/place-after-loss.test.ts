@@ -17,7 +17,7 @@ const NODES: readonly string[] = ['pve1', 'pve2', 'pve3'];
 const LOST = 0;
 
 interface Sized {
-  /** GiB. */
+  /** The guest's memory in GiB. */
   readonly size: number;
   /** A position in `NODES`. */
   readonly home: number;
@@ -35,7 +35,7 @@ interface Small {
   /** GiB that are free on each node. */
   readonly free: readonly number[];
   readonly guests: readonly Sized[];
-  /** The first guest may only be on these. */
+  /** The nodes to which the first guest is pinned. */
   readonly pinned: readonly number[];
   /** Whether the last two guests are kept apart. */
   readonly isApart: boolean;

@@ -11,7 +11,7 @@ import { optimize } from '../../../../support/balancing/placement-settings.ts';
 const MINUTE = 60_000;
 const GUESTS = 36;
 const NODES = ['pve1', 'pve2', 'pve3'];
-/** Guests are busy for so many minutes, a tenth of the time. */
+/** The length of a burst in minutes. Guests are busy a tenth of the time. */
 const BURST = 2;
 const WARM_UP = 60;
 

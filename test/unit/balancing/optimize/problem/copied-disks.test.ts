@@ -12,7 +12,7 @@ function withDisk(storageGib: number, traits: Partial<Guest> = {}): Partial<Gues
   return { examination: examined({ volumes: [disk] }), ...traits };
 }
 
-/** pve1 is being drained, and each other node has so many GiB free on its local storage of 1000 GiB. */
+/** pve1 is being drained, and each other node has `freeGib` free on its local storage of 1000 GiB. */
 function drained(guests: readonly Guest[], freeGib: readonly number[]) {
   const fills = FOUR.slice(1).map((node, at) => ({
     node,

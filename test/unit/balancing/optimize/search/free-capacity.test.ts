@@ -14,11 +14,11 @@ interface Case {
   readonly what: string;
   readonly guests: readonly Guest[];
   readonly wanted: OptimizeTraits;
-  /** More than so many migrations are not necessary. */
+  /** An upper bound on the migrations needed. */
   readonly most: number;
 }
 
-/** No node has room for the large guests 100 and 101, but all nodes together have. */
+/** The large guests 100 and 101 fit on no single node, although the total free memory would suffice. */
 const CASES: readonly [Case, ...Case[]] = [
   {
     what: 'to drain a node, by three small migrations',
@@ -70,8 +70,8 @@ const CASES: readonly [Case, ...Case[]] = [
 ];
 
 /**
- * By node: the GiB of its guests; the first node is to be drained. An exhaustive search has shown that so many migrations are the fewest.
- * Guests that change places would wait for each other.
+ * The guest sizes in GiB by node, with the first node being drained. `fewest` is the minimum number of
+ * migrations, found by exhaustive search. Guests that swap places would deadlock.
  */
 const NEARLY_FULL = [
   {
@@ -120,7 +120,7 @@ describe('Optimize makes room for a large guest', () => {
   for (const { what, guests, wanted, most } of CASES) {
     it(what, () => {
       const names = [...new Set(guests.map(({ node }) => node))];
-      // Evenness alone is worth no migration here.
+      // With this tolerance, balancing alone causes no migration.
       const plan = makePlan(loaded(names, guests), optimize({ tolerance: 1, ...wanted }));
       expect(plan.unmet).to.deep.equal({ before: 1, after: 0 });
       expect(plan.migrations).to.have.length.within(2, most);

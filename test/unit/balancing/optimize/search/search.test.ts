@@ -14,7 +14,7 @@ function movesOf({ migrations }: Plan): string[] {
   return migrations.map(({ vmid, source, target }) => `${vmid} ${source} ${target}`);
 }
 
-/** So many guests of 1 GiB on each node: with them there are too many assignments to look at each. */
+/** Returns 1 GiB guests for every node, so that there are too many assignments for an exhaustive search. */
 function crowd(names: readonly string[], each: number) {
   return names.flatMap((name, at) =>
     Array.from({ length: each }, (_, index) => vm(1_000 + at * each + index, name, 1)),
@@ -70,7 +70,7 @@ describe('the search of Optimize', () => {
     const planned = (maxMigrations: number) =>
       planOptimize(model, optimize({ maxMigrations, placement: { memoryReserveFraction: 0.1 } }));
 
-    // 103 helps most at once, but then 101 and 102 have no way past each other.
+    // Moving 103 first gains most, but then 101 and 102 can no longer swap.
     const ways = ['101 pve2 pve3', '102 pve1 pve2', '101 pve3 pve1', '103 pve1 pve3'];
     expect(movesOf(planned(100))).to.deep.equal(ways);
     expect(planned(100).predicted.value).to.be.at.most(0.1);

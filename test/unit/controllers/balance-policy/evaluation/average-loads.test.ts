@@ -11,7 +11,7 @@ const MINUTE_MS = 60_000;
 
 interface Known {
   readonly forMinutes?: number;
-  /** Until so many minutes ago its guests were idle. */
+  /** How many minutes ago the guests became busy. */
   readonly idleUntil?: number;
 }
 

@@ -27,7 +27,7 @@ function guestsOn(world: PolicyWorld, node: string): number {
   return [...world.proxmox.guests.values()].filter((guest) => guest.node === node).length;
 }
 
-/** What `kubectl wait --for=condition=Drained` does: it believes no answer about an older spec. */
+/** Imitates `kubectl wait --for=condition=Drained`, which ignores conditions of an older generation. */
 function isWaitOver(world: PolicyWorld): boolean {
   const { metadata, status } = world.policy();
   const condition = status?.conditions?.find(({ type }) => type === 'Drained');

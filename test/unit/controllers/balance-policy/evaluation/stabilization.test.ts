@@ -142,7 +142,7 @@ describe('a policy with stabilization', () => {
     if (!moved) throw new Error('nothing was migrated');
     expect(world.policy().status?.cooldowns?.map(({ vmid }) => vmid)).to.include(moved.vmid);
 
-    // Everything is back where it was, and only those that rest could be moved.
+    // Restore the original placement, and leave only the guests in cooldown movable.
     const rested = new Set(world.proxmox.requests.map(({ vmid }) => vmid));
     for (const { vmid, node } of world.proxmox.requests) change(world, vmid, { node });
     for (const vmid of world.proxmox.guests.keys()) {

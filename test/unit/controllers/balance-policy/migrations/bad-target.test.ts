@@ -37,7 +37,7 @@ function failingNodes(world: PolicyWorld): readonly string[] {
   return (world.policy().status?.failingTargets ?? []).map(({ node }) => node);
 }
 
-/** Until the first container is down after its migration. */
+/** Runs until a container fails to start after its migration. */
 async function untilOneIsDown(world: PolicyWorld): Promise<void> {
   expect(await world.run(HOUR_MS, () => failingNodes(world).length > 0)).to.equal(true);
 }

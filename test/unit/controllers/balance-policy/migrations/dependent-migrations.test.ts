@@ -14,10 +14,10 @@ import type { FakeGuest } from '../../../../support/proxmox-cluster/fake-guest.t
 const MINUTE = 60_000;
 const APPROVE = 'pve-cslb.io/approve';
 const WIDE = { concurrency: { total: 9, perNode: 9 } };
-// Of a node of 100 GiB that has 5 itself: a second one has no room beside it.
+// A guest so large that two do not fit on a 100 GiB node, which uses 5 GiB itself.
 const BIG = { memoryBytes: gib(60) };
 
-/** A policy whose approved plan is this one, whatever its strategy would do: `401 pve1 pve4`. */
+/** Starts a policy with an approved plan of moves such as `401 pve1 pve4`, regardless of its strategy. */
 async function begin(
   moves: readonly string[],
   guests: Readonly<Record<number, Partial<FakeGuest> & { readonly node: string }>>,
@@ -112,7 +112,7 @@ describe('migrations that build on each other', () => {
     const world = await begin(['401 pve1 pve4', '402 pve3 pve4'], PAIR, {
       migration: { concurrency: { total: 9, perNode: 1 } },
     });
-    // It keeps pve1 busy, so that 401 has to wait, and 402 with it.
+    // This migration keeps pve1 busy, so 401 has to wait, and therefore 402 too.
     world.proxmox.startForeign(100, 'pve6', { milliseconds: 2 * MINUTE });
     await world.run(6 * MINUTE, () => tasksOf(world).length === 2);
     expect(tasksOf(world)).to.deep.equal(['100 pve1 pve6', '401 pve1 pve4']);
@@ -187,7 +187,7 @@ describe('a stopped guest of a drained node', () => {
   it('is left alone when it was started a moment ago', async () => {
     const world = await begin(['402 pve1 pve3'], { 402: { ...stopped, type: 'qemu' } }, drain);
     world.proxmox.onCall = (call) => {
-      // After the cluster was read, and before the guest is.
+      // The guest starts after the inventory is read, but before the guest itself is.
       if (call === 'readGuest') Object.assign(world.proxmox.guests.get(402) ?? {}, { status: 'running' });
     };
     await world.run(MINUTE, () => dropped(world).length > 0);

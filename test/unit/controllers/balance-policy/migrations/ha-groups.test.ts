@@ -174,7 +174,7 @@ describe('guests that HA moves together', () => {
       const world = createGroupWorld();
       let looked = false;
       world.proxmox.onCall = (call) => {
-        // The plan was made on what the inventory and the closer looks have shown.
+        // Change the cluster after the plan was made from the inventory and the examinations.
         if (call !== 'readGuest' || looked) return;
         looked = true;
         surprise(world.proxmox);

@@ -135,7 +135,7 @@ describe('a policy', () => {
         posts += 1;
         if (posts === 1) act(world);
       };
-      // The cycle in which it happens.
+      // Run only the reconcile that sends the request.
       await world.run(0, () => posts > 0);
       expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([100]);
       expect(world.violations).to.deep.equal([]);
@@ -264,7 +264,7 @@ describe('a policy', () => {
   it('starts nothing beside a migration that is overdue, and continues when it has ended', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 30 * MINUTE_MS });
-    // They keep the second source busy until the first migration is overdue.
+    // This task keeps the second source busy until the first migration is overdue.
     world.proxmox.startForeign(205, 'pve5', { milliseconds: 10 * MINUTE_MS });
     const migration = { timeout: '5m', concurrency: { total: 3, perNode: 1 } };
     world.apply('lab', { spec: { interval: '1m', migration } });

@@ -121,7 +121,7 @@ describe('a migrate request without a response', () => {
     await world.run(10 * MINUTE_MS);
     expect(inFlight(world)).to.have.lengthOf(1);
     if (guest) guest.lock = undefined;
-    // What was seen before it was locked does not count any more.
+    // Observations from before the guest was locked no longer count.
     await world.run(14_000);
     expect(outcomes(world)).to.deep.equal([]);
     await world.run(6_000);

@@ -167,7 +167,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     for (const vmid of [900, 901]) world.proxmox.addGuest(vmid, 'pve3', { type: 'lxc', name: `ct-${vmid}` });
     world.apply('lab', { spec: { mode: 'DryRun' } });
     const inContainer = { status: { nodeInfo: { kernelVersion: '6.17.2-1-pve' } } };
-    // Those are known: a container, and a Proxmox node itself.
+    // The first two Nodes are identifiable: a container, and a Proxmox node itself.
     addKubernetesNode(world, 'ct-901', inContainer);
     addKubernetesNode(world, 'pve1', inContainer);
     addKubernetesNode(world, 'worker', inContainer);

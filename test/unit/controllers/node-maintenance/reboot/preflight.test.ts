@@ -18,7 +18,9 @@ import {
 } from '../../../../support/policies/maintenance-assertions.ts';
 import type { PolicyWorld } from '../../../../support/policies/policy-world.ts';
 
-/** Changes the world once, after the reboot's intent is stored and before its preflight check reads anything. */
+/**
+ * Changes the world once, after the reboot's intent is stored and before its preflight check reads anything.
+ */
 function afterIntent(world: PolicyWorld, change: () => void): void {
   world.proxmox.onCall = () => {
     if (stateOf(world, 'pve1') !== 'Rebooting') return;

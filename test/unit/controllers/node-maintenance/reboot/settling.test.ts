@@ -5,7 +5,7 @@ import { showCluster } from '../../../../support/proxmox-cluster/other-responses
 
 const HOUR = 3_600_000;
 
-/** pve3 reboots. Before that, all nodes use a storage of the network, and afterwards only these. */
+/** Reboots pve3. A network storage is active on all nodes before, and only on `storageOn` afterwards. */
 async function rebootWith(storageOn: (nodes: readonly string[]) => readonly string[]): Promise<PolicyWorld> {
   const world = createPolicyWorld();
   showCluster(world.proxmox, (cluster) => {

@@ -37,7 +37,7 @@ interface Case {
   readonly step: Step;
 }
 
-/** Everything that there is before a reboot. */
+/** Yields every combination of states before a reboot. */
 function* cases(): Generator<Case> {
   for (const state of ['Waiting', 'Draining', 'Drained'] as const)
     for (const action of ['Reboot', 'Drain'] as const)

@@ -133,7 +133,7 @@ describe('the lock for reboots of a cluster', () => {
     const { power } = world.proxmox;
     world.proxmox.onCall = (call) => {
       if (call !== 'takeRebootLock' || power.reboots.length > 0) return;
-      // It shows two seconds later.
+      // The reboot only becomes visible two seconds later.
       for (const guest of world.proxmox.guests.values()) if (guest.node === 'pve5') guest.node = 'pve4';
       void world.proxmox.rebootNode('pve5', new AbortController().signal, () => true);
     };
@@ -150,7 +150,7 @@ describe('the lock for reboots of a cluster', () => {
     world.proxmox.onCall = (call) => {
       const { status, ...rest } = world.maintenance();
       if (call !== 'rebootNode' || !status?.reboot) return;
-      // This process slept for so long that the next one has begun anew.
+      // This process was paused for so long that its successor has stored a new intent.
       isCertain = false;
       const reboot = { ...status.reboot, intentTime: '2030-01-01T00:00:00Z', requests: 2 };
       world.api.put({ ...rest, status: { ...status, reboot } });
@@ -166,7 +166,7 @@ describe('the lock for reboots of a cluster', () => {
     const world = createPolicyWorld();
     world.proxmox.power.mayLock = false;
     world.proxmox.onCall = (call) => {
-      // Somebody is faster, which shows some seconds later.
+      // A user reboots another node first, which only becomes visible seconds later.
       if (call === 'takeRebootLock' && world.proxmox.power.reboots.length === 0)
         world.proxmox.power.rebootByHand('pve5');
     };
