@@ -133,7 +133,7 @@ function planOnce(
     ],
     evensOut: !evensOut ? 'No' : found?.isWhole ? 'Wholly' : 'InPart',
     imbalanceIsNew:
-      !cpu?.isLasting && !isWithinTolerance(now.lasting) && wasWellWithinTolerance(now.assignment),
+      !cpu?.isLasting && !isWithinTolerance(now.lasting) && wasWellWithinTolerance(now.assignment, settings),
     ...(isCpuIgnored && ({ cpuSpread: cpu?.timeline.isComplete ? 'Burst' : 'Unknown' } as const)),
     ...(contended.length > 0 && migrations.length === 0 && { unrelievedNodes: contended }),
     fullNodes: withContended(fullNodes(now.assignment), relieved),

@@ -1,5 +1,6 @@
 import { comparedNodeLoad } from '../../load/load.ts';
-import type { Imbalance, ResourceSpread } from '../../model/plan.ts';
+import type { BalanceSettings, Imbalance, ResourceSpread } from '../../model/plan.ts';
+import { cpuSpeedOf } from '../problem/resource-load.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
 
@@ -75,11 +76,16 @@ export function isWithinTolerance({ value, tolerance }: Imbalance): boolean {
 const WELL_WITHIN = 0.9;
 
 /** Whether the cluster was well within the tolerance some minutes ago, with its guests where they are now. */
-export function wasWellWithinTolerance(present: Assignment): boolean {
+export function wasWellWithinTolerance(
+  present: Assignment,
+  settings: Pick<BalanceSettings, 'cpuSpeeds'>,
+): boolean {
   const { nodes, resources, tolerance } = present.problem;
   const used = nodes.flatMap((node) => {
     const { busyCpus, memoryBytes } = node.earlier ?? comparedNodeLoad(node);
-    return resources.map(({ name }) => (name === 'cpu' ? busyCpus : memoryBytes));
+    return resources.map(({ name }) =>
+      name === 'cpu' ? busyCpus * cpuSpeedOf(node.name, settings) : memoryBytes,
+    );
   });
   const earlier = searchedImbalance({ ...present, used: Float64Array.from(used) });
   return isWithinTolerance({ ...earlier, tolerance: WELL_WITHIN * tolerance });

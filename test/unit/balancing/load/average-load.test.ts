@@ -112,6 +112,18 @@ describe('average loads', () => {
     expect(isNew([vm(101, 'pve1', 30), vm(102, 'pve2', 25)], 6, grown)).to.equal(false);
   });
 
+  it('show whether a CPU imbalance has lasted on nodes of different speeds', () => {
+    const isNew = (earlierBusyCpus: number) => {
+      const past = sample(14, { 101: [earlierBusyCpus, 5], 102: [8, 5] });
+      const guests = [vm(101, 'pve1', 5, 28), vm(102, 'pve2', 5, 8)];
+      const model = withAverageLoads(loaded(NODES, guests), [LONG_AGO, past], WINDOW);
+      const cpuSpeeds = [{ nodes: ['pve2'], speed: 0.4 }];
+      return makePlan(model, optimize({ tolerance: 0.2, cpuSpeeds })).imbalanceIsNew;
+    };
+
+    expect([isNew(8), isNew(20)]).to.deep.equal([true, false]);
+  });
+
   describe('of a few seconds', () => {
     const uneven = loaded(NODES, [vm(101, 'pve1', 30), vm(102, 'pve1', 30), vm(103, 'pve2', 5)]);
     const planFor = (model: Cluster, minutes: number, settings = optimize()) =>
