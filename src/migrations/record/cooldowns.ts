@@ -74,12 +74,13 @@ export function withCooldown<S extends MigrationRecord>(
   now: number,
 ): S {
   const live = liveCooldowns(status, now);
+  // A migration that never started did not affect the guest.
+  if (outcome === 'NotStarted') return { ...status, cooldowns: live };
   const others = live.filter((entry) => entry.vmid !== vmid);
   const failedBefore = live.find((entry) => entry.vmid === vmid)?.failures ?? 0;
   const isFailure = ['Failed', 'Refused', 'Unknown'].includes(outcome);
   const failures = isFailure ? Math.min(failedBefore + 1, MAX_FAILURES) : 0;
-  // A migration that never started did not affect the guest.
-  const durationMs = outcome === 'NotStarted' ? 0 : cooldownDurationMs(failures, cooldownMs);
+  const durationMs = cooldownDurationMs(failures, cooldownMs);
   const entry: CooldownEntry = { vmid, type, until: formatTime(now + durationMs), failures };
   const cooldowns = durationMs > 0 ? [entry, ...others].slice(0, MAX_COOLDOWNS) : others;
   return { ...status, cooldowns };

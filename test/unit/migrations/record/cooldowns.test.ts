@@ -57,6 +57,14 @@ describe('cooldowns', () => {
     expect(liveCooldowns(failed, NOW + 20 * MINUTE + 24 * HOUR)).to.deep.equal([]);
   });
 
+  it('keep counting failures across a migration that never started', () => {
+    expect(restMinutes(rests(['Failed', 'Failed', 'NotStarted', 'Failed'], 0))).to.equal(40);
+  });
+
+  it('count no failures once another client has migrated the guest, so that drains do not wait', () => {
+    expect(rests(['Failed', 'Superseded']).cooldowns?.[0]?.failures).to.equal(0);
+  });
+
   it('keep one entry per guest, and drop obsolete ones', () => {
     const other = withCooldown(rests(['Succeeded']), { ...GUEST, vmid: 200 }, 'Succeeded', HOUR, NOW);
     const later = withCooldown(other, GUEST, 'Succeeded', HOUR, NOW + HOUR);
