@@ -112,7 +112,7 @@ function evaluateTask(
   location: GuestLocation,
   { source, target }: GuestFindings,
 ): Verdict {
-  if (exitStatus !== undefined && succeeded(exitStatus)) {
+  if (succeeded(exitStatus)) {
     const warnings = exitStatus === 'OK' ? '' : `, with warnings in the task log (${exitStatus})`;
     // The location is ignored, because a user may have migrated the guest again.
     return ended('Succeeded', `Migrated${warnings}.`);
@@ -182,7 +182,7 @@ function evaluateOnSource(
 ): Verdict {
   const haState = haStateOf(source);
   // The guest may have moved to the target and back between two polls.
-  if (sinceArrivalMs !== undefined || exitStatus === 'OK')
+  if (sinceArrivalMs !== undefined || succeeded(exitStatus))
     return ended(
       'Failed',
       `HA moved the guest to ${targetNode} and back again: one of its rules wants it there.`,

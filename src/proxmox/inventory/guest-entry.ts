@@ -9,6 +9,7 @@ import {
 } from '../responses/cluster-resources.ts';
 import { describeMismatch, matches } from '../responses/schema.ts';
 import { isMigrateTask, parseVmid } from '../responses/upid.ts';
+import { succeeded } from '../tasks/tasks.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { activeTasks } from './running-migration.ts';
 
@@ -140,7 +141,7 @@ function secondsSinceMigration(
   const ages = new Map<number, number>();
   for (const { type, id, status, endtime } of tasks) {
     const vmid = parseVmid(id);
-    if (type !== 'qmigrate' || status !== 'OK' || vmid === undefined || endtime === undefined) continue;
+    if (type !== 'qmigrate' || !succeeded(status) || vmid === undefined || endtime === undefined) continue;
     ages.set(vmid, Math.min(ages.get(vmid) ?? Infinity, proxmoxTime / 1_000 - endtime));
   }
   return ages;

@@ -8,7 +8,7 @@ import {
 import { type ClusterStatusEntry, isRunning, type TaskEntry } from '../responses/cluster.ts';
 import type { ResourceEntry } from '../responses/cluster-resources.ts';
 import { guestTypeOfTask, isMigrateTask, parseUpid, parseVmid } from '../responses/upid.ts';
-import type { MigrateTask } from '../tasks/tasks.ts';
+import { type MigrateTask, succeeded } from '../tasks/tasks.ts';
 
 /** A running migrate task of any user. */
 export interface RunningMigration extends Omit<MigrateTask, 'running'> {
@@ -73,7 +73,7 @@ export function endedMigrations(tasks: readonly TaskEntry[], guests: readonly Gu
     const task = parseUpid(upid);
     if (vmid === undefined || task === undefined || endtime === undefined) return [];
     if (!isMigrateTask(type) || (type === 'hamigrate') !== haVmids.has(vmid)) return [];
-    if (status !== 'OK') return [];
+    if (!succeeded(status)) return [];
     /** The node that the guest left. It is unknown for an HA request, which any node accepts. */
     const source = type === 'hamigrate' ? undefined : task.node;
     return [{ vmid, user: task.user, endTime: endtime * 1_000, source }];

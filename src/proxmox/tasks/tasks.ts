@@ -121,8 +121,8 @@ export async function readNodeTasks(reader: BoundReader, node: string, query: Qu
 }
 
 /** Whether an exit status means success, with or without warnings (docs/development/proxmox-api.md §7.2). */
-export function succeeded(exitStatus: string): boolean {
-  return exitStatus === 'OK' || /^WARNINGS: \d+$/.test(exitStatus);
+export function succeeded(exitStatus: string | undefined): boolean {
+  return exitStatus === 'OK' || /^WARNINGS: \d+$/.test(exitStatus ?? '');
 }
 
 /** Returns the error's Proxmox time if it reports that the task's log is gone, and undefined otherwise. */

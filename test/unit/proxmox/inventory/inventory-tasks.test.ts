@@ -122,6 +122,17 @@ describe('inventory', () => {
       expect(ofHa).to.be.greaterThan(0);
     });
 
+    it('count a migration that ended with warnings as successful', async () => {
+      const responses = clusterResponses();
+      const task = responses['/cluster/tasks'].find((each: { upid: string }) => each.upid === upid);
+      responses['/cluster/tasks'] = [{ ...task, endtime: task.starttime + 10, status: 'WARNINGS: 1' }];
+
+      const inventory = await inventoryOf(responses);
+
+      expect(inventory.endedMigrations.map(({ vmid }) => vmid)).to.deep.equal([102]);
+      expect(guest(inventory, 102)?.arrivedLive).to.equal(true);
+    });
+
     it('migrations take their target from the log, where their memory counts', async () => {
       const responses = clusterResponses();
       responses[logPath] = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_log');
