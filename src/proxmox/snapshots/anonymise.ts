@@ -1,7 +1,7 @@
 import { compareNames } from '../../balancing/model/order.ts';
 import { parseProxlbTag, pinnedNodes } from '../../balancing/rules/proxlb-tags.ts';
 import { apiPath } from '../responses/reader.ts';
-import { anonymousUpid, scrubberFor } from './response-scrubbers.ts';
+import { anonymousCpuType, anonymousUpid, scrubberFor } from './response-scrubbers.ts';
 import type { NameKind, Rename } from './scrubber.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 
@@ -77,6 +77,8 @@ function renamedPath(path: string, rename: Rename): string {
         return rename('net', part);
       case 'storage':
         return index === 3 ? rename('storage', part) : part;
+      case 'custom-cpu-models':
+        return anonymousCpuType(part, rename);
       case 'tasks':
         return anonymousUpid(part, rename);
       default:

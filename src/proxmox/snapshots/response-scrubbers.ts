@@ -3,6 +3,7 @@ import { hasDependency } from '../guests/ties/guest-options.ts';
 import { subnetOf } from '../guests/ties/local-networks.ts';
 import { formatUpid, parseUpid, parseVmid } from '../responses/upid.ts';
 import { nodesNamedIn } from '../tasks/task-log.ts';
+import { succeeded } from '../tasks/tasks.ts';
 import { FAILOVER_SCRUBBERS } from './failover-scrubbers.ts';
 import {
   byFixedKey,
@@ -43,7 +44,7 @@ const task = record({
   upid: text(anonymousUpid),
   node,
   id: text((id) => (parseVmid(id) === undefined ? '' : id)),
-  status: text((exitStatus) => (['OK', 'RUNNING'].includes(exitStatus) ? exitStatus : 'failed')),
+  status: text((exitStatus) => (exitStatus === 'RUNNING' || succeeded(exitStatus) ? exitStatus : 'failed')),
 });
 
 /** Replaces the node and the user in a UPID. */
@@ -181,13 +182,26 @@ const backupJob = record({
   storage: nameOf('storage'),
 });
 
+/** Replaces the name of a custom CPU model. Built-in types are kept. */
+export function anonymousCpuType(type: string, rename: Rename): string {
+  return type.replace(/custom-.*/, (name) => `custom-${rename('model', name)}`);
+}
+
+/** Keeps the type and the flags of a value such as `x86-64-v2,hidden=1,flags=+aes`. */
+const cpu = text((value, rename) => {
+  const [type = '', ...options] = value.split(',');
+  return [anonymousCpuType(type, rename), ...options.filter((option) => option.startsWith('flags='))].join(
+    ',',
+  );
+});
+
 const guestConfig = record(
   {
     ...keep('affinity', 'hotplug', 'hugepages', 'lock', 'machine', 'memory', 'rng0', 'vga'),
     hookscript: snippets,
     cicustom: snippets,
     args: qemuArguments,
-    cpu: text((cpu) => cpu.split(',')[0]?.replace(/custom-.*/, 'custom-model')),
+    cpu,
     lxc: rawOptions,
     parent: nameOf('backup'),
   },
@@ -239,6 +253,7 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [/^\/cluster\/tasks$/, listOf(task)],
   [/^\/cluster\/options$/, record({ ...keep('crs'), 'tag-style': record(keep('case-sensitive')) })],
   [/^\/cluster\/replication$/, listOf(record({ ...keep('remove_job'), target: node, source: node }))],
+  [/^\/cluster\/qemu\/custom-cpu-models\/[^/]+$/, record(keep('reported-model', 'flags'))],
   [/^\/cluster\/backup$/, listOf(backupJob)],
   [/^\/cluster\/sdn\/vnets$/, listOf(record({ vnet: nameOf('net'), zone: nameOf('zone') }))],
   [

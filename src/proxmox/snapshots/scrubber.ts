@@ -81,6 +81,7 @@ export type NameKind =
   | 'zone'
   | 'rule'
   | 'ceph'
+  | 'model'
   | 'mapping'
   | 'backup';
 
