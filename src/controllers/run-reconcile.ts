@@ -3,8 +3,9 @@ import { type ErrorOutcome, outcomeOfError } from '../api/error-outcomes.ts';
 import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { isOperatorError } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
+import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
-import { type ClusterSource, clusterKeyOf } from './physical-cluster/find-cluster.ts';
+import type { ClusterSource } from './physical-cluster/find-cluster.ts';
 import type { Status, StatusChangeOf, StatusRecord } from './status-record.ts';
 
 /** The kind-specific parts of a reconcile. */

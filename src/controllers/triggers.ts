@@ -2,10 +2,10 @@ import { APPROVE, REQUESTED_AT, RETRY_NODES } from '../api/resource.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ObjectChange } from '../kubernetes/runtime/reflector.ts';
 import type { WorkQueue } from '../kubernetes/runtime/work-queue.ts';
+import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
 import type { ObjectCache } from './object-cache.ts';
 import type { ClusterDirectory } from './physical-cluster/cluster-directory.ts';
-import { clusterKeyOf } from './physical-cluster/find-cluster.ts';
 
 /** The annotations that the operator reacts to. */
 export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES];

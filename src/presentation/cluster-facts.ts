@@ -1,4 +1,5 @@
 import { objectKey, parseKey } from '../kubernetes/client/kubernetes-object.ts';
+import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy, StoredReport } from '../resources/kinds.ts';
 import type { ReportContents } from '../resources/report-contents.ts';
 
@@ -39,11 +40,6 @@ export interface VisibleObjects extends Pick<ClusterFacts, 'unreadableKinds' | '
   readonly reports?: readonly StoredReport[];
   /** The `statusChangedAt` of each policy, by object key. */
   readonly statusChanges?: ReadonlyMap<string, number>;
-}
-
-/** Returns the object key of the PveCluster that a policy or maintenance refers to. */
-function clusterKeyOf({ metadata, spec }: StoredPolicy | StoredMaintenance): string {
-  return `${metadata.namespace}/${spec.clusterRef.name}`;
 }
 
 /** Returns the facts for each policy, and then for each cluster without a policy. */

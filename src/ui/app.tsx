@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { type ClusterView, isOutdated } from '../presentation/cluster-view.ts';
 import type { PageState } from '../presentation/ui-data.ts';
 import { ClusterPage } from './cluster-page.tsx';
-import { StatusIcon } from './components/sign-icon.tsx';
+import { StatusIcon } from './components/status-icon.tsx';
 import type { Source } from './data/source.ts';
 import { Overview, overviewHeadline } from './overview.tsx';
 import { useActions } from './sections/actions.tsx';

@@ -1,7 +1,7 @@
 import type { ClusterView } from '../presentation/cluster-view.ts';
 import { LoadHistory } from './charts/load-history.tsx';
 import { Nodes } from './charts/nodes.tsx';
-import { StatusIcon } from './components/sign-icon.tsx';
+import { StatusIcon } from './components/status-icon.tsx';
 import { Countdown } from './components/times.tsx';
 import type { Source } from './data/source.ts';
 import type { Actions } from './sections/actions.tsx';

@@ -1,5 +1,5 @@
 import type { ClusterView, Indicator } from '../presentation/cluster-view.ts';
-import { StatusIcon } from './components/sign-icon.tsx';
+import { StatusIcon } from './components/status-icon.tsx';
 import { ProblemMessage } from './sections/problems.tsx';
 
 const URGENCY: readonly Indicator[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];

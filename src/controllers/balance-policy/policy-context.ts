@@ -3,6 +3,7 @@ import type { EvaluationContext, PolicyHost } from '../../policy/evaluation/eval
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { describeOwnerless } from '../../resources/ownerless-rules.ts';
 import type { ControllerDependencies } from '../dependencies.ts';
 import type { ReportWriter } from '../guest-report/report-writer.ts';
@@ -11,7 +12,7 @@ import {
   withKubernetesNodes,
 } from '../kubernetes-nodes/discovery/guest-roles.ts';
 import type { ObjectMemory } from '../object-memory.ts';
-import { clusterKeyOf, type FoundCluster } from '../physical-cluster/find-cluster.ts';
+import type { FoundCluster } from '../physical-cluster/find-cluster.ts';
 import { activeMaintenanceNode, heldNodes, withoutHeldNodes } from '../physical-cluster/held-nodes.ts';
 import { migrationsOf, peersOf, policyPeer } from '../physical-cluster/peers.ts';
 import type { PolicyRecord } from './policy-record.ts';

@@ -1,6 +1,6 @@
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
-import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { orFailure } from './access/api-server.ts';
 import { findNodes, type KubernetesNodesOptions } from './discovery/find-nodes.ts';
 import type { NodeMatch } from './discovery/match-nodes.ts';

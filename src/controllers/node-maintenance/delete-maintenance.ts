@@ -2,7 +2,7 @@ import { failedConditions } from '../../api/condition-updates.ts';
 import { REBOOT } from '../../api/resource.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
-import { clusterKeyOf } from '../physical-cluster/find-cluster.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { maintenancePeer, peerKeyOf } from '../physical-cluster/peers.ts';
 import { releaseKubernetesNodes } from './drain/kubernetes-drain.ts';
 import { isReleaseOverdue, releaseHold } from './drain/release-hold.ts';

@@ -7,14 +7,10 @@ import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
 import { requestAnnotation } from '../../resources/request-annotation.ts';
-import {
-  clusterKeyOf,
-  findCluster,
-  hasUnprobedClusters,
-  REQUEUE_UNTIL_PROBED,
-} from '../physical-cluster/find-cluster.ts';
+import { findCluster, hasUnprobedClusters, REQUEUE_UNTIL_PROBED } from '../physical-cluster/find-cluster.ts';
 import { peerKeyOf } from '../physical-cluster/peers.ts';
 import { runReconcile } from '../run-reconcile.ts';
 import { createStatusRecord } from '../status-record.ts';

@@ -1,5 +1,6 @@
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { OperatorError } from '../../lib/errors.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import type { ClusterDirectory, ReachableCluster } from './cluster-directory.ts';
 
@@ -17,10 +18,6 @@ export interface ClusterSource {
   policies(): readonly StoredPolicy[];
   maintenances(): readonly StoredMaintenance[];
   readonly directory: ClusterDirectory;
-}
-
-export function clusterKeyOf({ metadata, spec }: StoredPolicy | StoredMaintenance): string {
-  return `${metadata.namespace}/${spec.clusterRef.name}`;
 }
 
 /**

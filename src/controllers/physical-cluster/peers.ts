@@ -4,8 +4,9 @@ import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
-import { type ClusterSource, clusterKeyOf } from './find-cluster.ts';
+import type { ClusterSource } from './find-cluster.ts';
 
 /** A BalancePolicy or a NodeMaintenance, as others on the same physical cluster see it. */
 export interface Peer {

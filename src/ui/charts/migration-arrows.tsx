@@ -1,14 +1,11 @@
 import type { NodeView } from '../../presentation/charts/node-view.ts';
 import type { StepView } from '../../presentation/cluster-view.ts';
+import { isInFlight } from '../../presentation/guest-migrations.ts';
 
 /** The height of a row in the node table. It must match charts.css. */
 export const ROW_PX = 34;
 const LANE_PX = 8;
 const MAX_ARROWS = 5;
-
-export function isInFlight({ state }: StepView): boolean {
-  return state === 'Pending' || state === 'Running' || state === 'Queued' || state === 'Overdue';
-}
 
 interface MigrationCellProps {
   readonly row: number;

@@ -1,9 +1,10 @@
 import { formatLoad } from '../../presentation/charts/node-summaries.ts';
 import type { NodesView, NodeView, Scale } from '../../presentation/charts/node-view.ts';
 import type { StepView } from '../../presentation/cluster-view.ts';
+import { isInFlight } from '../../presentation/guest-migrations.ts';
 import { percent } from './axis.tsx';
 import { MarkShape } from './mark.tsx';
-import { isInFlight, MigrationCell, ROW_PX } from './migration-arrows.tsx';
+import { MigrationCell, ROW_PX } from './migration-arrows.tsx';
 import { StateBadge, Verdict } from './node-labels.tsx';
 
 interface NodeRowsProps extends NodesView {

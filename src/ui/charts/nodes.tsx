@@ -6,10 +6,10 @@ import {
 } from '../../presentation/charts/node-summaries.ts';
 import type { NodesView } from '../../presentation/charts/node-view.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
+import { isInFlight } from '../../presentation/guest-migrations.ts';
 import { Ago } from '../components/times.tsx';
 import type { Source } from '../data/source.ts';
 import { Mark } from './mark.tsx';
-import { isInFlight } from './migration-arrows.tsx';
 import { NodeDetails } from './node-details.tsx';
 import { NodeField } from './node-field.tsx';
 import { NodeRows } from './node-rows.tsx';

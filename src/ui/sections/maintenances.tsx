@@ -1,6 +1,6 @@
 import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
 import { FirstItems } from '../components/first-items.tsx';
-import { StatusIcon } from '../components/sign-icon.tsx';
+import { StatusIcon } from '../components/status-icon.tsx';
 import { Ago } from '../components/times.tsx';
 
 const MAX_NODES = 8;

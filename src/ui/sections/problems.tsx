@@ -1,6 +1,6 @@
 import { type ClusterView, type Problem, SEVERITY_INDICATORS } from '../../presentation/cluster-view.ts';
 import type { ConnectionProblem } from '../../presentation/ui-data.ts';
-import { StatusIcon } from '../components/sign-icon.tsx';
+import { StatusIcon } from '../components/status-icon.tsx';
 import { shortTime } from '../components/times.tsx';
 
 /** Explains the first problem, whose title is the headline, and lists the others. */

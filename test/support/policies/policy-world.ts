@@ -13,7 +13,6 @@ import {
   createClusterDirectory,
 } from '../../../src/controllers/physical-cluster/cluster-directory.ts';
 import { createClusterLocks } from '../../../src/controllers/physical-cluster/cluster-locks.ts';
-import { clusterKeyOf } from '../../../src/controllers/physical-cluster/find-cluster.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { ObjectEvent } from '../../../src/kubernetes/events/event-recorder.ts';
@@ -22,6 +21,7 @@ import { OperatorError } from '../../../src/lib/errors.ts';
 import { type Leadership, SOLE_LEADERSHIP } from '../../../src/migrations/migration-context.ts';
 import type { Planner } from '../../../src/plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import { clusterKeyOf } from '../../../src/resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
 import { statusProblems } from '../crds/crd-status.ts';

@@ -4,7 +4,7 @@ import type { BlockKind } from '../../../balancing/model/block.ts';
 import type { Guest } from '../../../balancing/model/cluster.ts';
 import { indexCluster } from '../../../balancing/rules/cluster-index.ts';
 import type { LivePlan } from '../../../migrations/plan/plan-migrations.ts';
-import { clusterKeyOf } from '../../physical-cluster/find-cluster.ts';
+import { clusterKeyOf } from '../../../resources/cluster-key.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
 import { type KubernetesShutdown, readKubernetesShutdown } from './kubernetes-shutdown.ts';

@@ -1,6 +1,7 @@
 import { findCondition } from '../../../api/condition-updates.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
+import { clusterKeyOf } from '../../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import { asSentence, orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
 import type { NodeAccess, NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
@@ -18,7 +19,6 @@ import {
 import { findOwnPod, type TargetWithPods } from '../../kubernetes-nodes/drain/outage-facts.ts';
 import { heldBy, releaseAdvice, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
 import { DRAIN_MARK, type DrainMark, describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
-import { clusterKeyOf } from '../../physical-cluster/find-cluster.ts';
 import {
   type MaintenanceContext,
   type MaintenanceReconcilerOptions,

@@ -4,6 +4,7 @@ import type { Cluster, Guest } from '../../../balancing/model/cluster.ts';
 import type { KubernetesCluster } from '../../../balancing/outage/kubernetes.ts';
 import type { Reading } from '../../../balancing/outage/outage.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import { clusterKeyOf } from '../../../resources/cluster-key.ts';
 import { orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
 import {
   checkControllers,
@@ -21,7 +22,6 @@ import {
   type KubernetesView,
 } from '../../kubernetes-nodes/drain/shutdown-targets.ts';
 import { describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
-import { clusterKeyOf } from '../../physical-cluster/find-cluster.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 

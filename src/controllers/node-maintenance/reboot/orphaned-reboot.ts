@@ -6,9 +6,10 @@ import type { EventRecorder } from '../../../kubernetes/events/event-recorder.ts
 import type { ReconcileContext, ReconcileResult } from '../../../kubernetes/runtime/controller.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { parseLock } from '../../../proxmox/nodes/reboot-lock.ts';
+import { clusterKeyOf } from '../../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { ReachableCluster } from '../../physical-cluster/cluster-directory.ts';
-import { type ClusterSource, clusterKeyOf, type FoundCluster } from '../../physical-cluster/find-cluster.ts';
+import type { ClusterSource, FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import { maintenancePeer } from '../../physical-cluster/peers.ts';
 import { recordOf, type StatusChangeOf } from '../../status-record.ts';
 import { createMaintenanceContext } from '../drain/maintenance-migrations.ts';

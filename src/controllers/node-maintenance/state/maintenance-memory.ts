@@ -1,7 +1,7 @@
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { NodeKernels } from '../../../proxmox/nodes/node-power.ts';
+import { clusterKeyOf } from '../../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
-import { clusterKeyOf } from '../../physical-cluster/find-cluster.ts';
 import { unfinishedReboot } from './node-entries.ts';
 
 /** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */

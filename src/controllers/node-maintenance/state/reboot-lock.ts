@@ -5,7 +5,7 @@ import { formatTime } from '../../../lib/timestamp.ts';
 import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
 import type { RebootHolder } from '../../../proxmox/nodes/node-power.ts';
 import { isLockOf, parseLock, REBOOT_POOL } from '../../../proxmox/nodes/reboot-lock.ts';
-import { clusterKeyOf } from '../../physical-cluster/find-cluster.ts';
+import { clusterKeyOf } from '../../../resources/cluster-key.ts';
 import { assessLock, isExpired } from './foreign-lock.ts';
 import { type MaintenanceContext, timeoutOf } from './maintenance-context.ts';
 import type { WaitReason } from './obstacles.ts';
