@@ -46,7 +46,7 @@ export const PODS: ResourceKind = { apiVersion: 'v1', plural: 'pods', kind: 'Pod
  * throws the signal's reason. Any other failure is an `ApiError`:
  * - `Conflict`: 409.
  * - `ObjectGone`: 404 on a write.
- * - `ApiServerUnavailable`: no response, timeout, 429 or 5xx. See `mayHaveTakenEffect`.
+ * - `ApiServerUnavailable`: no response, timeout, 429 or 5xx. A write may still have been applied.
  * - `ApiServerRefused`: any other rejection, with the server's message.
  */
 export type ApiClient = ReturnType<typeof createApiClient>;

@@ -5,20 +5,14 @@ import { parseFields } from '../../lib/fields.ts';
 export class ApiError extends OperatorError {
   /** The HTTP status. Undefined if no response came. */
   readonly status: number | undefined;
-  /**
-   * Whether the API server may have applied the write despite the error. True for timeouts, resets and 5xx:
-   * read the object to find out. False if the server rejected the write or was never reached.
-   */
-  readonly mayHaveTakenEffect: boolean;
 
   constructor(
     code: ErrorCode,
     message: string,
-    details: { readonly status?: number; readonly mayHaveTakenEffect: boolean; readonly cause?: unknown },
+    details: { readonly status?: number; readonly cause?: unknown },
   ) {
     super(code, message, details.cause === undefined ? undefined : { cause: details.cause });
     this.status = details.status;
-    this.mayHaveTakenEffect = details.mayHaveTakenEffect;
   }
 }
 
@@ -39,17 +33,13 @@ export function statusError(request: RequestSummary, status: number, body: strin
   // `ApiClient.get` handles the 404 of a missing object, so a 404 that users see means a missing CRD.
   const hint = status === 404 && !isWrite ? '; is its CustomResourceDefinition installed?' : '';
   const message = `${describe(request)} returned HTTP ${status}: ${statusMessage(body)}${hint}`;
-  return new ApiError(codeOfStatus(status, isWrite), message, {
-    status,
-    mayHaveTakenEffect: isWrite && (status >= 500 || status === 408),
-  });
+  return new ApiError(codeOfStatus(status, isWrite), message, { status });
 }
 
 /** The error for a request that got no response, or only part of one. */
 export function transportError(request: RequestSummary, error: unknown): ApiError {
   const cause = rootCause(error);
   return new ApiError('ApiServerUnavailable', `${describe(request)} got no response: ${messageOf(cause)}`, {
-    mayHaveTakenEffect: request.method !== 'GET' && !neverConnected(cause),
     cause: error,
   });
 }
@@ -61,7 +51,6 @@ export function contentError(
 ): ApiError {
   return new ApiError('ApiServerUnavailable', `${describe(request)} returned HTTP ${status} with ${what}`, {
     status,
-    mayHaveTakenEffect: request.method !== 'GET',
   });
 }
 
@@ -88,17 +77,4 @@ function rootCause(error: unknown): unknown {
   let cause = error;
   while (cause instanceof Error && cause.cause !== undefined) cause = cause.cause;
   return cause;
-}
-
-const NEVER_CONNECTED = new Set([
-  'ECONNREFUSED',
-  'EHOSTUNREACH',
-  'ENETUNREACH',
-  'ENOTFOUND',
-  'EAI_AGAIN',
-  'UND_ERR_CONNECT_TIMEOUT',
-]);
-
-function neverConnected(cause: unknown): boolean {
-  return cause instanceof Error && 'code' in cause && NEVER_CONNECTED.has(String(cause.code));
 }

@@ -65,7 +65,7 @@ export function createApiTransport(options: ApiClientOptions) {
     } catch (error) {
       signal.throwIfAborted();
       const message = `The credentials for ${kubeConfig.server} cannot be read: ${messageOf(error)}`;
-      throw new ApiError('ApiServerUnavailable', message, { mayHaveTakenEffect: false, cause: error });
+      throw new ApiError('ApiServerUnavailable', message, { cause: error });
     }
   }
 

@@ -24,8 +24,8 @@ export interface StatusWrite<T extends KubernetesObject> {
  * Writes the whole status with one forced server-side apply. If nothing changes, the `resourceVersion` stays
  * the same.
  *
- * Throws an `ApiError` on failure. After `Conflict`, nothing was written. If the error has
- * `mayHaveTakenEffect`, read the object to find out whether the status was written.
+ * Throws an `ApiError` on failure. After `Conflict`, nothing was written. After `ApiServerUnavailable`,
+ * read the object to find out whether the status was written.
  */
 export async function writeStatus<T extends KubernetesObject>(options: StatusWrite<T>): Promise<T> {
   const { client, kind, object, status, fieldManager, signal } = options;

@@ -191,26 +191,26 @@ describe('the API client', () => {
     expect(seen).to.deep.equal(['PUT 200', 'GET 404', 'POST 500', 'POST undefined']);
   });
 
-  const answers: readonly (readonly [number, 'read' | 'write', string, boolean])[] = [
-    [400, 'write', 'ApiServerRefused', false],
-    [401, 'read', 'ApiServerRefused', false],
-    [403, 'read', 'ApiServerRefused', false],
-    [403, 'write', 'ApiServerRefused', false],
-    [404, 'write', 'ObjectGone', false],
-    [409, 'write', 'Conflict', false],
-    [413, 'write', 'ApiServerRefused', false],
-    [422, 'write', 'ApiServerRefused', false],
-    [429, 'write', 'ApiServerUnavailable', false],
-    [500, 'read', 'ApiServerUnavailable', false],
-    [500, 'write', 'ApiServerUnavailable', true],
-    [503, 'write', 'ApiServerUnavailable', true],
-    [504, 'write', 'ApiServerUnavailable', true],
+  const answers: readonly (readonly [number, 'read' | 'write', string])[] = [
+    [400, 'write', 'ApiServerRefused'],
+    [401, 'read', 'ApiServerRefused'],
+    [403, 'read', 'ApiServerRefused'],
+    [403, 'write', 'ApiServerRefused'],
+    [404, 'write', 'ObjectGone'],
+    [409, 'write', 'Conflict'],
+    [413, 'write', 'ApiServerRefused'],
+    [422, 'write', 'ApiServerRefused'],
+    [429, 'write', 'ApiServerUnavailable'],
+    [500, 'read', 'ApiServerUnavailable'],
+    [500, 'write', 'ApiServerUnavailable'],
+    [503, 'write', 'ApiServerUnavailable'],
+    [504, 'write', 'ApiServerUnavailable'],
   ];
-  for (const [code, sort, expected, mayHaveTakenEffect] of answers) {
+  for (const [code, sort, expected] of answers) {
     it(`maps ${code} for a ${sort} to ${expected}, with the server's message`, async () => {
       server.script('other', status(code, 'the server says why'));
       const error = await caught(sort === 'read' ? get() : apply());
-      expect(error).to.include({ code: expected, status: code, mayHaveTakenEffect });
+      expect(error).to.include({ code: expected, status: code });
       expect(error.message).to.include('the server says why').and.to.include('widgets/a');
       expect(error.message).to.not.include('secret');
     });
@@ -236,7 +236,7 @@ describe('the API client', () => {
     ['another kind of object', json({ kind: 'Status' }), 'ends'],
   ];
   for (const [what, script, lasting] of withoutAnswer) {
-    it(`does not know whether a write took effect after ${what}`, async () => {
+    it(`reports an unavailable server after ${what}`, async () => {
       const clock = createVirtualClock();
       client = connect(kubeConfig, clock);
       server.script('other', script);
@@ -247,17 +247,17 @@ describe('the API client', () => {
         return failure;
       };
       const write = await failureOf(apply(), 1);
-      expect(write).to.include({ code: 'ApiServerUnavailable', mayHaveTakenEffect: true });
+      expect(write).to.include({ code: 'ApiServerUnavailable' });
       const read = await failureOf(get(), 2);
-      expect(read).to.include({ code: 'ApiServerUnavailable', mayHaveTakenEffect: false });
+      expect(read).to.include({ code: 'ApiServerUnavailable' });
       expect(server.requests, 'nothing is sent twice').to.have.length(2);
     });
   }
 
-  it('knows that a write that found no server took no effect', async () => {
+  it('reports a refused connection', async () => {
     await server.goDown();
     const error = await caught(apply());
-    expect(error).to.include({ code: 'ApiServerUnavailable', mayHaveTakenEffect: false, status: undefined });
+    expect(error).to.include({ code: 'ApiServerUnavailable', status: undefined });
     expect(error.message).to.include('ECONNREFUSED');
     await server.comeUp();
   });
@@ -362,7 +362,7 @@ describe('the API client', () => {
     const error = await caught(
       connect(rotating).applyStatus(WIDGET, { ...widget, status: {} }, 'manager', never),
     );
-    expect(error).to.include({ code: 'ApiServerUnavailable', mayHaveTakenEffect: false });
+    expect(error).to.include({ code: 'ApiServerUnavailable' });
     expect(server.requests).to.deep.equal([]);
   });
 });

@@ -16,7 +16,6 @@ interface Happening {
 const vmid = fc.constantFrom(100, 101, 102, 103, 200, 201, 202, 203, 300);
 const node = fc.constantFrom('pve1', 'pve2', 'pve3', 'pve4');
 const when = fc.constantFrom('Before' as const, 'After' as const, 'Late' as const);
-const lost = { mayHaveTakenEffect: true };
 
 function happening(name: string, act: Happening['act']): Happening {
   return { name, act };
@@ -42,7 +41,7 @@ const anyHappening: fc.Arbitrary<Happening> = fc.oneof(
       .tuple(fc.integer({ min: 1, max: 8 }), fc.constantFrom(undefined, 409, 503), fc.boolean())
       .map(([count, status, after]) =>
         happening(`write ${count} fails with ${status}${after ? ' though stored' : ''}`, (world) =>
-          world.api.failNth('applyStatus', count, apiError(status, lost), { after: after && status !== 409 }),
+          world.api.failNth('applyStatus', count, apiError(status), { after: after && status !== 409 }),
         ),
       ),
   },

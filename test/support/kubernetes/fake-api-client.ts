@@ -332,10 +332,7 @@ export function createFakeApiClient(): FakeApiClient {
 }
 
 /** Returns the error that the real client throws for this HTTP status, or for a missing response. */
-export function apiError(
-  status: number | undefined,
-  options: { readonly mayHaveTakenEffect?: boolean } = {},
-) {
+export function apiError(status: number | undefined) {
   const code =
     status === 409
       ? 'Conflict'
@@ -344,10 +341,7 @@ export function apiError(
         : status === undefined || status === 429 || status >= 500
           ? 'ApiServerUnavailable'
           : 'ApiServerRefused';
-  return new ApiError(code, `the API server answered ${status}`, {
-    mayHaveTakenEffect: options.mayHaveTakenEffect ?? false,
-    ...(status === undefined ? {} : { status }),
-  });
+  return new ApiError(code, `the API server answered ${status}`, status === undefined ? {} : { status });
 }
 
 const inStore = new WeakSet<object>();

@@ -54,7 +54,7 @@ export function createApiLink(clock: Clock, random: () => number): ApiLink {
     const isUnclear = trouble === 'lost' || trouble === 'frozen' || trouble === 'etcd';
     if (trouble === 'lost' || (isUnclear && random() < 0.5)) await call();
     if (trouble === 'frozen') await clock.sleep(TIMEOUT_MS, signal);
-    throw apiError(statusOf(trouble), { mayHaveTakenEffect: isUnclear });
+    throw apiError(statusOf(trouble));
   }
 
   async function* watch<T extends KubernetesObject>(

@@ -105,12 +105,12 @@ const SOAK_EVENTS: Readonly<Record<string, SoakEvent>> = {
     happen({ api }, { pick }) {
       const after = pick([true, false]);
       const error = pick([
-        apiError(503, { mayHaveTakenEffect: true }),
+        apiError(503),
         apiError(409),
         // The response is lost.
-        apiError(undefined, { mayHaveTakenEffect: true }),
+        apiError(undefined),
       ]);
-      api.fail('applyStatus', error, { times: pick([1, 2, 5]), after: after && error.mayHaveTakenEffect });
+      api.fail('applyStatus', error, { times: pick([1, 2, 5]), after: after && error.code !== 'Conflict' });
     },
   },
   'broken watches': { weight: 2, happen: ({ api }) => api.endWatches() },

@@ -23,7 +23,7 @@ describe('the leader elector', () => {
           if (what === 'leap') chosen?.clock.leapWall(forMs * 1_000 - 4_000_000);
           if (what === 'fail') client.fail('update', apiError(503));
           if (what === 'lose answer') {
-            client.fail('update', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
+            client.fail('update', apiError(undefined), { after: true });
           }
           if (what === 'hang') client.hang('get');
           for (let passed = 0; passed < forMs; passed += 500) {

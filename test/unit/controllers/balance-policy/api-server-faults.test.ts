@@ -7,8 +7,6 @@ import { createSerialPolicyWorld } from '../../../support/policies/serial-policy
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-const lost = { mayHaveTakenEffect: true };
-
 /** Lets something happen once, between the read of the policy and the write of its next outcome. */
 function beforeOutcome({ proxmox }: PolicyWorld, happens: () => void): void {
   const { onCall } = proxmox;
@@ -34,7 +32,7 @@ describe('the API server', () => {
   for (const after of [false, true]) {
     it(`not answering an intent that ${after ? 'was' : 'was not'} stored: it is read back before anything is posted`, async () => {
       const world = createSerialPolicyWorld();
-      world.api.failNth('applyStatus', 3, apiError(undefined, lost), { after });
+      world.api.failNth('applyStatus', 3, apiError(undefined), { after });
       await world.run(500);
       expect(world.proxmox.requests).to.deep.equal([]);
       // The operator knows that it sent nothing, so it need not wait for a task.
@@ -50,7 +48,7 @@ describe('the API server', () => {
     });
   }
 
-  for (const error of [apiError(409), apiError(undefined, lost), apiError(503, lost), apiError(403)]) {
+  for (const error of [apiError(409), apiError(undefined), apiError(503), apiError(403)]) {
     for (const after of error.status === undefined ? [false, true] : [false]) {
       it(`failing with ${error.status} at UPIDs and outcomes${after ? ', though they were stored' : ''}: they are stored again until they are`, async () => {
         const world = createSerialPolicyWorld();
@@ -69,7 +67,7 @@ describe('the API server', () => {
   it('not answering an outcome that was stored: it counts once, also without a history', async () => {
     const world = createSerialPolicyWorld({ historyLimit: 0 });
     await world.run(5_000);
-    beforeOutcome(world, () => world.api.fail('applyStatus', apiError(undefined, lost), { after: true }));
+    beforeOutcome(world, () => world.api.fail('applyStatus', apiError(undefined), { after: true }));
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(world.policy().status?.totals).to.deep.equal({ succeeded: 2, failed: 0 });
   });

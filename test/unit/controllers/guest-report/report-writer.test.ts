@@ -194,10 +194,7 @@ describe('the reports of why each guest stays', () => {
   it('are not missed while their namespace is being deleted', async () => {
     const message =
       'guestreports is forbidden: unable to create new content in namespace proxmox because it is being terminated';
-    client.fail(
-      'create',
-      new ApiError('ApiServerRefused', message, { status: 403, mayHaveTakenEffect: false }),
-    );
+    client.fail('create', new ApiError('ApiServerRefused', message, { status: 403 }));
     await evaluate(guests(3));
     expect(logger.lines).to.deep.equal([]);
   });

@@ -173,7 +173,7 @@ describe('the event recorder', () => {
 
   it('adopts an existing Event after a lost response', async () => {
     const { clock, client, logger, recorder, count } = setUp();
-    client.fail('create', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
+    client.fail('create', apiError(undefined), { after: true });
     recorder.record(widget, moved);
     await clock.advance(60_000);
     expect(count('create')).to.equal(2);

@@ -37,7 +37,7 @@ describe('the leader elector', () => {
   it('releases a lease that an acquire cut short may have taken', async () => {
     const { clock, client, candidate, spec } = createLeaseElection();
     const stop = new AbortController();
-    client.fail('create', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
+    client.fail('create', apiError(undefined), { after: true });
     const { elector, isAcquired } = candidate('a', stop.signal);
     await clock.advance(500);
     stop.abort(new Error('SIGTERM'));

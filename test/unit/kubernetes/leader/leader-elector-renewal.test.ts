@@ -65,7 +65,7 @@ describe('the leader elector', () => {
     const { clock, client, candidate, spec } = createLeaseElection();
     const leader = candidate('a');
     await clock.advance(1_000);
-    client.fail('update', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
+    client.fail('update', apiError(undefined), { after: true });
     client.fail('update', apiError(429));
     await clock.advance(6_000);
     expect(leader.elector.isCertain()).to.equal(true);

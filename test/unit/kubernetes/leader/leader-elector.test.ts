@@ -88,7 +88,7 @@ describe('the leader elector', () => {
 
   it('recognizes its own lease if the create response was lost', async () => {
     const { clock, client, candidate, spec } = createLeaseElection();
-    client.fail('create', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
+    client.fail('create', apiError(undefined), { after: true });
     const { isAcquired } = candidate('a');
     await clock.advance(2_000);
     expect(isAcquired()).to.equal(true);

@@ -155,7 +155,7 @@ describe('persistStatusChange', () => {
   it('finds a write whose response was lost and does not repeat it', async () => {
     const { clock, client, read } = setUp();
     const object = client.put(newWidget('a'));
-    client.fail('applyStatus', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
+    client.fail('applyStatus', apiError(undefined), { after: true });
     const persisted = persist(object, clock, client);
     await clock.advance(5_000);
     expect(await persisted).to.deep.equal(read());

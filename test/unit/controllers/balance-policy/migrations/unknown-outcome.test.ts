@@ -72,7 +72,7 @@ describe('a migrate request without a response', () => {
     world.proxmox.onCall = (call) => {
       if (lost || call !== 'readTask' || world.proxmox.isRunning(task)) return;
       lost = true;
-      world.api.fail('applyStatus', apiError(undefined, { mayHaveTakenEffect: true }), { after: true });
+      world.api.fail('applyStatus', apiError(undefined), { after: true });
     };
     await world.run(5 * MINUTE_MS, () => outcomes(world).length > 0);
     await world.run(0);
