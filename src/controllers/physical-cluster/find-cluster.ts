@@ -53,12 +53,13 @@ export function findCluster(
 ): FoundCluster | undefined {
   const { name } = object.spec.clusterRef;
   const { namespace } = object.metadata;
+  const noun = object.kind === 'NodeMaintenance' ? 'maintenance' : 'policy';
   const key = clusterKeyOf(object);
   const cluster = source.cluster(key);
   if (!cluster) {
     throw new OperatorError(
       'ClusterNotFound',
-      `There is no PveCluster '${name}' in namespace '${namespace}': create it, or create the policy again with the right spec.clusterRef`,
+      `There is no PveCluster '${name}' in namespace '${namespace}': create it, or create the ${noun} again with the right spec.clusterRef`,
     );
   }
   if (cluster.metadata.deletionTimestamp !== undefined) {
@@ -83,7 +84,7 @@ export function findCluster(
   if (mismatched) {
     throw new OperatorError(
       'ClusterChanged',
-      `PveCluster '${name}' now points to ${identity}, but guest ${mismatched.vmid} is migrating on ${mismatched.identity}: point it back there, or delete this policy and create it again`,
+      `PveCluster '${name}' now points to ${identity}, but guest ${mismatched.vmid} is migrating on ${mismatched.identity}: point it back there, or delete this ${noun} and create it again`,
     );
   }
   return { identity, identityProven, proxmox, notReady };

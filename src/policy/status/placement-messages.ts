@@ -49,7 +49,7 @@ export function describeUnmet({
 }: Pick<Plan, 'unmet' | 'violations'>): string | undefined {
   if (violations.length > 0) return `Not as required: ${listOf(violations)}. Only Optimize repairs that.`;
   if (unmet.before === 0) return undefined;
-  return `Required rules broken and guests on drained nodes: ${unmet.before} now, ${unmet.after} after the plan.`;
+  return `Guests that break required rules or are on drained nodes: ${unmet.before} now, ${unmet.after} after the plan.`;
 }
 
 function listOf(problems: readonly Violation[]): string {

@@ -78,7 +78,7 @@ function createPveshTransport(shell: NodeShell): Transport {
       );
       if (outcome.kind === 'Ended' && outcome.result.exitCode === UNKNOWN_EXIT_CODE) {
         const why = lastLine(outcome.result.stderr) || 'its task has not started yet';
-        const message = `${endpoint} did not report the outcome of POST ${path}: ${why}.`;
+        const message = `${endpoint} did not report the outcome of ${method} ${path}: ${why}.`;
         return responseFailure(new OperatorError('UnexpectedAnswer', message));
       }
       return exchangeOf(request, outcome);

@@ -78,10 +78,16 @@ describe('the client through pvesh', function () {
   });
 
   it('does not know what became of a pvesh that was killed', async () => {
-    program('pvesh', `case $1 in create) kill -KILL $$;; *) exec '${process.execPath}' "$PVESH" "$@";; esac`);
+    program(
+      'pvesh',
+      `case $1 in create|delete) kill -KILL $$;; *) exec '${process.execPath}' "$PVESH" "$@";; esac`,
+    );
     const pvesh = new URL('../../support/proxmox-node/pvesh.ts', import.meta.url).pathname;
 
     expect((await client({ PVESH: pvesh }).post(PATH, FORM)).kind).to.equal('Unknown');
+    expect(messageOf(await client({ PVESH: pvesh }).delete('/pools', {}))).to.include(
+      'outcome of DELETE /pools',
+    );
   });
 
   it('loads the API once for everything that is asked at the same time', async () => {

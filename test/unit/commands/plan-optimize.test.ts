@@ -105,7 +105,7 @@ describe('cslb plan', () => {
       expect(text).to.contain("In placement, rule 'gone' has nodes that are not in the cluster: pve99.");
       expect(text).to.contain("In placement, rule 'nobody' matches no guest of the cluster now.");
       expect(text).to.match(
-        /Required rules broken and guests on drained nodes: \d+ now, \d+ after the plan\./,
+        /Guests that break required rules or are on drained nodes: \d+ now, \d+ after the plan\./,
       );
       expect(text).to.match(/ Not as required: spread .*; \d+ migrations would bring it to cpu/);
 

@@ -70,15 +70,15 @@ describe('the conditions of a policy', () => {
     const plan: Plan = { ...balanced, strategy: 'Optimize', balanced: false, unmet: { before: 3, after: 1 } };
     const updates = evaluatedConditions(plan, { kind: 'DryRun' }, undefined);
     expect(messageOf(updates, 'Balanced')).to.match(
-      /^Required rules broken and guests on drained nodes: 3 now, 1 after the plan\. The imbalance of [\d.]+% is within the tolerance of [\d.]+%\.$/,
+      /^Guests that break required rules or are on drained nodes: 3 now, 1 after the plan\. The imbalance of [\d.]+% is within the tolerance of [\d.]+%\.$/,
     );
     const moving = { ...plan, migrations: imbalanced.migrations };
     expect(messageOf(evaluatedConditions(moving, acting, undefined), 'Balanced')).to.match(
-      /^Required rules broken .* is within the tolerance of [\d.]+%: 1 migration planned, to [\d.]+%\.$/,
+      /^Guests that break required rules .* is within the tolerance of [\d.]+%: 1 migration planned, to [\d.]+%\.$/,
     );
     const stuck = { ...plan, exhausted: 'Optimize finds no migration that helps', idleBelow: 0.3 };
     expect(messageOf(evaluatedConditions(stuck, acting, undefined), 'Balanced')).to.match(
-      /^Optimize finds no migration that helps\. Required rules broken .* The imbalance of /,
+      /^Optimize finds no migration that helps\. Guests that break required rules .* The imbalance of /,
     );
     const uneven: Plan = { ...stuck, imbalance: imbalanced.imbalance };
     expect(messageOf(evaluatedConditions(uneven, acting, undefined), 'Balanced')).to.match(
