@@ -1,6 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, NodeEntry } from '../../api/generated/balance-policy.ts';
-import { markedBar } from './bar.ts';
+import { bar, markedBar } from './bar.ts';
 import type { View } from './live-screen.ts';
 import { migrationTable } from './migration-table.ts';
 import type { Observation } from './observation.ts';
@@ -13,7 +13,8 @@ const MIN_BAR_WIDTH = 8;
  */
 const MIN_ROLE_WIDTH = 'Neutral'.length;
 const MAX_BAR_WIDTH = 60;
-const MAX_NAME_LENGTH = 20;
+/** Node names up to this length are never shortened. */
+const MIN_NAME_WIDTH = 20;
 
 /**
  * Renders the node loads and migrations from a policy's status. With short names, the output needs 76
@@ -32,7 +33,10 @@ export function nodeTable(
   largestWeight: number,
   { columns, style }: Pick<View, 'columns' | 'style'>,
 ): readonly string[] {
-  const mean = Number(imbalance?.mean ?? 0) / largestWeight;
+  const barOf = (load: number, width: number) =>
+    imbalance?.mean === undefined
+      ? bar(load, width)
+      : markedBar(load, Number(imbalance.mean) / largestWeight, width);
   // The Optimize strategy has no weights.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
   const formatOf = (role: NodeEntry['role']) => ROLE_FORMATS[role] ?? 'cyan';
@@ -40,11 +44,11 @@ export function nodeTable(
     if (role === 'Overloaded') return 1;
     return hasWeights ? weight / largestWeight : Math.max(fractionOf(cpu), fractionOf(memory));
   };
-  const table = (width: number) => {
+  const table = (width: number, nameWidth: number) => {
     const all: readonly (ItemColumn<NodeEntry> | false)[] = [
-      { title: 'NODE', cell: ({ name }) => printable(name, MAX_NAME_LENGTH) },
+      { title: 'NODE', cell: ({ name }) => shortenName(printable(name), nameWidth) },
       { title: 'ROLE', cell: ({ role }) => style(formatOf(role), role.padEnd(MIN_ROLE_WIDTH)) },
-      { title: 'LOAD', cell: (node) => style(formatOf(node.role), markedBar(loadOf(node), mean, width)) },
+      { title: 'LOAD', cell: (node) => style(formatOf(node.role), barOf(loadOf(node), width)) },
       hasWeights && { title: 'WEIGHT', align: 'right', cell: ({ weight }) => String(weight ?? '-') },
       { title: 'CPU', align: 'right', cell: ({ cpu, presentCpu }) => withCurrent(cpu, presentCpu) },
       { title: 'MEMORY', align: 'right', cell: (node) => withCurrent(node.memory, node.presentMemory) },
@@ -56,9 +60,17 @@ export function nodeTable(
     ];
     return tableOf(nodes, all, style);
   };
-  const narrow = table(MIN_BAR_WIDTH).map(visibleLength);
-  const spare = columns - 1 - Math.max(...narrow);
-  return table(Math.max(MIN_BAR_WIDTH, Math.min(MAX_BAR_WIDTH, MIN_BAR_WIDTH + spare)));
+  const spareColumns = (nameWidth: number) =>
+    Math.max(0, columns - 1 - Math.max(...table(MIN_BAR_WIDTH, nameWidth).map(visibleLength)));
+  const nameWidth = MIN_NAME_WIDTH + spareColumns(MIN_NAME_WIDTH);
+  return table(Math.min(MAX_BAR_WIDTH, MIN_BAR_WIDTH + spareColumns(nameWidth)), nameWidth);
+}
+
+/** Shortens a name in the middle, because node names often differ only at the end. */
+function shortenName(name: string, width: number): string {
+  if (name.length <= width) return name;
+  const tailLength = Math.floor(width / 2);
+  return `${name.slice(0, width - tailLength - 1)}…${name.slice(-tailLength)}`;
 }
 
 /** Returns `34.5%`, or `34.5% (now 60.2%)` if the average differs from the current value. */

@@ -40,6 +40,19 @@ describe('the dashboard of a policy', () => {
     expect(heavy).to.not.include('╎');
   });
 
+  it('marks no mean if the status has none', () => {
+    expect(screenOf({ nodes: [{ name: 'pve1', guests: 0, role: 'Offline' }] }).join()).to.not.include('╎');
+  });
+
+  it('shortens node names only to fit the terminal, and keeps their ends', () => {
+    const name = 'proxmox-frankfurt-production-rack12-node01';
+    const nodes = NODES.map((node) => ({ ...node, name }));
+    expect(screenOf({ nodes }, { columns: 100, rows: 24 })[1]).to.include(name);
+    expect(screenOf({ nodes })[1])
+      .to.match(/^proxmox-\S+…\S+-node01 /)
+      .and.have.length(79);
+  });
+
   it('shows the allowed pause of a migration that does not converge', () => {
     const migrations = [runningEntry(101, { notConverging: true, allowedDowntime: '12.8s' })];
     expect(screenOf({ nodes: NODES, migrations }).join()).to.include('not converging, pause allowed: 12.8s');
