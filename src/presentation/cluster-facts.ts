@@ -28,6 +28,8 @@ export interface ClusterFacts {
 
 export interface StoredClusterFacts extends ClusterFacts {
   readonly id: string;
+  /** The PveCluster's `namespace/name`. */
+  readonly clusterKey: string;
   readonly policy?: StoredPolicy | undefined;
   readonly reports: readonly StoredReport[];
 }
@@ -71,6 +73,7 @@ function factsOfCluster(
 ): StoredClusterFacts {
   return {
     id: `cluster/${key}`,
+    clusterKey: key,
     name: parseKey(key).name,
     cluster: clusters.find((cluster) => objectKey(cluster) === key),
     maintenances: maintenances.filter((maintenance) => clusterKeyOf(maintenance) === key),

@@ -42,14 +42,26 @@ export const status = policyCommand({
 });
 
 async function read(request: StatusRequest): Promise<CommandOutput> {
-  const objects = await request.clusters.forStatus(request.io.clock.now());
+  const objects = await readObjects(request);
   const size = request.io.screenSize();
   const lines = render(objects, undefined, request, size);
   const hasScrolled = request.io.isTerminal && lines.length >= size.rows;
   return {
     lines: hasScrolled ? [...lines, ...repeatedProblems(objects, request)] : lines,
-    reports: objects.policies.map((policy) => statusReport(policy, objects, request.io.clock.now())),
+    ...finish(objects, request),
   };
+}
+
+function readObjects({ clusters, io }: StatusRequest): Promise<VisibleObjects> {
+  return clusters.forStatus(io.clock.now(), { orMaintenances: true });
+}
+
+/** Returns the JSON reports, or reports a missing policy. Scripts detect that by exit code 2. */
+function finish(objects: VisibleObjects, { io }: StatusRequest): Omit<CommandOutput, 'lines'> {
+  const reports = objects.policies.map((policy) => statusReport(policy, objects, io.clock.now()));
+  if (reports.length > 0) return { reports };
+  io.stderr.write('kubectl cslb: there is no BalancePolicy, only NodeMaintenances.\n');
+  return { reports, exitCode: 2 };
 }
 
 /** Repeats a single policy's problems below a node table that has pushed them off the screen. */
@@ -64,7 +76,7 @@ async function watch(request: StatusRequest): Promise<CommandOutput> {
   if (!canRedraw(io)) {
     throw usageError('--watch needs a terminal: elsewhere use `kubectl get bpol --watch`.');
   }
-  let objects = await request.clusters.forStatus(io.clock.now());
+  let objects = await readObjects(request);
   let before: Observation | undefined;
   let staleWarning: readonly string[] = [];
   const signal = io.stopSignal();
@@ -80,7 +92,7 @@ async function watch(request: StatusRequest): Promise<CommandOutput> {
       screen.show(draw);
       try {
         await io.clock.sleep(REFRESH_MS, signal);
-        objects = await orAborted(request.clusters.forStatus(io.clock.now()), signal);
+        objects = await orAborted(readObjects(request), signal);
         staleWarning = [];
       } catch (error) {
         if (signal.aborted) break;
@@ -93,7 +105,7 @@ async function watch(request: StatusRequest): Promise<CommandOutput> {
   }
   return {
     lines: [],
-    reports: objects.policies.map((policy) => statusReport(policy, objects, request.io.clock.now())),
+    ...finish(objects, request),
   };
 }
 
@@ -105,8 +117,9 @@ function render(
 ): readonly string[] {
   const [policy] = objects.policies;
   const others = clustersWithoutPolicy(objects, request);
+  if (!policy) return others.slice(1);
   const lines =
-    policy && objects.policies.length === 1
+    objects.policies.length === 1
       ? onePolicy(
           factsOfPolicy(policy, objects),
           observation ?? observe(undefined, withAllMigrations(policy, objects), request.io.clock.now()),
@@ -124,15 +137,16 @@ function withAllMigrations(policy: StoredPolicy, objects: VisibleObjects): Store
   return { ...policy, status: { ...policy.status, migrations, history: clusterHistory(facts) } };
 }
 
-/** Lists the problems of the clusters that have no policy, unless the user named a policy. */
+/** Lists the problems and maintenances of clusters without a policy, unless the user named a policy. */
 function clustersWithoutPolicy(objects: VisibleObjects, request: StatusRequest): readonly string[] {
   if (request.policyName !== undefined) return [];
   return groupByCluster(objects).flatMap((facts) => {
-    const problems = facts.policy ? [] : findProblems(facts, request.io.clock.now());
+    if (facts.policy) return [];
+    const { problems, why } = summarizeCluster(facts, request.io.clock.now());
+    const activity = facts.maintenances.length > 0 && why !== '' ? request.wrap(why) : [];
+    const lines = [...problemLines(problems, request), ...activity];
     const title = facts.cluster ? titleOf(facts.cluster) : `PveCluster ${facts.name}`;
-    return problems.length === 0
-      ? []
-      : ['', request.style('bold', title), ...problemLines(problems, request)];
+    return lines.length === 0 ? [] : ['', request.style('bold', title), ...lines];
   });
 }
 

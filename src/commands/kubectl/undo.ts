@@ -19,8 +19,8 @@ GUEST is a VMID or a name.`,
   examples: ['undo 104', 'undo web-1'],
   async execute(request) {
     const { io, wrap, commandFor } = request;
-    const { vmid, clusters } = await resolveGuest(request);
-    const { facts, entry } = lastMigration(vmid, clusters);
+    const { vmid, clusters, hasSeveralClusters } = await resolveGuest(request);
+    const { facts, entry, otherClusters } = lastMigration(vmid, clusters);
     const { policy } = facts;
     const { source, target, maintenance } = entry;
     const command = undoCommand(entry, policy);
@@ -28,12 +28,15 @@ GUEST is a VMID or a name.`,
     const ended = relativeTime(entry.endTime, io.clock.now(), 'ends', 'ended');
     const cause = maintenance === undefined ? '' : ` for maintenance ${maintenance}`;
     const advice = `The policy may migrate it again. To keep it there, first give it the tag ${IGNORE_TAG}, or suspend the policy:`;
+    const host = hasSeveralClusters ? `${target} of PveCluster ${facts.clusterKey}` : target;
+    const ambiguity = `A guest with VMID ${vmid} was also migrated in PveCluster ${otherClusters.join(', ')}. To choose that one, give its name, its policy or its --namespace.`;
     const owner = facts.maintenances.find(({ metadata }) => metadata.name === maintenance);
     return {
       lines: [
         ...wrap(`Guest ${vmid} was migrated${cause} from ${source} to ${target}, which ${ended}.`),
         ...warnings(vmid, entry, facts).flatMap(wrap),
-        `To migrate it back, run this as root on ${target}:`,
+        ...(otherClusters.length > 0 ? wrap(ambiguity) : []),
+        `To migrate it back, run this as root on ${host}:`,
         '',
         `    ${command}`,
         ...(policy ? ['', ...wrap(advice), '', `    ${commandFor('suspend', policy)}`] : []),
@@ -64,19 +67,21 @@ async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<Op
   const matching = all.filter(
     ({ guests }) => guest === String(vmid) || guests.some(({ name }) => name === guest),
   );
-  return { vmid, clusters: matching.map(({ facts }) => facts) };
+  const hasSeveralClusters = new Set(all.map(({ facts }) => facts.clusterKey)).size > 1;
+  return { vmid, clusters: matching.map(({ facts }) => facts), hasSeveralClusters };
 }
 
 /**
- * Returns the guest's last successful migration.
+ * Returns the guest's last successful migration, and the other clusters that have migrated the same VMID.
  * @throws OperatorError `InvalidInput` if the history has none
  */
 function lastMigration(vmid: number, clusters: readonly StoredClusterFacts[]) {
-  const [last] = clusters
+  const [last, ...earlier] = clusters
     .flatMap((facts) => clusterHistory(facts).map((entry) => ({ facts, entry })))
     .filter(({ entry }) => entry.outcome === 'Succeeded' && movesGuest(vmid, entry))
     .toSorted((a, b) => Date.parse(b.entry.endTime) - Date.parse(a.entry.endTime));
-  if (last) return last;
+  const keys = new Set(earlier.map(({ facts }) => facts.clusterKey));
+  if (last) return { ...last, otherClusters: [...keys].filter((key) => key !== last.facts.clusterKey) };
   throw invalidInput(
     [`the history has no successful migration of guest ${vmid}.`, ...unreadableNotes(clusters)].join(' '),
   );

@@ -26,8 +26,11 @@ export interface ClusterReader {
    * @throws OperatorError `InvalidInput` if there is neither a policy nor a maintenance
    */
   withMaintenances(): Promise<readonly StoredClusterFacts[]>;
-  /** Returns everything that the problem list is derived from. */
-  forStatus(now: number): Promise<VisibleObjects>;
+  /**
+   * Returns everything that the problem list is derived from.
+   * @throws OperatorError `InvalidInput` if there is no policy, unless `orMaintenances` is set and some exist
+   */
+  forStatus(now: number, options?: { readonly orMaintenances: boolean }): Promise<VisibleObjects>;
 }
 
 /** Creates a reader for one namespace, or for all if `namespace` is undefined. */
@@ -67,11 +70,13 @@ export function createClusterReader(
         ({ policy }) => policy || !needsPolicy,
       );
     },
-    async forStatus(now) {
-      const policies = await selected.all();
-      const [clusters, maintenances, lease, reports] = await Promise.all([
+    async forStatus(now, options) {
+      const maintenances = await listOptional<StoredMaintenance>(NODE_MAINTENANCES);
+      const isPolicyOptional =
+        options?.orMaintenances && policyName === undefined && maintenances.items.length > 0;
+      const policies = await (isPolicyOptional ? selected.list() : selected.all());
+      const [clusters, lease, reports] = await Promise.all([
         listOptional<StoredCluster>(PVE_CLUSTERS),
-        listOptional<StoredMaintenance>(NODE_MAINTENANCES),
         readOperatorLease(client, now, signal),
         Promise.all(policies.map(neededReports)),
       ]);

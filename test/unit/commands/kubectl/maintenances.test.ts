@@ -105,4 +105,24 @@ describe('kubectl cslb during a maintenance', () => {
     server.put({ ...other, metadata: { ...other.metadata, namespace: 'other' } });
     expect(await output('undo', 'mail', '-A')).to.include('qm migrate 201 pve1 ');
   });
+
+  it('names the cluster to undo in, and warns if another one migrated the same VMID', async () => {
+    const other = policyWith({ history: [endedEntry(201, { source: 'pve9', endTime: minutesAgo(0) })] });
+    server.put({ ...other, metadata: { ...other.metadata, namespace: 'other' } });
+    expect(await output('undo', '201', '-A')).to.match(
+      /VMID 201 was also migrated in PveCluster proxmox\/lab.*on pve2 of PveCluster other\/lab: +qm migrate 201 pve9/,
+    );
+    expect(await output('undo', '200', '-A'))
+      .to.include('of PveCluster proxmox/lab:')
+      .and.not.include('also migrated');
+  });
+
+  it('shows the status without a policy, and still reports the missing policy with exit code 2', async () => {
+    const { code, stdout, stderr } = await run('status');
+    expect(stdout).to.match(/^PveCluster lab\n.*pve1/);
+    expect(stderr).to.include('there is no BalancePolicy');
+    expect(code).to.equal(2);
+    expect(await run('status', 'lab')).to.include({ code: 2, stdout: '' });
+    expect(await run('check')).to.include({ code: 2, stdout: '' });
+  });
 });
