@@ -34,6 +34,7 @@ import { discoverEndpoints } from './discovery.ts';
 import type { InitOptions } from './init-options.ts';
 import { logIn, type Session } from './login.ts';
 import { confirm, printSection, report } from './progress.ts';
+import { verifyNewEndpoints } from './verify-endpoints.ts';
 
 interface InitContext extends Session {
   readonly options: InitOptions;
@@ -50,6 +51,7 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
     const context = { ...session, options, io, destination };
     const { changes, undo, ...token } = await planCredentials(context);
     const planned = { ...token, ...(await chooseEndpoints(context, status)) };
+    if (options.endpoints) await verifyNewEndpoints(planned, destination, io);
     report(io, 'done', `cluster ${cluster.name}: ${planned.endpoints.join(', ')}`);
     const hasChanges = await confirmChanges(context, changes, planned);
     const access = await applyChanges(context, changes, planned);

@@ -117,18 +117,19 @@ export async function fetchFingerprint(endpoint: string): Promise<string | undef
 
 interface InspectedCertificate {
   readonly fingerprint: string;
-  /** Whether the certificate is valid for the endpoint's host under Node's default CAs. */
+  /** Whether the certificate is valid for the endpoint's host under the given CA, or else the default CAs. */
   readonly isTrusted: boolean;
 }
 
 /** Performs a TLS handshake and sends no request. Returns undefined if the endpoint is unreachable. */
-export function inspectCertificate(endpoint: string): Promise<InspectedCertificate | undefined> {
+export function inspectCertificate(endpoint: string, ca?: string): Promise<InspectedCertificate | undefined> {
   const { hostname, port } = new URL(endpoint);
   const host = hostname.replace(/^\[|\]$/g, '');
   return new Promise((resolve) => {
     const socket = connect({
       host,
       port: Number(port || 443),
+      ca,
       rejectUnauthorized: false,
       ...(isIP(host) === 0 ? { servername: host } : {}),
     });

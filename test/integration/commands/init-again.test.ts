@@ -48,6 +48,17 @@ describe('cslb init after an earlier run', () => {
     expect(readFileSync(configFile(), 'utf8')).to.equal(before);
   });
 
+  it('keeps the stored endpoints if a new one is unreachable or belongs to another cluster', async () => {
+    await init('--yes');
+    const before = readFileSync(configFile(), 'utf8');
+    const other = await start();
+    expect(await init('--yes', '--endpoint', cluster.blockedHost, '--endpoint', other.host))
+      .to.include(`${cluster.blockedHost}:8006 cannot be reached from this machine`)
+      .and.include(`${other.host}:8006 has a certificate for another name or from another CA`)
+      .and.include('Nothing was changed');
+    expect(readFileSync(configFile(), 'utf8')).to.equal(before);
+  });
+
   it('reuses an extended role for a new token, and warns if the token would lose it', async () => {
     await init('--yes', '--maintenance');
     const { control, userConfig } = cluster.simulator;
