@@ -116,6 +116,8 @@ export interface Guest {
   readonly vmid: number;
   readonly type: GuestType;
   readonly name: string;
+  /** Whether `name` is a placeholder. Proxmox omits names five minutes after their node goes offline. */
+  readonly isNameUnknown?: boolean;
   readonly node: string;
   /** The status as PVE reports it: `running`, `stopped`, `paused`, `unknown`, ... */
   readonly status: string;

@@ -1,4 +1,4 @@
-import type { UnreadableGuest } from './cluster.ts';
+import type { Guest } from './cluster.ts';
 /** A policy's placement constraints. */
 export interface Placement {
   readonly rules: readonly PlacementRule[];
@@ -73,10 +73,10 @@ export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {
   /** The selected guests in any state, in ascending order. */
   readonly vmids: readonly number[];
   /**
-   * The unreadable guests that may belong to the rule, because an attribute that it selects by is unknown.
+   * The guests that may belong to the rule, because an attribute that it selects by is unknown.
    * They can block a migration, but never cause one, and never count as a conflict or a violation.
    */
-  readonly possibleMembers: readonly UnreadableGuest[];
+  readonly possibleMembers: readonly Pick<Guest, 'vmid' | 'node'>[];
   /** The existing nodes that the rule's `nodes` match, sorted by name. */
   readonly nodes: readonly string[];
   /** Whether the rule counts guests by failure domain. If so, its guests only move to nodes in a domain. */

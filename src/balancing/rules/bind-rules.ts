@@ -140,14 +140,16 @@ function membersOf(
     ),
     ...[...known.byPool].flatMap(([pool, group]) => (matchesAnyGlob(pools, pool) ? group : [])),
   ]);
+  const selectsByName = names !== undefined && names.length > 0;
+  const nameless = selectsByName ? cluster.guests.filter(({ isNameUnknown }) => isNameUnknown) : [];
   const mayMatch = (guest: UnreadableGuest) =>
-    (guest.name === undefined && names !== undefined && names.length > 0) ||
+    (guest.name === undefined && selectsByName) ||
     (guest.tags === undefined && tags.length > 0) ||
     (guest.pool === undefined && pools.length > 0);
   return {
     vmids: [...members].sort((left, right) => left - right),
-    possibleMembers: cluster.unreadable.filter(
-      (guest) => !guest.template && !members.has(guest.vmid) && mayMatch(guest),
+    possibleMembers: [...cluster.unreadable.filter(mayMatch), ...nameless].filter(
+      (guest) => !guest.template && !members.has(guest.vmid),
     ),
   };
 }

@@ -96,6 +96,7 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     vmid,
     type: entry.type,
     name: entry.name || String(vmid),
+    ...(!entry.name && entry.status === 'unknown' && { isNameUnknown: true }),
     node: entry.node,
     status: entry.status,
     template: Boolean(entry.template),

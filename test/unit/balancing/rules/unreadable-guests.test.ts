@@ -7,7 +7,7 @@ import { makePlan } from '../../../../src/balancing/planner.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
 import { clusterResponses } from '../../../support/proxmox-api/proxmox-fixture.ts';
-import { guestEntry, inventoryOf } from '../../../support/proxmox-api/recorded-inventory.ts';
+import { guestEntry, inventoryOf, nodeEntry } from '../../../support/proxmox-api/recorded-inventory.ts';
 
 const DATABASE = { name: 'db-1', tags: ['db', 'plb_anti_affinity_db'], pool: 'data' };
 
@@ -87,5 +87,34 @@ describe('an unreadable guest', () => {
       tags: undefined,
       pool: '',
     });
+  });
+
+  it('may still belong to a name rule once Proxmox omits the names on an offline node', async () => {
+    const outcomeWith = async (name: string | undefined) => {
+      const responses = clusterResponses();
+      nodeEntry(responses, 'pve3').status = 'offline';
+      responses['/cluster/status'].find((entry: { name: string }) => entry.name === 'pve3').online = 0;
+      Object.assign(guestEntry(responses, 102), { node: 'pve3', status: 'unknown', name });
+      const { nodes, guests } = (await inventoryOf(responses)).cluster;
+      const online = loaded(['pve1', 'pve2'], [vm(101, 'pve1', 4, 0, DATABASE)]);
+      const cluster = {
+        ...online,
+        nodes: [...online.nodes, ...nodes.filter(({ availability }) => availability === 'Offline')],
+        guests: [...online.guests, ...guests.filter(({ vmid }) => vmid === 102)],
+      };
+      const placement = {
+        rules: [{ ...byName('AntiAffinity'), acrossDomains: true }],
+        domains: [
+          { name: 'a', nodes: ['pve1'] },
+          { name: 'b', nodes: ['pve2', 'pve3'] },
+        ],
+        drainNodes: ['pve1'],
+      };
+      const plan = makePlan(cluster, optimize({ placement }));
+      return outcomeOf({ ...plan, skipped: plan.skipped.filter(({ vmid }) => vmid === 101) });
+    };
+    expect(await outcomeWith('db-2')).to.equal('KeptApart');
+    expect(await outcomeWith('web')).to.equal('pve2');
+    expect(await outcomeWith(undefined)).to.equal('RuleUncertain');
   });
 });
