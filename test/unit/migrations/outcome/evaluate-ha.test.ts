@@ -104,6 +104,7 @@ describe('the evaluation of a guest that HA moves', () => {
     ['on the source with a running task', 3_600, { ...left, newerTasks: [task(true)] }, 'Undecided'],
     ['on the source after a task that failed', 61, ended, 'Failed'],
     ['on the source after a task that ended well', 61, { ...ended, exitStatus: 'OK' }, 'Failed'],
+    ['on the source soon after a task with warnings', 5, { ...ended, exitStatus: 'WARNINGS: 1' }, 'Failed'],
     ['on the source after it was on the target', 61, { ...left, arrivedTime: QUEUED + 30_000 }, 'Failed'],
     ['on the source in the state error', 5, { onSource: present('error') }, 'Failed'],
     ['on the target in the state error', 5, { onTarget: present('error') }, 'Failed'],
