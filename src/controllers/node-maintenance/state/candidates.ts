@@ -11,7 +11,7 @@ import { lastOpening } from '../../../policy/windows.ts';
 import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
 import type { NodeKernels } from '../../../proxmox/nodes/node-power.ts';
 import type { MaintenanceContext } from './maintenance-context.ts';
-import { inState, isSkippedAsOffline } from './node-entries.ts';
+import { inState, isSkippedAsOffline, MAX_NODES } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /** The result of checking which nodes still need maintenance. */
@@ -26,14 +26,12 @@ export interface Candidates {
   readonly why: WaitReason | undefined;
 }
 
-// The CRD's bound.
-const MAX_NODES = 64;
-
 export async function findCandidates(context: MaintenanceContext, inventory: Inventory): Promise<Candidates> {
   const { record, clock } = context;
   const { spec, status = {} } = record.object;
   const names = inventory.cluster.nodes.map(({ name }) => name).sort(compareNames);
-  const named = names.filter((name) => matchesAnyGlob(spec.nodes, name)).slice(0, MAX_NODES);
+  const selected = names.filter((name) => matchesAnyGlob(spec.nodes, name));
+  const named = selected.slice(0, MAX_NODES);
   const now = clock.now();
   const unknown: string[] = [];
   const entries = await Promise.all(
@@ -69,7 +67,9 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
     ),
     nodes: [...entries, ...left].slice(0, MAX_NODES),
     why:
-      whyNoNode(spec.nodes, names) ?? (waiting.length > 0 || spec.suspend ? undefined : whyUnknown(unknown)),
+      whyNoNode(spec.nodes, names) ??
+      whyTooMany(selected) ??
+      (waiting.length > 0 || spec.suspend ? undefined : whyUnknown(unknown)),
   };
 }
 
@@ -180,6 +180,16 @@ async function readKernels(
   const kernels = await proxmox.readKernels(node, signal);
   memory.kernels.set(node, { kernels, readAt: clock.monotonic() });
   return kernels;
+}
+
+/** Reports the selected nodes that do not fit into the status, and are therefore not maintained. */
+function whyTooMany(selected: readonly string[]): WaitReason | undefined {
+  if (selected.length <= MAX_NODES) return undefined;
+  return {
+    reason: 'InvalidSpec',
+    stalled: true,
+    message: `A maintenance handles at most ${MAX_NODES} nodes, which leaves out ${abbreviateList(selected.slice(MAX_NODES))}: split spec.nodes over several maintenances.`,
+  };
 }
 
 function whyNoNode(globs: readonly string[], names: readonly string[]): WaitReason | undefined {

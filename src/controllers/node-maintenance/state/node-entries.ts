@@ -8,7 +8,7 @@ import type { WaitReason } from './obstacles.ts';
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 
 // The CRD's bounds.
-const MAX_NODES = 64;
+export const MAX_NODES = 64;
 const MAX_GUESTS = 8;
 const MAX_GUEST_NAME_LENGTH = 32;
 const MAX_GUEST_REASON_LENGTH = 160;

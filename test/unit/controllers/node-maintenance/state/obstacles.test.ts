@@ -10,6 +10,7 @@ import {
   rebooted,
 } from '../../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
+import { createFakeProxmoxCluster } from '../../../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 
 const HOUR = 3_600_000;
 const MINUTE = 60_000;
@@ -238,6 +239,22 @@ describe('a maintenance waits, and says for what, while', () => {
     );
     expect(rebooted(world)).to.have.lengthOf(12);
     expectNoHarm(world);
+  });
+
+  it('more nodes are selected than the status can list', async () => {
+    const base = createPolicyWorld();
+    const names = Array.from({ length: 65 }, (_, index) => `pve${index + 1}`);
+    const world = createPolicyWorld(0, 0, { ...base, proxmox: createFakeProxmoxCluster(base.clock, names) });
+    // By name, pve9 is the last node.
+    for (const node of ['pve1', 'pve9'])
+      world.proxmox.power.kernels.set(node, ['6.14.8-1-pve', '6.17.2-1-pve']);
+    world.maintain({ nodes: ['*'] });
+    expect(await world.run(20 * MINUTE, () => isComplete(world))).to.equal(false);
+    expect(maintenanceCondition(world, 'Stalled')).to.equal('True InvalidSpec');
+
+    world.maintain({ nodes: ['pve9'] });
+    await world.run(20 * MINUTE);
+    expect([isComplete(world), rebooted(world)]).to.deep.equal([true, ['pve1', 'pve9']]);
   });
 
   it('no node has the name', async () => {
