@@ -66,7 +66,9 @@ function restartOf(
     return succeeded(status) ? { kind: 'LeftAlone' } : { kind: 'Failed', message: status };
   }
   const [stop] = newestFirst(tasks, STOPS, sinceSeconds);
-  const stoppedBefore = stop !== undefined && stop.starttime < (shutdownSeconds ?? Number.POSITIVE_INFINITY);
+  // After a failed stop task, the guest kept running until the reboot.
+  if (!stop || !succeeded(stop.status ?? '')) return { kind: 'Down' };
+  const stoppedBefore = stop.starttime < (shutdownSeconds ?? Number.POSITIVE_INFINITY);
   return { kind: stoppedBefore ? 'LeftAlone' : 'Down' };
 }
 

@@ -11,6 +11,36 @@ function task(type: string, id: string, seconds: number, user: string): object {
   return { upid, node: 'pve3', type, id, user, starttime, endtime: starttime + 1, status: 'OK' };
 }
 
+async function restartAfter(tasks: readonly object[]) {
+  const reader: ProxmoxReader = {
+    get: async (_path, { typefilter, vmid } = {}) => ({
+      proxmoxTime: (BOOT + 500) * 1_000,
+      data: tasks.filter(
+        (each) =>
+          (typefilter === undefined || ('type' in each && each.type === typefilter)) &&
+          (vmid === undefined || ('id' in each && each.id === String(vmid))),
+      ),
+    }),
+  };
+  const guests = [{ node: 'pve3', vmid: 901, type: 'qemu' }] as const;
+  const asked = { node: 'pve3', guests, since: (BOOT - 120) * 1_000 };
+  const found = await readRestarts(bind(reader, new AbortController().signal), asked);
+  return found.get(901);
+}
+
+describe('a guest that a user tried to stop just before the reboot', () => {
+  for (const [status, kind] of [
+    ['OK', 'LeftAlone'],
+    ['VM quit/powerdown failed - got timeout', 'Down'],
+  ]) {
+    it(`is ${kind} if the task ended with '${status}'`, async () => {
+      const stop = { ...task('qmshutdown', '901', -60, 'anna@pam'), status };
+      expect(await restartAfter([stop])).to.deep.equal({ kind });
+      expect(await restartAfter([stop, task('stopall', '', 2, 'root@pam')])).to.deep.equal({ kind });
+    });
+  }
+});
+
 describe('a guest that a reboot shut down and that runs again', () => {
   it('is left alone when a user then stops all guests of the node', async () => {
     const tasks = [
@@ -21,19 +51,6 @@ describe('a guest that a reboot shut down and that runs again', () => {
       task('stopall', '', 300, 'anna@pam'),
       task('qmshutdown', '901', 301, 'anna@pam'),
     ];
-    const reader: ProxmoxReader = {
-      get: async (_path, { typefilter, vmid } = {}) => ({
-        proxmoxTime: (BOOT + 500) * 1_000,
-        data: tasks.filter(
-          (each) =>
-            (typefilter === undefined || ('type' in each && each.type === typefilter)) &&
-            (vmid === undefined || ('id' in each && each.id === String(vmid))),
-        ),
-      }),
-    };
-    const guests = [{ node: 'pve3', vmid: 901, type: 'qemu' }] as const;
-    const asked = { node: 'pve3', guests, since: (BOOT - 120) * 1_000 };
-    const found = await readRestarts(bind(reader, new AbortController().signal), asked);
-    expect(found.get(901)).to.deep.equal({ kind: 'LeftAlone' });
+    expect(await restartAfter(tasks)).to.deep.equal({ kind: 'LeftAlone' });
   });
 });
