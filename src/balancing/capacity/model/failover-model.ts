@@ -94,8 +94,9 @@ export function runningOn({ guests, index }: FailoverModel, nodes: readonly stri
 
 /** Returns the guest without its temporary blocks. Most guests have none, and are not copied. */
 function withoutTemporaryBlocks(guest: Guest): Guest {
-  const { cooldownUntil, leftNodes, lock, activeTask, settling } = guest;
-  if (!settling && (cooldownUntil ?? leftNodes ?? lock ?? activeTask) === undefined) return guest;
-  const { cooldownUntil: _, leftNodes: __, ...unblocked } = guest;
+  const { cooldownUntil, hardToMigrateUntil, leftNodes, lock, activeTask, settling } = guest;
+  if (!settling && (cooldownUntil ?? hardToMigrateUntil ?? leftNodes ?? lock ?? activeTask) === undefined)
+    return guest;
+  const { cooldownUntil: _, leftNodes: __, hardToMigrateUntil: ___, ...unblocked } = guest;
   return { ...unblocked, lock: undefined, activeTask: undefined, settling: false };
 }

@@ -35,6 +35,18 @@ describe("a policy's failover check", () => {
     expect(nodes[2]?.message).to.match(/^If n12 is lost, 1 guest has no place/);
   });
 
+  it('frees capacity by moving guests that are hard to migrate', () => {
+    const tight = clusterWith([70, 40, 40]);
+    const guests = tight.guests.map((each) => ({
+      ...each,
+      ha: undefined,
+      hardToMigrateUntil: '2026-01-02T00:00:00Z',
+    }));
+    const { nodeLoss } = evaluateNodeLoss({ ...tight, guests }, optimize({ placement: { failures: 1 } }));
+
+    expect(nodeLoss.survives).to.equal('Yes');
+  });
+
   it('checks as many pairs as it has time for', () => {
     expect(evaluateNodeLoss(large, twoFailures).nodeLoss.survives).to.equal('Yes');
   });
