@@ -14,8 +14,8 @@ const MAX_MIGRATIONS = 1_000;
 
 /**
  * Returns the oldest policy's spec, plus the exclusions and required rules of the newer policies. Newer
- * DryRun policies are ignored unless all policies are DryRun. Merging keeps the restrictions in force if a
- * restore recreates the policies in a different order.
+ * DryRun policies add rules only if all policies are DryRun, because a trial rule may contradict a real one.
+ * Merging keeps the restrictions in force if a restore recreates the policies in a different order.
  */
 export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
   const all = policies
@@ -25,7 +25,7 @@ export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
   const hasOnlyDryRuns = all.every(({ mode }) => mode === 'DryRun');
   const specs = all.filter(({ mode }, index) => index === 0 || mode !== 'DryRun' || hasOnlyDryRuns);
   const union = <T>(listOf: (exclusions: PolicySpec['exclusions']) => readonly T[]) => [
-    ...new Set(specs.flatMap(({ exclusions }) => listOf(exclusions))),
+    ...new Set(all.flatMap(({ exclusions }) => listOf(exclusions))),
   ];
   const exclusions: Required<PolicySpec['exclusions']> = {
     nodes: union(({ nodes }) => nodes),
@@ -37,7 +37,7 @@ export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
   };
   const [oldest = POLICY_DEFAULTS, ...younger] = specs;
   // The tags of ProxLB exclude guests too.
-  const proxlbTags = specs.some(({ placement }) => placement.proxlbTags);
+  const proxlbTags = all.some(({ placement }) => placement.proxlbTags);
   const placement = younger.map((spec) => spec.placement).reduce(withRequiredRules, oldest.placement);
   return { ...oldest, exclusions, placement: { ...placement, ...(proxlbTags && { proxlbTags }) } };
 }

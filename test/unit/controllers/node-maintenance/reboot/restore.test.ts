@@ -96,18 +96,15 @@ describe('a maintenance that is restored', () => {
     expect(rebooted(world)).to.deep.equal(['pve1', 'pve2', 'pve3']);
   });
 
-  for (const [mode, expected] of [
-    ['Automatic', ['pve1']],
-    ['DryRun', []],
-  ] as const) {
-    it(`${mode === 'DryRun' ? 'respects' : 'ignores'} a dry run's exclusions beside an older ${mode} policy`, async () => {
+  for (const mode of ['Automatic', 'DryRun'] as const) {
+    it(`respects a dry run's exclusions beside an older ${mode} policy`, async () => {
       const world = outdatedWorld();
       world.apply('first', { spec: { mode, exclusions: { vmids: [101] } } });
       await world.run(2_000);
       world.apply('second', { spec: { mode: 'DryRun', exclusions: { vmids: [100] } } });
       world.maintain({ nodes: ['pve1', 'pve2'] });
       await world.run(HOUR);
-      expect(rebooted(world)).to.deep.equal(expected);
+      expect(rebooted(world)).to.deep.equal([]);
     });
   }
 
