@@ -53,6 +53,21 @@ describe('two maintenances that know nothing of each other', () => {
     expect(maintenanceCondition(world, 'Stalled', 'other/kernel')).to.equal(undefined);
   });
 
+  it('do not drain into each other endlessly if the credentials may not lock', async () => {
+    const world = twoTenants(4);
+    world.proxmox.power.mayLock = false;
+    await world.run(HOUR);
+    const migrations = world.proxmox.requests.length;
+    for (const name of ['kernel', 'other/kernel'])
+      expect(isComplete(world, name) || conditionMessage(world, 'Stalled', name) !== undefined).to.equal(
+        true,
+      );
+    await world.run(3 * HOUR);
+    expect(world.proxmox.requests).to.have.lengthOf(migrations);
+    // Each of the 8 guests may leave each of the two nodes twice.
+    expect(migrations).to.be.at.most(32);
+  });
+
   it('reboot in the time slots of their nodes if the credentials may not lock', async () => {
     for (let offsetMs = 0; offsetMs < 3 * MINUTE; offsetMs += 35_000) {
       const world = twoTenants(0);
