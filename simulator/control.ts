@@ -192,12 +192,13 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
       if (!cluster.ceph) throw new Error('the simulated cluster has no Ceph');
       cluster.ceph.warning = check;
     },
-    /** Adds or removes the QDevice, or starts or stops its daemon on all nodes. */
-    setQDevice(state: Corosync['qdevice']): void {
+    /** Adds or removes the QDevice, or starts or stops its daemons. `stoppedOn` stops only some of them. */
+    setQDevice(state: Corosync['qdevice'], stoppedOn: readonly string[] = []): void {
       settle();
       const { corosync } = cluster;
       if ((state === 'none') !== (corosync.qdevice === 'none')) corosync.version += 1;
       corosync.qdevice = state;
+      corosync.stoppedOn = stoppedOn;
     },
     /** Disarms HA like `disarm-ha` in PVE 9.2. Undefined arms HA again. */
     disarmHa(mode: 'freeze' | 'ignore' | undefined): void {

@@ -53,6 +53,8 @@ export interface Cluster {
 export interface Corosync {
   /** `stopped`: the QDevice is configured, but its daemon runs on no node. */
   qdevice: 'none' | 'running' | 'stopped';
+  /** The nodes on which the daemon of a running QDevice is stopped. */
+  stoppedOn?: readonly string[];
   /** The `config_version`, which every change to corosync.conf increases. */
   version: number;
 }

@@ -19,9 +19,9 @@ import { type Inventory, readInventory } from './inventory/inventory.ts';
 import { createUnusedFeatureCache } from './inventory/unused-features.ts';
 import { createLoadStore } from './loads/load-store.ts';
 import { withNodeHistories } from './loads/node-history.ts';
-import { createQDeviceLookup } from './nodes/configured-qdevice.ts';
 import { cacheFailoverFacts } from './nodes/failover-facts.ts';
 import type { NodePower } from './nodes/node-power.ts';
+import { createQDeviceLookup } from './nodes/qdevice-lookup.ts';
 import { isShuttingDown, readInterfaces, readKernels, readUptime, rebootNode } from './nodes/reboot.ts';
 import { mayLockReboots, readRebootLock, releaseRebootLock, takeRebootLock } from './nodes/reboot-lock.ts';
 import { readOnbootGuests, readRestarts, readSystemUuid, startGuests } from './nodes/restart.ts';
@@ -127,8 +127,8 @@ export function createProxmoxCluster(
   openAccount?: OpenAccount,
   { readsInBackground = true, openCacheAccount = openAccount } = {},
 ): ProxmoxCluster {
-  const findStoppedQDevice = createQDeviceLookup();
-  const failoverFacts = cacheFailoverFacts(findStoppedQDevice);
+  const qdeviceLookup = createQDeviceLookup();
+  const failoverFacts = cacheFailoverFacts(qdeviceLookup);
   const targets = createTargetCache();
   const cacheAccounts = openCacheAccount && groupAccounts(openCacheAccount);
   const targetChecks = createTargetChecks(client, cacheAccounts?.open);
@@ -208,7 +208,8 @@ export function createProxmoxCluster(
     },
     readTime: async (signal) => (await client.get('/version', {}, signal)).proxmoxTime,
     readKernels: (node, signal) => readKernels(readerOf(signal), node),
-    readShutdownImpact: (node, signal) => readShutdownImpact(readerOf(signal), node, findStoppedQDevice),
+    readShutdownImpact: (node, signal, options) =>
+      readShutdownImpact(readerOf(signal), node, qdeviceLookup, options),
     readUptime: (node, signal) => readUptime(readerOf(signal), node),
     isShuttingDown: (node, since, signal) => isShuttingDown(readerOf(signal), node, since),
     readInterfaces: (node, signal) => readInterfaces(readerOf(signal), node),

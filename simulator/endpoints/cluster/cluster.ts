@@ -59,9 +59,13 @@ function members({ cluster }: Call) {
   }));
 }
 
+function runsQDevice({ corosync }: Call['cluster'], node: string): boolean {
+  return corosync.qdevice === 'running' && !corosync.stoppedOn?.includes(node);
+}
+
 /** GET /cluster/config/qdevice: empty unless a QDevice is running (docs/development/proxmox-api.md §14.6). */
-function qdevice({ cluster }: Call) {
-  if (cluster.corosync.qdevice !== 'running') return {};
+function qdevice({ cluster, localNode }: Call) {
+  if (!runsQDevice(cluster, localNode.name)) return {};
   return {
     Model: 'Net',
     Algorithm: cluster.nodes.size % 2 === 0 ? 'Fifty-Fifty split' : 'LMS',
@@ -71,12 +75,18 @@ function qdevice({ cluster }: Call) {
   };
 }
 
-/** GET /nodes/{node}/report, reduced to the host name and the quorum section of corosync.conf. */
+/** GET /nodes/{node}/report, reduced to the host name, the members and the quorum section of corosync.conf. */
 function report({ cluster, node }: Call): string {
   const algorithm = cluster.nodes.size % 2 === 0 ? 'ffsplit' : 'lms';
   const device = `  device {\n    model: net\n    net {\n      algorithm: ${algorithm}\n    }\n  }\n`;
   const quorum = `quorum {\n${cluster.corosync.qdevice === 'none' ? '' : device}  provider: corosync_votequorum\n}`;
-  return `\n# hostname\n${node.name}\n\n# cat /etc/pve/corosync.conf 2>/dev/null\n${quorum}\n\n# ha-manager status\n`;
+  const rows = [...cluster.nodes.values()]
+    .filter(({ online }) => online)
+    .map(({ name, number, ip }) => {
+      const flags = runsQDevice(cluster, name) ? 'A,V,NMW' : 'NR';
+      return `0x${number.toString(16).padStart(8, '0')}          1 ${flags.padStart(10)} ${ip}\n`;
+    });
+  return `\n# hostname\n${node.name}\n\n# pvecm status\n${rows.join('')}\n# cat /etc/pve/corosync.conf 2>/dev/null\n${quorum}\n\n# ha-manager status\n`;
 }
 
 export const clusterRoutes: readonly Route[] = [

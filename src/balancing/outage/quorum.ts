@@ -5,6 +5,8 @@ import { type Outage, type OutageFinding, type Reading, unreadableFinding } from
 export interface Quorum {
   readonly members: readonly QuorumMember[];
   readonly qdevice: QDevice | undefined;
+  /** The online nodes that lack the QDevice's vote. Absent unless the endpoint's QDevice is connected. */
+  readonly disconnectedNodes?: Reading<readonly string[]>;
 }
 
 interface QuorumMember {
@@ -27,9 +29,24 @@ export function assessQuorum({ nodes }: Outage, reading: Reading<Quorum>): reado
     return [unreadableFinding('Quorum', 'The votes', `corosync does not list ${abbreviateList(unlisted)}`)];
   }
   const { left, needed } = countVotes(quorum, nodes);
-  if (left >= needed) return [];
+  if (left >= needed) return assessQDeviceVote(quorum, nodes);
   const message = `Without ${abbreviateList(nodes)} the cluster would have ${left} of the ${needed} votes that it needs`;
   return [{ subject: 'Quorum', verdict: 'Unsafe', message, ...findRemedy(quorum, nodes) }];
+}
+
+/** If the quorum depends on the QDevice, checks that every remaining node gets its vote. */
+function assessQDeviceVote(quorum: Quorum, down: readonly string[]): readonly OutageFinding[] {
+  const { qdevice, disconnectedNodes } = quorum;
+  if (!qdevice || !disconnectedNodes) return [];
+  const { left, needed } = countVotes({ ...quorum, qdevice: { ...qdevice, isConnected: false } }, down);
+  if (left >= needed) return [];
+  if (disconnectedNodes.kind === 'Unreadable')
+    return [unreadableFinding('Quorum', 'The votes', disconnectedNodes.detail)];
+  const affected = disconnectedNodes.value.filter((node) => !down.includes(node));
+  if (affected.length === 0) return [];
+  const names = abbreviateList(affected);
+  const message = `Without ${abbreviateList(down)} the quorum depends on the QDevice, which does not vote for ${names}`;
+  return [{ subject: 'Quorum', verdict: 'Unsafe', message, remedy: `restart corosync-qdevice on ${names}` }];
 }
 
 function countVotes({ members, qdevice }: Quorum, down: readonly string[]) {

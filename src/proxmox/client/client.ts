@@ -221,8 +221,9 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   return {
     async get(path, query = {}, signal, account) {
       const combinedSignal = anySignal(signal, closed.signal);
-      const isNodePath = nodeOfPath(path) !== undefined;
-      const own = account ?? openAccount(isNodePath ? MAX_RESPONSE_BYTES : MAX_CLUSTER_BYTES);
+      // A system report consists of padded tables, and the meter charges each space as a list entry.
+      const isSmall = nodeOfPath(path) !== undefined && !path.endsWith('/report');
+      const own = account ?? openAccount(isSmall ? MAX_RESPONSE_BYTES : MAX_CLUSTER_BYTES);
       try {
         return await withRetries(
           () => getOnce({ path, query, account: own }, combinedSignal),

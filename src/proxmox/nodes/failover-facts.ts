@@ -6,7 +6,7 @@ import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { readCeph, readCephRevision } from './ceph.ts';
-import { createQDeviceLookup, type QDeviceLookup } from './configured-qdevice.ts';
+import { createQDeviceLookup, type QDeviceLookup } from './qdevice-lookup.ts';
 import { readQuorum, readRunningQDevice } from './quorum.ts';
 import { toReading } from './reading.ts';
 
@@ -29,11 +29,11 @@ export async function readFailoverFacts(reader: BoundReader, cluster: Cluster): 
 async function readAll(
   reader: BoundReader,
   { nodes }: Cluster,
-  findStoppedQDevice: QDeviceLookup,
+  qdeviceLookup: QDeviceLookup,
 ): Promise<FactsWithSource> {
   const members = nodes.map(({ name, availability }) => ({ name, online: availability !== 'Offline' }));
   const [quorum, { ceph, cephSource }, privileges] = await Promise.all([
-    toReading(readQuorum(reader, members, findStoppedQDevice)),
+    toReading(readQuorum(reader, members, qdeviceLookup)),
     findCeph(reader, nodes),
     toReading(reader.read(permissions, '/access/permissions')),
   ]);
@@ -76,7 +76,7 @@ const MAX_AGE_MS = 900_000;
  * Caches a healthy cluster's facts for `MAX_AGE_MS`, or until a node's availability changes. The QDevice and
  * Ceph can fail at any time, so every cache hit checks them again, with one request each.
  */
-export function cacheFailoverFacts(findStoppedQDevice: QDeviceLookup) {
+export function cacheFailoverFacts(qdeviceLookup: QDeviceLookup) {
   let cached: (FactsWithSource & { readonly key: string; readonly time: number }) | undefined;
   return async (reader: BoundReader, { cluster, proxmoxTime }: Inventory, isFresh: boolean) => {
     const key = cluster.nodes
@@ -87,7 +87,7 @@ export function cacheFailoverFacts(findStoppedQDevice: QDeviceLookup) {
     const isRecent = !isFresh && last?.key === key && Math.abs(proxmoxTime - last.time) < MAX_AGE_MS;
     if (isRecent && (await isUnchanged(reader, last))) return last.facts;
     cached = undefined;
-    const found = await readAll(reader, cluster, findStoppedQDevice);
+    const found = await readAll(reader, cluster, qdeviceLookup);
     if (isSteady(found.facts)) cached = { ...found, key, time: proxmoxTime };
     return found.facts;
   };

@@ -9,7 +9,12 @@ import type { GuestOnNode } from '../responses/guest-responses.ts';
  */
 export interface NodePower {
   readKernels(node: string, signal: AbortSignal): Promise<NodeKernels>;
-  readShutdownImpact(node: string, signal: AbortSignal): Promise<ShutdownImpact>;
+  /** With `skipsVotes`, the quorum is `Unreadable`. Reading the votes may take seconds. */
+  readShutdownImpact(
+    node: string,
+    signal: AbortSignal,
+    options?: { readonly skipsVotes: boolean },
+  ): Promise<ShutdownImpact>;
   /** Reads the node's uptime. Throws `NodeUnreachable` while the node is down. */
   readUptime(
     node: string,

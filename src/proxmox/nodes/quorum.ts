@@ -1,7 +1,7 @@
 import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
 import { type BoundReader, unlessError } from '../responses/reader.ts';
 import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } from '../responses/schema.ts';
-import type { QDeviceLookup } from './configured-qdevice.ts';
+import type { QDeviceLookup } from './qdevice-lookup.ts';
 
 /** GET /cluster/config/nodes. Empty on a standalone host. */
 const corosyncNodes = list(object({ node: NODE_NAME }, { quorum_votes: DECIMAL }));
@@ -12,7 +12,7 @@ const qdeviceStatus = partial({ State: text(), Algorithm: text() });
 export async function readQuorum(
   reader: BoundReader,
   nodes: readonly { readonly name: string; readonly online: boolean | number }[],
-  findStoppedQDevice: QDeviceLookup,
+  qdeviceLookup: QDeviceLookup,
 ): Promise<Quorum> {
   const [configured, device] = await Promise.all([
     reader.read(corosyncNodes, '/cluster/config/nodes'),
@@ -25,9 +25,14 @@ export async function readQuorum(
   }
   const online = new Set(nodes.filter((node) => node.online).map(({ name }) => name));
   const members = [...votes].map(([node, count]) => ({ node, votes: count, isOnline: online.has(node) }));
+  if (device?.isConnected)
+    return { members, qdevice: device, disconnectedNodes: await qdeviceLookup.findDisconnectedNodes(reader) };
   // With an even number of nodes, a QDevice has one vote, and the quorum is the same without it.
   const mayRaiseQuorum = members.length > 1 && members.length % 2 === 1;
-  return { members, qdevice: device ?? (mayRaiseQuorum ? await findStoppedQDevice(reader) : undefined) };
+  return {
+    members,
+    qdevice: device ?? (mayRaiseQuorum ? await qdeviceLookup.findStopped(reader) : undefined),
+  };
 }
 
 /** Reads the QDevice as its daemon on the endpoint reports it. Undefined if no daemon runs there. */

@@ -4,8 +4,8 @@ import type { BoundReader } from '../responses/reader.ts';
 import { isMigrateTask } from '../responses/upid.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import { readCephForShutdown } from './ceph.ts';
-import type { QDeviceLookup } from './configured-qdevice.ts';
 import type { ShutdownImpact } from './node-power.ts';
+import type { QDeviceLookup } from './qdevice-lookup.ts';
 import { readQuorum } from './quorum.ts';
 import { toReading } from './reading.ts';
 
@@ -13,17 +13,19 @@ import { toReading } from './reading.ts';
 const HARMLESS_TASK = /^(?:vnc|spice)|mtunnel$/;
 
 const DAY_SECONDS = 86_400;
+const SKIPPED = { kind: 'Unreadable', detail: 'they were not requested' } as const;
 
 export async function readShutdownImpact(
   reader: BoundReader,
   node: string,
-  findStoppedQDevice: QDeviceLookup,
+  qdeviceLookup: QDeviceLookup,
+  { skipsVotes = false } = {},
 ): Promise<ShutdownImpact> {
   const { data: status } = await reader.read(clusterStatus, '/cluster/status');
   const members = status.filter((entry) => entry.type === 'node');
   const nodes = members.map(({ name }) => name);
   const [quorum, ceph, tasks, options] = await Promise.all([
-    toReading(readQuorum(reader, members, findStoppedQDevice)),
+    skipsVotes ? SKIPPED : toReading(readQuorum(reader, members, qdeviceLookup)),
     toReading(readCephForShutdown(reader, node, nodes)),
     readNodeTasks(reader, node, { source: 'active' }),
     reader.read(datacenterOptions, '/cluster/options'),

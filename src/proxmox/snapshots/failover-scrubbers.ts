@@ -1,6 +1,6 @@
 import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
-import { reduceReport } from '../nodes/configured-qdevice.ts';
 import { parseCrushRules } from '../nodes/crush-rules.ts';
+import { reduceReport } from '../nodes/system-report.ts';
 import { matches } from '../responses/schema.ts';
 import { byFixedKey, keep, listOf, nameOf, record, type Scrubber, text } from './scrubber.ts';
 

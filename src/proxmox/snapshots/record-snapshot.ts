@@ -5,8 +5,8 @@ import { examineGuest } from '../guests/examine-guest.ts';
 import { createTargetChecks } from '../guests/target-checks.ts';
 import { onlineNodes } from '../inventory/inventory.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
-import { reduceReport } from '../nodes/configured-qdevice.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
+import { reduceReport } from '../nodes/system-report.ts';
 import { bind, type ProxmoxReader } from '../responses/reader.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 

@@ -91,6 +91,7 @@ describe('the failover verdict', () => {
   for (const title of [
     'guests of every kind',
     'two nodes with a QDevice',
+    'two nodes whose QDevice is stopped on the node that is not the endpoint',
     'three nodes with a stopped QDevice',
     'three nodes with a removed QDevice',
     'a Ceph pool of 2/2',
@@ -187,6 +188,55 @@ describe('the failover verdict', () => {
     expect((await cslb('snapshot')).stdout)
       .to.include('algorithm: lms')
       .and.not.to.include('# hostname');
+  });
+
+  it('blocks only the reboot that would leave a node without the vote of the QDevice', async () => {
+    const { simulator, proxmox, advance } = await start({
+      nodes: nodesOf(64, 64),
+      cluster: { qdevice: true },
+    });
+    const reboot = async (node: string) =>
+      assessOutage({ kind: 'Planned', nodes: [node] }, await proxmox.readShutdownImpact(node, signal))
+        .verdict;
+    expect(await reboot('pve1')).to.equal('Safe');
+
+    simulator.control.setQDevice('running', ['pve2']);
+    await advance(5 * MINUTE);
+    expect([await reboot('pve1'), await reboot('pve2')]).to.deep.equal(['Unsafe', 'Safe']);
+    await advance(5 * MINUTE);
+    await proxmox.readShutdownImpact('pve1', signal, { skipsVotes: true });
+    expect(simulator.requests().filter(({ path }) => path.endsWith('/report'))).to.have.lengthOf(2);
+  });
+
+  it('reads a system report with a megabyte of padded tables', async () => {
+    const { simulator, evaluate } = await start(FAILOVER_CASES['three nodes with a removed QDevice']);
+    const table = `${'rpool/data'.padEnd(99)}\n`.repeat(10_000);
+    const body = JSON.stringify({ data: `${table}# cat /etc/pve/corosync.conf\nquorum {\n}` });
+    simulator.control.addFault({
+      matches: { path: /report/ },
+      times: 10,
+      effect: { kind: 'answer', status: 200, reason: 'OK', body },
+    });
+
+    expect(await evaluate()).to.match(/^Yes/);
+  });
+
+  it('still plans, and backs off, if a proxy drops every system report', async () => {
+    const { simulator, advance, evaluate } = await start(
+      FAILOVER_CASES['three nodes with a removed QDevice'],
+    );
+    simulator.control.addFault({ matches: { path: /report/ }, times: 100, effect: { kind: 'loseAnswer' } });
+    const reports = () => simulator.requests().filter(({ path }) => path.endsWith('/report')).length;
+    // The lost connection may also fail the requests that are queued behind the report.
+    const retry = () => evaluate().catch(evaluate);
+    expect(await retry()).to.match(/^Unknown: .*pvereport/);
+    await advance(5 * MINUTE);
+    await retry();
+    const before = reports();
+    await advance(6 * MINUTE);
+
+    expect(await evaluate()).to.match(/^Unknown: .*pvereport/);
+    expect(reports()).to.equal(before);
   });
 
   it('reads all of Ceph only every 15 minutes, on request, or after a change', async () => {

@@ -296,7 +296,8 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       return known === undefined ? undefined : known === target;
     },
     readKernels: (...call) => onNode('readKernels', call, power.readKernels),
-    readShutdownImpact: (...call) => onNode('readShutdownImpact', call, power.readShutdownImpact),
+    readShutdownImpact: (node, signal) =>
+      onNode('readShutdownImpact', [node, signal], power.readShutdownImpact),
     readInterfaces: (...call) => onNode('readInterfaces', call, power.readInterfaces),
     readUptime: (...call) => onNode('readUptime', call, power.readUptime),
     async isShuttingDown(node, since, signal) {

@@ -37,6 +37,23 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
   },
   'two nodes': { nodes: nodesOf(64, 64), says: /^No: .*loses its quorum.* add a QDevice\.$/ },
   'two nodes with a QDevice': { nodes: nodesOf(64, 64), cluster: { qdevice: true }, says: /^Yes/ },
+  'two nodes whose QDevice is stopped on the node that is not the endpoint': {
+    nodes: nodesOf(64, 64),
+    arrange: (control) => control.setQDevice('running', ['pve2']),
+    says: /^No: if pve1 is lost, .*restart corosync-qdevice on pve2/,
+  },
+  'two nodes with a QDevice and no system report': {
+    nodes: nodesOf(64, 64),
+    cluster: { qdevice: true },
+    arrange: failing(/report/),
+    says: /^Unknown: .*pvereport/,
+  },
+  'four nodes with a QDevice and no system report': {
+    nodes: nodesOf(64, 64, 64, 64),
+    cluster: { qdevice: true },
+    arrange: failing(/report/),
+    says: /^Yes/,
+  },
   'three nodes with a stopped QDevice': {
     arrange: (control) => control.setQDevice('stopped'),
     says: /^No: .* 2 of the 3 votes.* reconnect the QDevice/,

@@ -82,7 +82,7 @@ function allowedOn(guest: Guest, node: string): Guest {
 
 function withVote(facts: FailoverFacts, node: string): FailoverFacts {
   if (facts.quorum.kind !== 'Read') return facts;
-  const { members, qdevice } = facts.quorum.value;
-  const value = { members: [...members, { node, votes: 1, isOnline: true }], qdevice };
+  const quorum = facts.quorum.value;
+  const value = { ...quorum, members: [...quorum.members, { node, votes: 1, isOnline: true }] };
   return { ...facts, quorum: { kind: 'Read', value } };
 }

@@ -150,7 +150,9 @@ async function evaluateNode(
   const { action } = spec;
   const node = entry.name;
   const shutsDown = spec.guestsThatCannotMove === 'Shutdown';
-  const impact = await proxmox.readShutdownImpact(node, signal);
+  // A node may be kept empty for weeks, and no further step depends on the votes.
+  const skipsVotes = entry.state === ACTIONS[action].finalState;
+  const impact = await proxmox.readShutdownImpact(node, signal, { skipsVotes });
   const missingPrivileges = rebootsNodes(action)
     ? await proxmox.missingPowerPrivileges(signal, shutsDown)
     : [];
