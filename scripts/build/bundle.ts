@@ -73,7 +73,7 @@ const includeCrds: Plugin = {
 const includePage = (assets: PageAssets): Plugin => ({
   name: 'include-page',
   setup({ onLoad }) {
-    onLoad({ filter: /[/\\]page-assets\.ts$/ }, () => ({
+    onLoad({ filter: /[/\\]commands[/\\]ui[/\\]assets\.ts$/ }, () => ({
       contents: `export const pageAssets = async () => (${JSON.stringify(assets)});`,
     }));
   },
