@@ -128,7 +128,7 @@ describe('the notes of the operator chart', () => {
   it('are about a namespace that is watched', async () => {
     const text = await notes('watchNamespaces={one,two}');
     expect(text).to.include('watches the namespaces one, two.');
-    expect(text.match(/--namespace one\b/g)).to.have.length(3);
+    expect(text.match(/--namespace one\b/g)).to.have.length(4);
   });
 
   it('name what the operator may read, if the values say so', async () => {
