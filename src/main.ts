@@ -53,8 +53,8 @@ const io: ProcessIo = {
   },
 };
 
-// An output error, such as a full log disk, must not stop a command from following its migrations. A reader
-// that closes the pipe early (`| head`) is not an error.
+// Record output errors, such as a full log disk, and report them at exit, so that the command keeps tracking
+// its migrations. Ignore EPIPE, which only means that the reader closed the pipe early (`| head`).
 let outputError: Error | undefined;
 for (const stream of OUTPUTS) {
   stream.on('error', (error: NodeJS.ErrnoException) => {
@@ -65,13 +65,13 @@ for (const stream of OUTPUTS) {
 const [, program = '', ...args] = process.argv;
 let exitCode = await run(basename(program));
 await flush(OUTPUTS);
-// Wait one tick, so that a failure of the last write has been reported.
+// Wait one tick, so that the error handler above runs if the last write failed.
 await setImmediate();
 if (outputError) {
   process.stderr.write(`cslb: The output cannot be written: ${outputError.message}.\n`);
   exitCode ||= 1;
 }
-// Exit immediately, so that no leftover task keeps acting after the command has returned.
+// After a long-running command, exit immediately, so that no leftover background task keeps running.
 if (stop) process.exit(exitCode);
 process.exitCode = exitCode;
 
@@ -83,12 +83,16 @@ function run(name: string): Promise<ExitCode> {
   return runCommandLine(given, io, COMMANDS);
 }
 
-/** Prompts for a line, hidden unless `echo` is set. Returns undefined if stdin ends or is not a terminal. */
+/**
+ * Prompts for a line of input. The input is hidden unless `echo` is set. Returns undefined if stdin ends or
+ * is not a terminal.
+ */
 async function prompt(question: string, { echo = false } = {}): Promise<string | undefined> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) return undefined;
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
-  // Outside readline's terminal mode, the terminal itself echoes the input.
+  // With `terminal: true`, readline takes over echoing and writes to `nowhere`, which hides the input. With
+  // `terminal: false`, the terminal echoes the input as usual.
   const terminal = createInterface({ input: stdin, output: nowhere, terminal: !echo });
   terminal.on('SIGINT', () => process.exit(130));
   stderr.write(question);

@@ -67,13 +67,15 @@ Examples:
     const policy = file === undefined ? undefined : await readPolicyFile(file, io);
     const spec = balanceSpec(options, policy?.spec);
     const isDryRun = spec.mode === 'DryRun';
-    // A manual run counts as an approval. A run with shared state may come from a timer, so it does not.
+    // Running the command by hand counts as approving its plan. With `--shared-state`, a systemd timer may
+    // have started the command, so mode Approve is rejected.
     if (location.kind === 'Shared' && policy?.spec.mode === 'Approve' && !isDryRun) {
       throw invalidInput(`${file}: mode Approve needs the Kubernetes operator: use DryRun or Automatic.`);
     }
     const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
       const { identity, quorate } = cluster.probe;
-      // A node without quorum has an outdated copy of the lock, which does not show that another run is active.
+      // Check the quorum before taking the lock. A node without quorum may still see a lock that was released
+      // long ago, and would wrongly report that another run is active.
       if (location.kind === 'Shared' && !quorate) throw notQuorate();
       const state = await openRunState(location, { identity, isDryRun }, io.env);
       if (state === undefined) return reportLocked(location, options, io);
@@ -88,7 +90,10 @@ Examples:
   },
 };
 
-/** Reports that another run holds the lock. With a timer on every node, that is normal and not a failure. */
+/**
+ * Reports that another run holds the lock. With `--shared-state` the exit code is 0, because a timer starts
+ * the command on every node and only one node can get the lock.
+ */
 function reportLocked({ kind }: StateLocation, options: BalanceOptions, io: CommandIo): ExitCode {
   const message = 'Another run of cslb is in progress on this cluster.';
   progressSink(options, io).write(`${message}\n`);
@@ -119,7 +124,7 @@ async function balanceOnce(
   try {
     const readOnlyUser = createReadOnlyUser(cluster.client);
     const proxmox = createProxmoxCluster(readOnlyUser.reader, undefined, { readsInBackground: false });
-    // The probe reads the size of each node's ZFS cache.
+    // Probe the cluster first, because planning needs the ZFS cache sizes that the probe reads.
     await proxmox.probe(signal);
     await runBalance({
       proxmox,
@@ -157,7 +162,8 @@ async function balanceOnce(
     io.stderr.write(`cslb: ${messageOf(signal.reason)}.\n`);
     return 1;
   }
-  // A quiet run without a plan prints nothing else that lists these exclusions.
+  // Warn about exclusions that are probably misspelled. If `--quiet` is set and there is no plan, no other
+  // output mentions them.
   if (options.run.quiet && progress.plan === undefined && nearMisses.length > 0) {
     io.stderr.write(`cslb: These exclusions match nothing now: ${printable(abbreviateList(nearMisses))}.\n`);
   }
@@ -170,7 +176,10 @@ async function balanceOnce(
   return result.isGood ? 0 : 1;
 }
 
-/** Whether to show the live table. Verbose log lines would corrupt it. */
+/**
+ * Whether to show the live migration table. `--verbose` disables the table, because log lines would corrupt
+ * it.
+ */
 function showsLiveTable({ run }: BalanceOptions, io: CommandIo): boolean {
   return canRedraw(io) && run['no-wait'] !== true && !run.quiet && run.output !== 'json' && !io.isVerbose;
 }

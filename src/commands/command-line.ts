@@ -51,7 +51,8 @@ export async function runCommandLine(
   } catch (error) {
     io.stderr.write(`${program.name}: ${printable(messageOf(error))}\n`);
     if (isVerbose && error instanceof Error) io.stderr.write(`${error.stack}\n`);
-    // A `Stall` also exits with 2, because a retry cannot succeed until the user acts.
+    // Exit with 2 if a retry cannot succeed until the user fixes something (error actions `User` and
+    // `Stall`).
     if (isOperatorError(error)) return error.action === 'User' || error.action === 'Stall' ? 2 : 1;
     if (!isVerbose) io.stderr.write('This is a bug in cslb. Please report it with what --verbose prints.\n');
     return 1;

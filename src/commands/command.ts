@@ -13,12 +13,15 @@ export interface ProcessIo {
   readonly stdout: TextSink;
   readonly stderr: TextSink;
   readonly env: Environment;
-  /** Whether stdout is a terminal, which colours and live output require. */
+  /** Whether stdout is a terminal. Colours and live output are used only on a terminal. */
   readonly isTerminal: boolean;
   /** Returns the terminal size. Commands get 80 columns and 24 rows if the size is unknown. */
   screenSize(): { readonly columns: number; readonly rows: number };
   readStdin(): Promise<string>;
-  /** Prompts for a line, hidden unless `echo` is set. Returns undefined if stdin is not a terminal. */
+  /**
+   * Prompts for a line of input. The input is hidden unless `echo` is set. Returns undefined if stdin is not
+   * a terminal.
+   */
   prompt(question: string, options?: { readonly echo: boolean }): Promise<string | undefined>;
   /**
    * Returns a signal that the first SIGINT or SIGTERM aborts. A second SIGINT or SIGTERM exits immediately.
@@ -29,7 +32,7 @@ export interface ProcessIo {
   beforeCrash(report: (error: unknown, origin: string) => void): void;
 }
 
-/** A command's view of its process. Tests replace it. */
+/** The process I/O that is passed to a command. Tests pass a fake. */
 export interface CommandIo extends ProcessIo {
   /** Whether `--verbose` was given. Every command accepts this flag. */
   readonly isVerbose: boolean;

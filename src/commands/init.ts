@@ -57,8 +57,8 @@ Examples:
 };
 
 /**
- * Prints a dry run that uses only the new file. `CSLB_` variables are ignored, because an admin's login in
- * them would override the file.
+ * Runs `cslb balance --dry-run` with the new configuration file. `CSLB_` environment variables are ignored,
+ * because they may hold the admin's credentials, which would override the token in the file.
  */
 async function showFirstPlan(file: string, { endpoints }: ClusterAccess, io: CommandIo): Promise<void> {
   const env = Object.fromEntries(Object.entries(io.env).filter(([name]) => !name.startsWith('CSLB_')));

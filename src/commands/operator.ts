@@ -29,7 +29,7 @@ import { healthRoutes, monitorEventLoop } from './operator/health.ts';
 import { type HttpRoutes, type HttpServer, type ListenAddress, serve } from './operator/http-server.ts';
 import { describeOptions } from './option-table.ts';
 
-/** The grace period for running steps after a stop signal. Kubernetes sends SIGKILL after 30 s. */
+/** How long work in progress may continue after SIGTERM or SIGINT. Kubernetes sends SIGKILL after 30 s. */
 const GRACE_MS = 20_000;
 const API_TIMEOUT_MS = 15_000;
 /**
@@ -122,7 +122,8 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
     createLeaderElector({
       ...leaderElection,
       client,
-      // The pod's name is not unique: its container may restart while the old process still hangs.
+      // Add a UUID, because two processes can share a pod name: the container may restart while its old
+      // process still hangs.
       identity: `${instance}_${randomUUID()}`,
       clock,
       random: Math.random,
@@ -172,7 +173,9 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
   await operator.run();
 }
 
-/** Returns a signal that aborts when the grace period after `signal` expires, unless `ended` aborts first. */
+/**
+ * Returns a signal that is aborted `GRACE_MS` after `signal` is aborted. Aborting `ended` cancels the timer.
+ */
 function graceAfter(signal: AbortSignal, ended: AbortSignal): AbortSignal {
   const grace = new AbortController();
   whenAborted(signal, () => {

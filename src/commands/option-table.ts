@@ -18,23 +18,28 @@ export interface Option {
   /** Whether the option can be repeated. Unlike with `many`, values are not split. */
   readonly repeats?: true;
   readonly help: string;
-  /** The option's names in pve-cslb. */
+  /** Alternative names for the option, for compatibility with pve-cslb, the tool that `cslb` replaces. */
   readonly aliases?: readonly string[];
-  /** Environment variables that replace the default from `variableOf`. The first one that is set wins. */
+  /**
+   * The option's environment variables, in order of precedence. By default, `variableOf` derives one variable
+   * from the option's name.
+   */
   readonly variables?: readonly string[];
   /** Whether quotes around the environment variable's value are part of the value, as in a password. */
   readonly keepsQuotes?: true;
   /** The format that values must match. By default any text is valid. */
   readonly form?: OptionFormat;
   /**
-   * Options that are mutually exclusive with this one. If different sources set conflicting options, the
-   * later source wins.
+   * Options that are mutually exclusive with this one. In a conflict between sources, the command line
+   * overrides the environment, which overrides the configuration file.
    */
   readonly excludes?: readonly string[];
 }
 
 export interface OptionFormat {
-  /** The format's description in error messages, which completes `--tolerance is ...`. */
+  /**
+   * Describes the format in error messages, such as `a percentage` in "--growth is a percentage, not 'x'".
+   */
   readonly name: string;
   matches(text: string): boolean;
   /** Guesses what a rejected value was meant to be. The guess is only shown if it is valid. */
@@ -108,7 +113,8 @@ export function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType
   try {
     return parseArgs({ ...config, options }) as ReturnType<typeof parseArgs<T>>;
   } catch (error) {
-    // Node's own message for an unknown option gives advice about positional arguments instead.
+    // Replace the Node.js message for an unknown option, which gives misleading advice about positional
+    // arguments.
     const unknown = /^Unknown option ('[^']*')/.exec(messageOf(error))?.[1];
     const message = unknown ? `unknown option ${unknown}: --help lists the options.` : messageOf(error);
     throw usageError(message, error);
@@ -196,7 +202,7 @@ export function mergeOptions<T extends OptionTable>(
   const excludes = (name: string, other: string) => table[name]?.excludes?.includes(other) === true;
   for (const source of sources) {
     const given = Object.keys(table).filter((name) => source[name] !== undefined);
-    // A flag that is set to false excludes nothing.
+    // A flag that is set to false does not conflict with any other option.
     const active = given.filter((name) => source[name] !== false);
     for (const name of active) {
       const excluded = Object.keys(table).filter((each) => excludes(name, each) || excludes(each, name));

@@ -36,7 +36,10 @@ function bareNumber(text: string): number | undefined {
   return quantity?.unit === '' ? quantity.amount : undefined;
 }
 
-/** Adds the likely unit to a bare size: a small number means GiB, a larger one MiB, and a huge one bytes. */
+/**
+ * Guesses the unit of a size that has none. Numbers below `minMebibytes` are read as GiB, numbers from 2^26
+ * up as bytes, and numbers in between as MiB.
+ */
 function withLikelyUnit(text: string, minMebibytes: number): string {
   const amount = bareNumber(text);
   if (amount === undefined) return text.replace(/(\d),(\d\d?)(?!\d)/, '$1.$2');

@@ -62,7 +62,7 @@ Examples:
     if (file === '-') {
       io.stdout.write(text);
     } else {
-      // Only the owner may read a new file, because a guest's configuration can contain secrets.
+      // Create the file with mode 0600, because a guest's configuration can contain secrets.
       const written = writeFile(file, text, { mode: 0o600 });
       await orInvalidInput(written, (why) => `${file}: cannot be written: ${why}.`);
     }

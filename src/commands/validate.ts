@@ -84,8 +84,9 @@ function validateDocument(file: string, { place, value }: ManifestDocument): Doc
 }
 
 /**
- * Whether a document is meant to be one of our user-written kinds. A typo in either the group or the kind
- * still matches.
+ * Whether to validate a document. It is enough that either its API group or its kind belongs to this project,
+ * so that a typo in one of the two is reported. GuestReports are skipped, because only the operator writes
+ * them.
  */
 function isOurs(value: unknown): boolean {
   const { apiVersion, kind } = fieldsOf(value);

@@ -40,9 +40,10 @@ const VMIDS = { value: 'VMID', form: wholeNumber(100, 999_999_999), many: true }
 const TYPES = { value: 'TYPE', ...oneOf('qemu', 'lxc'), many: true } as const;
 
 /**
- * The options that specify what to balance, and how. Each can be set in the configuration file, in the
- * environment and on the command line. The options of pve-cslb 1.4.0 and 1.5.0 keep their names, including
- * two variables that its README misspells.
+ * The options that specify what to balance, and how. Each option can be set in the configuration file, in the
+ * environment and on the command line. The names are compatible with versions 1.4.0 and 1.5.0 of pve-cslb,
+ * the tool that this command replaces. The two `CLSB_` variables are accepted because pve-cslb's README
+ * misspells them that way.
  */
 export const BALANCE_OPTIONS = {
   'dry-run': { short: 'd', help: 'print the plan without migrating' },

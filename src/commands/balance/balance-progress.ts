@@ -16,7 +16,9 @@ import { describeSpecWarnings } from '../../policy/status/placement-messages.ts'
 import type { TextSink } from '../command.ts';
 import { printable } from '../terminal/table.ts';
 
-/** The names that messages use for the settings of `cslb balance`. */
+/**
+ * The phrases with which messages refer to settings. They name `cslb balance` flags instead of policy fields.
+ */
 export const BALANCE_TERMS: SettingTerms = {
   chooseOptimize: 'try --strategy Optimize',
   enableMigrations: 'leave out --dry-run and, with --policy, set its mode to Automatic',
@@ -38,7 +40,10 @@ export interface ProgressOutput {
   readonly warnings: TextSink;
 }
 
-/** Prints what happens in a run, and collects the parts of its result. */
+/**
+ * Prints the progress of `cslb balance`, and collects the plan and the finished migrations for the final
+ * summary.
+ */
 export function createBalanceProgress({ info, steps, warnings }: ProgressOutput, logger: Logger) {
   const ended: (MigrationEnd & { readonly entry: MigrationEntry })[] = [];
   const shown = new Map<string, string>();
@@ -79,7 +84,7 @@ export function createBalanceProgress({ info, steps, warnings }: ProgressOutput,
         `${what}. cslb does not start it. Run this on ${entry.source}: pct start ${entry.vmid}`,
       );
     },
-    // The summary at the end of the run reports these three outcomes.
+    // Print nothing for these three events, because the final summary reports them.
     balanced: () => undefined,
     exhausted: () => undefined,
     ruleConflict: () => undefined,

@@ -7,7 +7,7 @@ import type { BalanceProgress } from './balance-progress.ts';
 
 export type BalanceResult = ReturnType<typeof balanceResult>;
 
-/** Returns whether a run succeeded, judging by its final status, and the summary to print. */
+/** Derives the result of `cslb balance` from the final status: a success flag and a summary message. */
 export function balanceResult(status: BalancePolicyStatus, { ended }: BalanceProgress) {
   const { migrations = [], conditions = [] } = status;
   const succeeded = ended.filter(({ outcome }) => outcome === 'Succeeded').length;
@@ -31,7 +31,10 @@ export function balanceResult(status: BalancePolicyStatus, { ended }: BalancePro
   return result(ready?.status === 'True', ready?.message);
 }
 
-/** The output of `--output json`. `plan` is like that of `cslb plan`, or null when there was nothing to migrate. */
+/**
+ * Returns the output of `--output json`. The `plan` field has the same format as the output of `cslb plan`,
+ * and is null if there was nothing to migrate.
+ */
 export function balanceReport(
   { policy, status }: PolicyStore,
   { ended, plan }: BalanceProgress,
@@ -59,7 +62,10 @@ export function balanceReport(
   };
 }
 
-/** The output of `--output json` for a run that left the work to another node. */
+/**
+ * Returns the output of `--output json` for a run that was skipped because another run holds the cluster
+ * lock.
+ */
 export function skippedReport(message: string): object {
   return { good: true, message, dryRun: false, found: null, plan: null, migrations: [] };
 }

@@ -33,12 +33,12 @@ export function createBalanceScreen(
   return {
     stdout: screen.above(io.stdout),
     stderr: screen.above(io.stderr),
-    /** Redraws the table from the current record. */
+    /** Redraws the table from the current policy status. */
     update(waiting: readonly { readonly vmid: number }[]): void {
       refresh(waiting);
       screen.show((size) => renderScreen(observation, { ...size, now: now(), style }));
     },
-    /** Leaves the whole table on the terminal. */
+    /** Stops redrawing, and prints the final table without truncating it. */
     end(): void {
       refresh([]);
       // The node loads are omitted, because they were measured before the run.
@@ -51,7 +51,10 @@ function withGap(lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
-/** Renders the migration table, below the loads of the nodes involved if those fit on the screen. */
+/**
+ * Renders the migration table. If the screen is large enough, the loads of the source and target nodes are
+ * shown above the table.
+ */
 function renderScreen(observation: StatusObservation, view: View): readonly string[] {
   const { policy, waiting, maxWeight } = observation;
   const { status = {} } = policy;

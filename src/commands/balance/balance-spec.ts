@@ -6,18 +6,22 @@ import { usageError } from '../../lib/errors.ts';
 import { mergeOptions } from '../option-table.ts';
 import { BALANCE_OPTIONS, type BalanceOptions, type BalanceValues } from './balance-options.ts';
 
-/** The overrides of a BalancePolicy's defaults that reproduce pve-cslb's decisions. */
+/** Policy settings that make `cslb balance` decide like pve-cslb, the tool that it replaces. */
 const PVE_CSLB_DEFAULTS = {
   stabilization: { window: '0s', guestCooldown: '0s', minimumGain: '0%' },
   placement: { overcommit: { memory: 'Unlimited' } },
 };
 
-/** The maximum interval, so that a run evaluates the cluster only once, however long its migrations take. */
+/**
+ * The largest valid `spec.interval`. It ensures that the command evaluates the cluster only once, even if the
+ * migrations take a long time.
+ */
 const INTERVAL = '168h';
 
 /**
- * Returns the settings of a run as a BalancePolicy spec.
- * @param policy The spec that the options override. Without one, the run decides as pve-cslb does.
+ * Converts the options of `cslb balance` to a BalancePolicy spec.
+ * @param policy The spec from `--policy`, which the options override. If undefined, pve-cslb's defaults
+ *   apply.
  * @throws OperatorError `Usage`
  */
 export function balanceSpec(
@@ -26,7 +30,8 @@ export function balanceSpec(
 ): BalancePolicySpec {
   const options = mergeOptions(BALANCE_OPTIONS, ...sources);
   const { strategy, tolerance, containers, 'max-migrations': maxMigrations } = options;
-  // Any source can ask for a dry run.
+  // If the policy, the file, the environment or the command line requests a dry run, nothing can override
+  // that.
   const isDryRun = policy?.mode === 'DryRun' || sources.some((source) => source['dry-run']);
   const weightSource = sources.findLast((source) => source['percent-cpu'] ?? source['percent-mem']);
   const chosen = strategy === undefined ? policy?.strategy : strategyOf(strategy);
@@ -67,15 +72,18 @@ export function balanceSpec(
   throw usageError(`The options result in an invalid BalancePolicy: ${problems}.`);
 }
 
-/** Removes the settings that are only valid with Optimize, for a run that overrides the policy's strategy. */
+/**
+ * Removes the settings that require strategy Optimize, so that the policy stays valid with `--strategy Cslb`.
+ */
 function withoutOptimize(policy: Partial<BalancePolicySpec> = {}): Partial<BalancePolicySpec> {
   const { relieveAbove: _, ignoreBelow: __, load: { zfsCache } = {}, ...others } = policy;
   return { ...others, load: zfsCache === undefined ? {} : { zfsCache } };
 }
 
 /**
- * Returns the effective exclusions of one kind. Starting from the policy's, each source in turn adds what it
- * excludes and removes what it includes.
+ * Returns the excluded nodes, VMIDs or guest types. The list starts as the policy's exclusions. Each option
+ * source (file, environment, command line) then adds its `exclude-*` values and removes its `include-*`
+ * values.
  */
 function effectiveExclusions<T>(
   byPolicy: readonly T[] = [],
@@ -92,8 +100,9 @@ function effectiveExclusions<T>(
 }
 
 /**
- * Returns the CPU and memory weights in thousandths, because a policy's weights are integers. As in pve-cslb,
- * if the two options do not add up to 1, the one further from 0.5 wins. Equal values both become 0.5.
+ * Returns the CPU and memory weights in thousandths, because a policy's weights are integers. If
+ * `--percent-cpu` and `--percent-mem` do not add up to 1, the value further from 0.5 is kept and the other is
+ * adjusted, as in pve-cslb. If the two values are equal, both become 0.5.
  */
 function weightsOf(values: BalanceValues): BalancePolicySpec['weights'] {
   const { 'percent-cpu': cpu = 0.5, 'percent-mem': memory = 0.5 } = values;

@@ -5,7 +5,7 @@ import { invalidInput, messageOf, OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import type { Leadership } from '../../migrations/migration-context.ts';
 
-/** A lock that makes one run of `cslb balance` the only one on its cluster. */
+/** A lock that prevents concurrent runs of `cslb balance` on the same cluster. */
 export interface RunLock extends Leadership {
   /** The signal that is aborted when the lock may have expired. */
   readonly lost: AbortSignal;
@@ -20,9 +20,12 @@ export interface LockOperations {
 }
 
 const RENEW_INTERVAL_MS = 15_000;
-/** How long the holder relies on a renewal. pmxcfs lets another node break the lock after 120 s. */
+/**
+ * How long after its last renewal the lock still counts as held. This leaves a safety margin, because pmxcfs
+ * lets another node break the lock after 120 s.
+ */
 const RENEW_DEADLINE_MS = 90_000;
-/** The time that the cluster gets to process an unlock request, which is asynchronous. */
+/** How long to wait after an unlock request, because pmxcfs processes the request asynchronously. */
 const UNLOCK_DELAY_MS = 500;
 
 /**
@@ -61,7 +64,7 @@ export async function takeClusterLock(
         await files.utimes(path, nowSeconds, nowSeconds);
         if (isCertain()) renewedAt = startedAt;
       } catch {
-        // The quorum may return before the deadline.
+        // Retry at the next interval, because the node may regain quorum before the renew deadline.
       }
     }
   }
@@ -73,7 +76,8 @@ export async function takeClusterLock(
     async release() {
       released.abort();
       await renewing;
-      // A lost lock may belong to another run by now. A lock that cannot be removed expires.
+      // Remove the lock only if this run still holds it, because another run may have taken over an expired
+      // lock. If the removal fails, the lock expires by itself.
       if (isCertain()) await files.rmdir(path).catch(() => undefined);
     },
   };
@@ -82,7 +86,8 @@ export async function takeClusterLock(
 async function acquire(path: string, clock: Clock, files: LockOperations): Promise<boolean> {
   await create(dirname(path), files);
   if (await create(path, files)) return true;
-  // A modification time of 0 asks pmxcfs to remove the lock if it has expired. The call may fail either way.
+  // Setting the modification time to 0 asks pmxcfs to remove an expired lock. Ignore errors, because the call
+  // may fail even if the lock is removed.
   await files.utimes(path, 0, 0).catch(() => undefined);
   await clock.sleep(UNLOCK_DELAY_MS);
   return await create(path, files);

@@ -22,7 +22,8 @@ export function keysOf(name: string, option: Option): readonly string[] {
 
 /**
  * Reads options from a YAML file. An empty value counts as absent.
- * @throws OperatorError `InvalidInput` when it is not YAML, `Usage` when a key or value is wrong
+ * @throws OperatorError `InvalidInput` if the file is malformed or has an unknown key
+ * @throws OperatorError `Usage` if an option's value is invalid
  */
 export async function optionsInFile<T extends OptionTable>(
   table: T,

@@ -16,12 +16,12 @@ const SQLITE_BUSY = 5;
 const O_EXLOCK = 0x20;
 
 /**
- * Locks a state file until `release` is called or the process ends, even if it is killed. Returns undefined
- * if another run holds the lock.
+ * Locks a state file. The lock is released when `release` is called, or when the process exits or is killed.
+ * Returns undefined if another run holds the lock.
  *
- * Node has no file locks, so SQLite and flock(1) provide them. Node 20 lacks SQLite, and the container image
- * lacks flock(1). Both locks are taken if available, so that runs on different Node versions exclude each
- * other.
+ * Node.js has no file locking API, so this function locks through SQLite and through flock(1). Neither is
+ * always available: Node.js 20 lacks SQLite, and the container image lacks flock(1). Every available lock is
+ * taken, so that runs on different Node.js versions exclude each other.
  * @throws OperatorError `InvalidInput` if the lock cannot be created
  */
 export function takeFileLock(file: string): FileLock | undefined {
@@ -60,12 +60,16 @@ function takeSqliteLock(file: string): Attempt {
   }
 }
 
-/** Takes a flock(2) lock. It uses a separate file, because on NFS it would conflict with SQLite's lock. */
+/**
+ * Takes a flock(2) lock. The lock has its own file, because on NFS a flock(2) lock and a SQLite lock on the
+ * same file would conflict.
+ */
 function takeFlock(file: string): Attempt {
   const path = `${file}.flock`;
   if (process.platform === 'darwin') return openLocked(path);
   const descriptor = openSync(path, 'a', 0o644);
-  // The lock belongs to the open file that flock(1) inherits, so it lasts until this process closes the file.
+  // flock(1) locks the file descriptor that it inherits from this process. The lock therefore outlives
+  // flock(1), and lasts until this process closes the descriptor.
   const { status, signal, stderr, error } = spawnSync('flock', ['-n', '3'], {
     stdio: ['ignore', 'ignore', 'pipe', descriptor],
     env: { PATH: `/usr/bin:${process.env.PATH || '/bin'}` },

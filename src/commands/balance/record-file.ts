@@ -5,8 +5,8 @@ import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts
 import type { RecordStore } from './run-record.ts';
 
 /**
- * Returns a store that keeps the record in a file. Its errors are `InvalidInput`, because the user has to
- * free disk space or fix permissions.
+ * Returns a store that keeps the state of `cslb balance` in a file. File errors are thrown as `InvalidInput`,
+ * because the user has to free disk space or fix permissions.
  * @param isDryRun Whether to skip all writes.
  */
 export function recordFile(file: string, isDryRun: boolean): RecordStore {

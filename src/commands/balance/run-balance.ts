@@ -18,7 +18,10 @@ import { runStopReason } from '../../policy/stop-reason.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
 import { BALANCE_TERMS } from './balance-progress.ts';
 
-/** The inputs of one run. Aborting `signal` leaves the migrations in flight to the next run. */
+/**
+ * The inputs of one run of `cslb balance`. If `signal` is aborted, in-flight migrations continue in Proxmox,
+ * and the next run tracks them.
+ */
 export interface BalanceRun
   extends Pick<
     EvaluationContext,
@@ -26,13 +29,19 @@ export interface BalanceRun
   > {
   /** Whether to wait until all migrations have ended. */
   readonly wait: boolean;
-  /** The run's lock. It may expire, so it is checked before each migration request. */
+  /**
+   * The lock that excludes concurrent runs. The lock may expire, so it is checked before each migration
+   * request.
+   */
   readonly leadership?: Leadership;
-  /** Returns why the policy is out of date, if it is. The run then starts no further migration. */
+  /**
+   * Returns a message if the policy file has changed or become unreadable since the run started. In that case
+   * the run starts no further migration.
+   */
   readonly checkPolicy?: (() => string | undefined) | undefined;
-  /** Called once for each new failure that does not end the run. */
+  /** Called when a transient error is retried. Only the first of several consecutive errors is reported. */
   readonly onRetry: (message: string) => void;
-  /** Called before each plan with the exclusions that are probably misspelled. */
+  /** Called before planning. `entries` lists the exclusions that are probably misspelled. */
   readonly onNearMisses?: (entries: readonly string[]) => void;
   /** Called after each poll, with the planned migrations that have not started yet. */
   readonly onStep: (waiting: readonly PlannedMigration[]) => void;
@@ -83,8 +92,8 @@ export async function runBalance(run: BalanceRun): Promise<void> {
 }
 
 /**
- * Creates a run's evaluation context. The lock excludes all other runs, so the context has no other owners to
- * coordinate with.
+ * Creates the evaluation context for a run without Kubernetes. The lock excludes concurrent runs, so there
+ * are no other policies or maintenances whose migrations must be taken into account.
  */
 export function standaloneContext(
   run: Omit<BalanceRun, 'wait' | 'onRetry' | 'onStep' | 'onSettling'>,
@@ -119,7 +128,10 @@ export function standaloneContext(
   };
 }
 
-/** Whether this run has evaluated the cluster. Each run has its own generation. */
+/**
+ * Whether this run has evaluated the cluster. Every run increments `policy.generation`, so an evaluation by
+ * an earlier run does not count.
+ */
 function hasEvaluated({ policy, status }: PolicyStore): boolean {
   return status.observedGeneration === policy.generation;
 }

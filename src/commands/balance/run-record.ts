@@ -6,7 +6,7 @@ import { invalidInput } from '../../lib/errors.ts';
 import { parseFields } from '../../lib/fields.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 
-/** Where a record is kept between two runs. */
+/** Storage for the state that `cslb balance` keeps between runs. */
 export interface RecordStore {
   /** The store's name in messages. */
   readonly name: string;
@@ -19,13 +19,13 @@ export interface RecordStore {
 export interface RunRecordOptions {
   readonly store: RecordStore;
   readonly spec: BalancePolicySpec;
-  /** The identity of the physical cluster. */
+  /** The identity of the Proxmox cluster, as in a PveCluster's `status.identity`. */
   readonly identity: string;
 }
 
 /**
- * Creates a run's record from the status that the previous run stored. Each run has a new generation, so it
- * always evaluates the cluster.
+ * Creates the policy store for one run, starting from the status that the previous run saved. Every run
+ * increments the policy's generation, which forces a new evaluation of the cluster.
  * @throws OperatorError `InvalidInput` if the stored state is invalid or has another cluster's migrations
  */
 export async function createRunRecord({ store, spec, identity }: RunRecordOptions): Promise<PolicyStore> {
@@ -39,7 +39,7 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
   const known = before?.identity === identity ? before : undefined;
   const runs = (known?.runs ?? 0) + 1;
   const uid = known?.uid ?? randomUUID();
-  // A plan is valid for one run only.
+  // Discard the previous run's plan, because a plan is valid for one run only.
   const { plan: _, migrations: inFlight, ...last } = known?.status ?? {};
   // A dry run ignores in-flight migrations, so that it never has to wait for another run.
   const status = { ...last, ...(inFlight && spec.mode !== 'DryRun' ? { migrations: inFlight } : {}) };

@@ -30,7 +30,8 @@ const NO_LOCK: RunLock = { ...SOLE_LEADERSHIP, lost: new AbortController().signa
 export function stateLocation(file: string | undefined, mountPoint: string | undefined): StateLocation {
   if (mountPoint === undefined) return { kind: 'Local', file };
   if (file !== undefined) throw usageError('--state cannot be combined with --shared-state: remove one.');
-  // If pmxcfs is not mounted, the directory is local and every node would get its own lock.
+  // Require pmxcfs, the Proxmox cluster file system, to be mounted. Otherwise the mount point is a local
+  // directory, and every node would get its own lock.
   if (isMounted(mountPoint)) return { kind: 'Shared', mountPoint };
   throw invalidInput(
     `The Proxmox cluster file system is not mounted at ${mountPoint}: set --shared-state to /etc/pve, and check \`systemctl status pve-cluster\`.`,
@@ -57,7 +58,7 @@ export async function openRunState(
     const lock = takeFileLock(file);
     return lock && { store, lock: { ...NO_LOCK, ...lock } };
   }
-  // pmxcfs expires locks in real time, whichever clock the command uses.
+  // Use the system clock instead of the command's injected clock, because pmxcfs expires locks in real time.
   const lock = await takeClusterLock(join(location.mountPoint, 'priv', 'lock', 'cslb'), systemClock);
   return lock && { store: sharedRecordFile(location.mountPoint, file, lock), lock };
 }

@@ -13,8 +13,9 @@ export function isMounted(mountPoint: string): boolean {
 }
 
 /**
- * Returns a store in pmxcfs. It writes only while the lock is held, so that it cannot overwrite a later run's
- * state. File errors count as transient, because a lost quorum or a restart of pmxcfs can cause them.
+ * Returns a store that keeps the state of `cslb balance` in pmxcfs. The store writes only while the lock is
+ * held, so that it cannot overwrite a later run's state. File errors count as transient, because a lost
+ * quorum or a restart of pmxcfs can cause them.
  */
 export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock): RecordStore {
   const fail = (verb: 'read' | 'written', cause: unknown): never => {
@@ -29,7 +30,8 @@ export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock
       return text;
     },
     async write(text) {
-      // Parent directories are never created, because pmxcfs does not start if its mount point is not empty.
+      // Do not create directories recursively. While pmxcfs is unmounted, that would write into its mount
+      // point, and pmxcfs does not start if the mount point is not empty.
       if (!existsSync(dirname(file)))
         await mkdir(dirname(file)).catch((error: unknown) => fail('written', error));
       if (!lock.isCertain()) throw lock.lost.reason;
@@ -39,8 +41,9 @@ export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock
 }
 
 /**
- * Returns a check that reports whether the policy file has changed since this call. It lets an admin stop a
- * run without knowing which node has the lock. A policy from a pipe is not watched.
+ * Returns a function that reports whether the policy file has changed since `watchPolicy` was called. An
+ * admin can thus stop `cslb balance` by editing the file, without knowing which node runs the command. A
+ * policy that was read from a pipe is not watched.
  */
 export function watchPolicy(file: string): () => string | undefined {
   const initial = readRegularFile(file);

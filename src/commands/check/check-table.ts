@@ -26,11 +26,17 @@ const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
   KeptApart: 'a rule keeps it apart from guests on all other nodes',
 };
 
-/** The maximum number of table rows. A large cluster has thousands of node pairs. */
+/**
+ * The maximum number of table rows. Checking every two-node failure in a large cluster yields thousands of
+ * rows.
+ */
 const MAX_ROWS = 250;
 const MAX_DETAILS = 10;
 
-/** Formats a verdict for people. The first line is the whole answer, and the only one that is not wrapped. */
+/**
+ * Formats the result of `cslb check` for the terminal. The first line states the overall result and is never
+ * wrapped.
+ */
 export function formatCheck(check: ExplainedCheck, style: Style): string {
   const { answer, verdicts, worst, notes } = check;
   const details = verdicts.flatMap((verdict) => detailsOf(verdict).slice(verdict === worst ? 1 : 0));

@@ -16,11 +16,14 @@ import { present } from '../../lib/text/listing.ts';
 import { cpuTimeLimit } from '../../plan-worker/planning-time.ts';
 import type { LoadedCluster } from '../plan/cluster-source.ts';
 
-/** The scenario to check. The default is the same as for the condition `SurvivesNodeLoss`. */
+/**
+ * The failure scenario to check. An empty scenario checks the same failures as a BalancePolicy's
+ * `SurvivesNodeLoss` condition.
+ */
 export interface CheckScenario {
-  /** Nodes that are lost together. */
+  /** The nodes that are assumed to fail at the same time. */
   readonly without?: readonly string[] | undefined;
-  /** Whether to check only the loss of the policy's domains. */
+  /** Whether to check only outages of whole failure domains (`placement.domains`). */
   readonly domains?: boolean | undefined;
   readonly newNodes?: readonly NewNode[] | undefined;
   /** The memory growth of every guest, as a fraction: 0.2 for 20 %. */
@@ -31,11 +34,17 @@ export interface CheckScenario {
 
 export type ExplainedCheck = Awaited<ReturnType<typeof explainCheck>>;
 
-/** The CPU time limits for one loss and for the whole check. Most losses take a few milliseconds. */
+/**
+ * The CPU time limits for simulating one failure and for the whole check. Most simulations take a few
+ * milliseconds.
+ */
 const LOSS_CPU_MS = 2_000;
 const TOTAL_CPU_MS = 120_000;
 
-/** Returns the failover verdict, with notes about its assumptions and limits. */
+/**
+ * Checks whether the guests can restart after a node failure. The result includes notes about the check's
+ * assumptions and limitations.
+ */
 export async function explainCheck(
   loaded: LoadedCluster,
   settings: BalanceSettings,
@@ -108,7 +117,10 @@ function lossesOf(
   return losses;
 }
 
-/** Returns the cluster with an examination of every running guest. */
+/**
+ * Reads the configuration and migration preconditions of every running guest, and returns the cluster with
+ * that data added.
+ */
 export async function examineRunning(loaded: LoadedCluster): Promise<Cluster> {
   const { cluster } = loaded.inventory;
   const running = cluster.guests.filter(

@@ -5,7 +5,7 @@ import type { Option, OptionTable } from '../option-table.ts';
 export interface Program {
   readonly name: string;
   readonly commands: readonly CommandEntry[];
-  /** Maps each additional name of the executable to the command that it runs under that name. */
+  /** Maps alternative executable names to subcommands. For example, `pve-cslb` runs `balance`. */
   readonly aliases?: Readonly<Record<string, string>>;
 }
 

@@ -4,7 +4,7 @@ import { mergeOptions, type OptionValues, optionsInEnvironment, variableOf } fro
 
 /**
  * The options for connecting to a Proxmox cluster, shared by all commands. Each option has an environment
- * variable (`variableOf`). Options that also exist in pve-cslb keep its names.
+ * variable (see `variableOf`). The option names are compatible with pve-cslb, the tool that `cslb` replaces.
  */
 export const CONNECTION_OPTIONS = {
   'proxmox-backend': {
@@ -137,9 +137,9 @@ export function backendOf({ 'proxmox-backend': name = 'https' }: ConnectionSetti
 }
 
 /**
- * Rejects command-line options that the backend cannot use. The same options in a file or the environment are
- * ignored. pve-cslb's port, user and password are always accepted, so that existing files and scripts keep
- * working.
+ * Rejects command-line options that the backend cannot use. If such options come from a file or the
+ * environment, they are ignored instead. `--proxmox-port`, `--proxmox-user` and `--proxmox-pass` are accepted
+ * with every backend, so that files and scripts written for pve-cslb keep working.
  * @throws OperatorError `Usage`
  */
 function rejectUnusedOptions(typed: ConnectionSettings, backend: 'local' | 'ssh'): void {

@@ -54,8 +54,9 @@ export function portOf({ 'proxmox-port': port }: ConnectionSettings): string | u
 }
 
 /**
- * Returns the nodes as SSH destinations, such as `ssh://root@pve1`. Without a port, the user's SSH
- * configuration applies. Port 8006 is ignored: many pve-cslb files contain it, and it is never an SSH port.
+ * Returns the nodes as SSH destinations, such as `ssh://root@pve1`. If no port is given, the user's SSH
+ * configuration decides. Port 8006 is ignored, because it is the Proxmox API port, which many pve-cslb
+ * configuration files set.
  * @throws OperatorError `Usage`
  */
 export function sshDestinations(settings: ConnectionSettings): readonly string[] {

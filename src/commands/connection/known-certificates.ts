@@ -9,10 +9,11 @@ const ANY_ENDPOINT = '';
 
 /**
  * Returns the fingerprints to pin for `--trust-on-first-use`. If the file has no entry for an endpoint, the
- * endpoint's current fingerprint is added and printed. An unreachable endpoint stays unknown.
+ * endpoint's current fingerprint is added to the file and printed. No entry is added for an unreachable
+ * endpoint.
  *
- * @param file Has one line per certificate: the endpoint and the SHA-256 fingerprint. A line with only a
- *   fingerprint applies to every endpoint.
+ * @param file The list of trusted certificates. Each line has an endpoint and a SHA-256 fingerprint. A line
+ *   with only a fingerprint applies to every endpoint.
  */
 export async function knownFingerprints(
   endpoints: readonly string[],

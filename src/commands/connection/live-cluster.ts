@@ -30,10 +30,10 @@ export interface LiveCluster {
 const REQUEST_TIMEOUT_MS = 35_000;
 
 /**
- * Connects to a cluster, calls `use`, and closes the connection. Prompts for a missing secret. Errors name
- * the options to change.
+ * Connects to a cluster, calls `use`, and closes the connection. Prompts for a missing secret. Error messages
+ * tell the user which option to change.
  *
- * @param purpose With `Look`, the credentials do not need VM.Migrate.
+ * @param purpose `Look` means read-only access, which does not require the VM.Migrate privilege.
  * @throws OperatorError
  */
 export async function withLiveCluster<T>(
@@ -52,7 +52,7 @@ export async function withLiveCluster<T>(
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
     return await use({ client, probe: probed }, signal);
   } catch (error) {
-    // Behind a proxy, the nodes' certificates and DNS names cannot be checked directly.
+    // Add no advice if a proxy is used, because `withAdvice` needs to resolve and contact the nodes directly.
     throw connection && connection.proxy === undefined ? await withAdvice(error, connection) : error;
   } finally {
     await client.close();

@@ -8,7 +8,10 @@ import { type AnonymousSnapshot, anonymise } from '../../proxmox/snapshots/anony
 import type { Snapshot } from '../../proxmox/snapshots/snapshot.ts';
 import { checkPolicy } from './policy-file.ts';
 
-/** Anonymises a snapshot and its policy for a bug report. They yield the same plan, apart from the names. */
+/**
+ * Anonymises a snapshot and its policy for a bug report. The result yields the same plan as the original,
+ * apart from the names.
+ */
 export function anonymiseWithPolicy(recorded: Snapshot, policy: BalancePolicy | undefined): Snapshot {
   const { snapshot, names } = anonymise(recorded);
   const caseSensitiveTags = hasCaseSensitiveTags(recorded.responses['/cluster/options']);

@@ -18,7 +18,7 @@ const UNICODE_SPACE = /[\u00a0\u2000-\u200b\u202f\u3000]/u;
 /** Matches a key without a space after its colon, but not a URL. */
 const MISSING_SPACE = /^\s*(?:- )?([\w.-]{1,64}):(?!\/\/)[^\s:]/;
 
-// Like kubectl, read YAML 1.1, where `yes` is true, but without its timestamps and its base-60 numbers (`1:30`).
+// Parse YAML 1.1 as kubectl does, so `yes` means true. Timestamps and base-60 numbers (`1:30`) stay strings.
 const KUBERNETES_YAML = { version: '1.1', customTags: withoutTimes } as const;
 
 /**
@@ -46,7 +46,7 @@ function itemsOf(document: ManifestDocument): readonly ManifestDocument[] {
   return value.items.flatMap((item, index) => itemsOf({ place: `${place}, item ${index + 1}`, value: item }));
 }
 
-/** The name of a file in messages. */
+/** Returns the name to print for a file argument. */
 export function nameOf(file: string): string {
   return file === '-' ? 'standard input' : file;
 }

@@ -13,7 +13,8 @@ import { nameOf, readManifestFile } from './manifest-file.ts';
 
 /**
  * Reads the only BalancePolicy in a file and fills in its defaults. Ignores other documents.
- * @throws {OperatorError} `InvalidInput` when there is none, more than one, or it is not valid
+ * @throws {OperatorError} `InvalidInput` unless the file has exactly one BalancePolicy and that policy is
+ *   valid
  */
 export async function readPolicyFile(file: string, io: CommandIo): Promise<BalancePolicy> {
   const documents = await readManifestFile(file, io);
@@ -51,9 +52,9 @@ export function defaultPolicy(): BalancePolicy {
 }
 
 /**
- * Rejects an excluded node name that is probably misspelled, because a warning in an unattended run may go
- * unnoticed. Unmatched tags, pools and guest names are accepted. So is a node name that resembles no existing
- * node, since that node was probably removed.
+ * Rejects an excluded node name that is probably misspelled. This is an error because a warning could go
+ * unnoticed in an unattended run. Tags, pools and guest names that match nothing are accepted. A node name
+ * that resembles no existing node is also accepted, because that node was probably removed.
  * @throws OperatorError `InvalidInput`
  */
 export function rejectMisspelledExclusions(cluster: Cluster, exclusions: Exclusions): void {

@@ -24,8 +24,9 @@ export function accountWarnings({ users, acl }: Accounts, plan: AccountPlan): re
 }
 
 /**
- * Returns the `pveum` commands that remove what init created in this or an earlier run. The commands for the
- * account are separate, because deleting a user also deletes the tokens of other installations.
+ * Returns the `pveum` commands that remove what the init command created in this or an earlier run. The
+ * commands that delete the user and its roles are returned separately, because deleting the user also deletes
+ * any tokens that other installations use.
  */
 export function undoCommands({ users, acl }: Accounts, plan: AccountPlan) {
   const user = userOfToken(plan.tokenId);

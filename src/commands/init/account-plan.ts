@@ -3,7 +3,10 @@ import { type AccountChange, type Accounts, userOfToken } from '../../proxmox/ac
 import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.ts';
 import { type ClusterAccess, PENDING_SECRET } from './destination.ts';
 
-/** The comment that identifies a user as created by init. Later versions must recognise it. */
+/**
+ * The value of a Proxmox user's `comment` field that marks the user as created by the init command. Later
+ * releases must still recognise this text.
+ */
 export const USER_COMMENT = 'Created by cslb init';
 
 export type Feature = keyof typeof PRIVILEGES_BY_FEATURE;
@@ -24,8 +27,8 @@ export interface AccountPlan extends StoredToken {
 }
 
 /**
- * Returns the changes that are still needed for a working token, in order.
- * @throws OperatorError `InvalidInput` if a user or role of the same name cannot be reused
+ * Returns the Proxmox role, user, token and ACL changes that are still needed, in execution order.
+ * @throws OperatorError `InvalidInput` if a required user or role already exists and cannot be reused
  */
 export function planAccount(accounts: Accounts, request: AccountRequest): AccountPlan {
   const { stored } = request;
@@ -80,7 +83,8 @@ function planRole(
   const existing = accounts.roles.find(({ name }) => name === role);
   if (!existing) return [{ kind: 'CreateRole', role, privileges }];
   const isSufficient = privileges.every((privilege) => existing.privileges.includes(privilege));
-  // An admin may have extended the user's own role, for example with VM.PowerMgmt.
+  // Accept extra privileges only if the user already has this role. An admin may have added them on purpose,
+  // for example VM.PowerMgmt.
   if (isSufficient && (existing.privileges.length === privileges.length || hasRole(accounts, user, role)))
     return [];
   throw invalidInput(
@@ -110,7 +114,8 @@ function planToken(accounts: Accounts, user: string, request: AccountRequest): A
   if (exists && own.tokenSecret !== PENDING_SECRET)
     return { tokenId, tokenSecret: own.tokenSecret, changes: [] };
   const create = { kind: 'CreateToken', tokenId, comment } as const;
-  // Proxmox reveals a secret only once. If an interrupted run lost it, no client can be using the token.
+  // If the token exists, an interrupted run failed to store its secret. Recreate the token, because Proxmox
+  // reveals a secret only once. Deleting the token is safe, because no client knows its secret.
   return {
     tokenId,
     tokenSecret: PENDING_SECRET,

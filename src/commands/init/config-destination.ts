@@ -37,8 +37,9 @@ export async function openConfigFile(
 }
 
 /**
- * Rejects the Debian package's configuration file. The error does not suggest another file, because runs with
- * that file would bypass the timer's lock.
+ * Rejects the configuration file that the Debian package installs. The error deliberately does not suggest
+ * creating a second file. Runs with a second file would not take the cluster-wide lock, so they could overlap
+ * with runs of the package's systemd timer.
  */
 async function rejectPackageConfig(file: string): Promise<void> {
   const settings = parseDocument((await readOptionalFile(file)) ?? '', { schema: 'failsafe' });
@@ -47,7 +48,10 @@ async function rejectPackageConfig(file: string): Promise<void> {
   throw invalidInput(`${file} uses pvesh, which needs no token: skip init, and run \`${command}\`.`);
 }
 
-/** Writes the CA next to the configuration. The name contains a digest, so no other content is overwritten. */
+/**
+ * Writes the CA certificate next to the configuration file. The file name contains the certificate's hash, so
+ * a different certificate is never overwritten.
+ */
 async function saveCa(configFile: string, ca: string): Promise<string> {
   const file = `${configFile}.ca-${createHash('sha256').update(ca).digest('hex').slice(0, 8)}.pem`;
   await writePrivateFile(file, `${ca}\n`);
@@ -68,7 +72,8 @@ async function accessIn(document: Document, file: string): Promise<ClusterAccess
   return {
     tokenId,
     tokenSecret,
-    // Without endpoints, both the endpoints and the CA are discovered again.
+    // If the CA file is missing, return no endpoints. That makes init discover the endpoints and the CA
+    // again.
     endpoints: isCaLost ? [] : [settings.proxmox_node].flat().flatMap((node) => textOf(node) ?? []),
     ca: ca?.trim(),
   };

@@ -1,6 +1,7 @@
 /**
- * The placeholder for a token's secret until the token has been created (docs/development/decisions/init.md).
- * A missing secret would be ambiguous, because the user may have moved it elsewhere.
+ * The placeholder that is stored as the token's secret until the token has been created. Omitting the secret
+ * would be ambiguous, because it could also mean that the user moved the secret elsewhere. See
+ * docs/development/decisions/init.md.
  */
 export const PENDING_SECRET = 'pending-run-init-again';
 
@@ -9,7 +10,7 @@ export interface ClusterAccess {
   readonly tokenId: string;
   readonly tokenSecret: string;
   readonly endpoints: readonly string[];
-  /** The CA as PEM. Undefined for the public CAs. */
+  /** The CA certificate in PEM format. If undefined, the public CAs are trusted. */
   readonly ca: string | undefined;
 }
 
@@ -23,9 +24,12 @@ export interface ClusterName {
 export interface Destination {
   /** The object or file that holds the token, such as `Secret proxmox/lab-pve`. */
   readonly name: string;
-  /** What an earlier run stored. */
+  /** The connection settings that an earlier run of init stored, if any. */
   readonly stored: ClusterAccess | undefined;
-  /** The endpoints of an existing PveCluster, which a new Secret must allow. */
+  /**
+   * The endpoints of the PveCluster, if it already exists. A new Secret must list them in its `endpoints`
+   * key.
+   */
   readonly endpointsInUse?: readonly string[] | undefined;
   /** Describes the changes that `finish` will make. Throws if they would be invalid. */
   otherChanges?(access: ClusterAccess): readonly string[];
@@ -37,5 +41,8 @@ export interface Destination {
   readonly undo: string;
 }
 
-/** Reads a destination without changing it. Throws if it holds anything that init did not create. */
+/**
+ * Opens a destination without changing it. Throws if the target file or objects exist but were not created by
+ * init.
+ */
 export type OpenDestination = (cluster: ClusterName) => Promise<Destination>;

@@ -9,7 +9,10 @@ import { endpointOf } from '../connection/connection.ts';
 export const MAX_ENDPOINTS = 10;
 
 export interface DiscoveryInput extends ClusterCertificates {
-  /** The login's endpoint, and whether the default CAs verify it. Undefined for the ssh and local backends. */
+  /**
+   * The endpoint that init logged in to, and whether the default CAs trust its certificate. Undefined for the
+   * ssh and local backends.
+   */
   readonly login?: { readonly endpoint: string; readonly isTrusted: boolean } | undefined;
   /** The value of `--endpoint`. */
   readonly endpoints?: readonly string[] | undefined;
@@ -18,8 +21,8 @@ export interface DiscoveryInput extends ClusterCertificates {
 }
 
 /**
- * Chooses the endpoints and the CA to store. An undefined CA means the public CAs. Fingerprints are never
- * stored, because they change with each renewal.
+ * Chooses the endpoints and the CA to store. If the returned `ca` is undefined, the public CAs are trusted.
+ * Fingerprints are never stored, because they change whenever a certificate is renewed.
  * @throws OperatorError `InvalidInput` if no endpoint can be verified through a CA
  */
 export function discoverEndpoints(input: DiscoveryInput) {
@@ -60,7 +63,10 @@ export function discoverEndpoints(input: DiscoveryInput) {
   };
 }
 
-/** Returns an address in the node's certificate. The IP address is preferred, because it needs no DNS. */
+/**
+ * Returns an address for which the node's certificate is valid. The IP address is preferred, because it needs
+ * no DNS.
+ */
 function addressOf({ name, ip, certificate }: NodeCertificate): string | undefined {
   if (!certificate) return undefined;
   if (ip !== undefined && covers(certificate, ip)) return ip;

@@ -38,7 +38,10 @@ const {
   ...loginOptions
 } = CONNECTION_OPTIONS;
 
-/** The connection options for the login. An admin's credentials never go to an unverified server. */
+/**
+ * The connection options for the Proxmox login. They omit `--insecure` and `--trust-on-first-use`, so that an
+ * admin's credentials are never sent to an unverified server.
+ */
 export const LOGIN_OPTIONS = loginOptions;
 
 export const LOGIN_HELP = `The login is root@pam by default. A token that can manage users or permissions is used like an admin's password, and
@@ -58,7 +61,8 @@ export function readInitOptions(
   const hosts = positionals.map((text) => parseAddress(text, 'HOST'));
   const variables = Object.entries(LOGIN_OPTIONS).flatMap(([name, option]) => variablesOf(name, option));
   const env = Object.fromEntries(variables.map((name) => [name, io.env[name]]));
-  // The CA is stored for later HTTPS connections, so it is valid with every backend.
+  // Accept `--ca-file` even with the ssh and local backends, because the CA is stored for later HTTPS
+  // connections.
   const { 'ca-file': caFile, ...others } = values;
   const login: ConnectionSettings = {
     ...connectionSettings(
@@ -89,7 +93,7 @@ export function readInitOptions(
 
 /** Removes the query and fragment of a URL that was copied from the Proxmox web UI. */
 function parseAddress(text: string, source: string): string {
-  // The message omits the text, which may contain a password.
+  // Do not quote the address in the error message, because the address may contain a password.
   if (text.includes('@')) {
     throw usageError(`${source} must not contain a user or password: name the user with --proxmox-user.`);
   }

@@ -75,7 +75,10 @@ async function prepareHttps({ host, login }: InitOptions, io: CommandIo) {
   return { endpoint, isTrusted, connection: { ...connection, settingNames } };
 }
 
-/** Supplies one TOTP code per run, even if the client repeats the login after a network error. */
+/**
+ * Creates the responder for the TOTP challenge. It sends at most one code, and throws if the client repeats
+ * the login after a network error.
+ */
 function createTotpResponder(given: string | undefined, io: CommandIo) {
   let wasUsed = false;
   return {

@@ -25,14 +25,17 @@ export function readOptionalFile(file: string): Promise<string | undefined> {
   return orInvalidInput(readIfPresent(file), (why) => `${file} cannot be read: ${why}.`);
 }
 
-/** Returns the comment that identifies a file as created by init. Later versions must recognise it. */
+/**
+ * Returns the header line that marks a file as created by the init command. Later releases must still
+ * recognise this text.
+ */
 export function fileHeader(identity: string): string {
   return `# Created by cslb init for ${identity}\n`;
 }
 
 /**
- * Reads a YAML file that an earlier run wrote. Returns undefined if the file does not exist.
- * @throws OperatorError `InvalidInput` if the file has another origin
+ * Reads a YAML file that an earlier run of init wrote. Returns undefined if the file does not exist.
+ * @throws OperatorError `InvalidInput` if init did not create the file for this cluster
  */
 export async function readOwnFile(
   file: string,
@@ -45,12 +48,12 @@ export async function readOwnFile(
     throw invalidInput(`${file} was not created by init for this cluster: choose another file with ${flag}.`);
   }
   const document = parseDocument(text, { schema: 'failsafe' });
-  // The parser's messages quote the file, which contains a secret.
+  // Do not print the parser's errors, because they quote the file, which contains a secret.
   if (document.errors.length > 0) throw invalidInput(`${file} is not valid YAML: fix or delete it.`);
   return document;
 }
 
-/** Replaces a file atomically with one that only its owner can read. A symbolic link is followed. */
+/** Writes a file atomically with mode 0600. If the path is a symbolic link, the link's target is replaced. */
 export async function writePrivateFile(file: string, text: string): Promise<void> {
   const write = async () => {
     const target = existsSync(file) ? await realpath(file) : file;

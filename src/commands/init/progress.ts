@@ -5,7 +5,7 @@ import { printable } from '../terminal/table.ts';
 
 const MARKERS = { done: ['green', '✔'], waiting: ['cyan', '◎'], warning: ['yellow', '!'] } as const;
 
-/** Prints one step on stderr, which leaves stdout to the plan or the exported manifests. */
+/** Prints a progress line to stderr. Stdout is reserved for the plan or the exported manifests. */
 export function report(io: CommandIo, kind: keyof typeof MARKERS, message: string): void {
   const [colour, marker] = MARKERS[kind];
   io.stderr.write(`${styleFor(io)(colour, marker)} ${printable(message)}\n`);

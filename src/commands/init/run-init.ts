@@ -66,9 +66,11 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
 }
 
 /**
- * Prints the commands that set up a cluster without an earlier installation, as a shell script.
+ * Prints the set-up commands as a shell script. The script assumes that the Proxmox user and roles do not
+ * exist yet.
  * @param program `cslb` or `kubectl cslb`
- * @param flags The destination's options, to repeat in the follow-up command.
+ * @param flags The options that select where the token is stored. The script's final `init` command repeats
+ *   them.
  */
 export function printDryRun(
   options: InitOptions,
@@ -156,7 +158,10 @@ async function planCredentials({ client, reader, existingToken, options, destina
   );
 }
 
-/** Keeps the stored endpoints and CA, which the user may have edited, unless `--endpoint` is given. */
+/**
+ * Returns the endpoints and the CA to store. Values from an earlier run are kept, because the user may have
+ * edited them. `--endpoint` replaces those values.
+ */
 async function chooseEndpoints(
   { reader, https, options, io, destination: { stored, endpointsInUse } }: InitContext,
   status: readonly ClusterStatusEntry[],
@@ -227,7 +232,8 @@ async function applyChanges(
   planned: ClusterAccess,
 ): Promise<ClusterAccess> {
   let access = planned;
-  // Storing the token's ID first proves that the destination is writable, and lets a rerun find the token.
+  // Store the token's ID before creating the token. This proves that the destination is writable, and lets a
+  // rerun find the token after an interruption.
   if (!isStored(destination, access)) await destination.save(access);
   for (const change of changes) {
     const tokenSecret = await applyChange(client, change);

@@ -56,7 +56,10 @@ function readObjects({ clusters, io }: StatusRequest): Promise<VisibleObjects> {
   return clusters.forStatus(io.clock.now(), { orMaintenances: true });
 }
 
-/** Returns the JSON reports, or reports a missing policy. Scripts detect that by exit code 2. */
+/**
+ * Returns the JSON report for each policy. If there is no policy, prints an error and returns exit code 2,
+ * which scripts rely on.
+ */
 function finish(objects: VisibleObjects, { io }: StatusRequest): Omit<CommandOutput, 'lines'> {
   const reports = objects.policies.map((policy) => statusReport(policy, objects, io.clock.now()));
   if (reports.length > 0) return { reports };
@@ -64,7 +67,10 @@ function finish(objects: VisibleObjects, { io }: StatusRequest): Omit<CommandOut
   return { reports, exitCode: 2 };
 }
 
-/** Repeats a single policy's problems below a node table that has pushed them off the screen. */
+/**
+ * Returns the problem lines to print again at the end of long output, where they stay visible. Returns no
+ * lines unless exactly one policy is shown.
+ */
 function repeatedProblems(objects: VisibleObjects, request: StatusRequest): readonly string[] {
   const [policy, ...others] = objects.policies;
   if (!policy || others.length > 0) return [];
@@ -130,14 +136,20 @@ function render(
   return [...lines, ...others];
 }
 
-/** Returns the policy with the migrations of its cluster's maintenances added, for the tables. */
+/**
+ * Returns a copy of the policy whose status also lists the migrations of NodeMaintenances on the same
+ * cluster, so that the tables show all migrations.
+ */
 function withAllMigrations(policy: StoredPolicy, objects: VisibleObjects): StoredPolicy {
   const facts = factsOfPolicy(policy, objects);
   const migrations = statusesOf(facts).flatMap((each) => each.migrations ?? []);
   return { ...policy, status: { ...policy.status, migrations, history: clusterHistory(facts) } };
 }
 
-/** Lists the problems and maintenances of clusters without a policy, unless the user named a policy. */
+/**
+ * Lists the problems and maintenances of clusters that have no policy. Returns no lines if the command line
+ * names a policy.
+ */
 function clustersWithoutPolicy(objects: VisibleObjects, request: StatusRequest): readonly string[] {
   if (request.policyName !== undefined) return [];
   return groupByCluster(objects).flatMap((facts) => {
@@ -162,7 +174,8 @@ function onePolicy(
   const { headline, why, problems } = summarizeCluster(facts, now);
   const isStale = isOutdated(problems);
   const due = policy.status?.nextEvaluationTime;
-  // If the status is outdated, an overdue evaluation is shown, but a future one is not: it may never run.
+  // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
+  // An overdue evaluation is still shown.
   const next = isStale && Date.parse(due ?? '') > now ? undefined : due;
   const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
   const above = [

@@ -8,7 +8,10 @@ const OPTIONS = {
   all: { help: 'required, to prevent stopping everything by mistake' },
 } as const;
 
-/** The maximum number of resume commands to print. More objects get `resume --all` instead. */
+/**
+ * The maximum number of resume commands to print. If more objects were suspended, a single `resume --all`
+ * command is printed instead.
+ */
 const MAX_COMMANDS = 10;
 
 export const stop = policyCommand({

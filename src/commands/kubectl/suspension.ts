@@ -89,7 +89,10 @@ function outputFor(object: StoredPolicy | StoredMaintenance, lines: readonly str
   return object.kind === 'BalancePolicy' ? { lines, reports } : { lines, reports: [], maintenances: reports };
 }
 
-/** Describes what continues in a suspended policy's cluster. Maintenances are independent of the policy. */
+/**
+ * Describes the migrations, reboots and NodeMaintenances that continue after a policy is suspended.
+ * Suspending a policy does not suspend the NodeMaintenances on its cluster.
+ */
 async function remainingWork(
   policy: StoredPolicy,
   { clusters, commandFor, wrap }: Request,
@@ -157,8 +160,8 @@ const GITOPS_MARK = /^(kustomize\.toolkit\.fluxcd\.io|helm\.toolkit\.fluxcd\.io|
 const POLICIES_CHART = /^pve-cslb-policies-/;
 
 /**
- * Returns advice on repeating the change in Git. Otherwise Flux and Argo CD revert it within minutes, and
- * Helm reverts it at the next upgrade.
+ * Returns lines that advise the user to set `spec.suspend` in Git too. Without that edit, Flux and Argo CD
+ * revert the field within minutes, and Helm reverts it at the next upgrade.
  */
 export function gitAdvice(objects: readonly (StoredPolicy | StoredMaintenance)[]): readonly string[] {
   const entries = objects.flatMap(({ metadata, spec }) => {

@@ -57,12 +57,13 @@ const BUTTON_COMMANDS: readonly CommandEntry[] = Object.entries({ approve, run, 
   ([name, command]) => ({ name, summary: '', load: async () => command }),
 );
 
-/** A screen size large enough to prevent line wrapping, which is left to the browser. */
+/** A screen size so large that commands do not wrap their output. The browser wraps the text instead. */
 const UNWRAPPED = { columns: 1_000, rows: 1_000 } as const;
 
 /**
- * Executes an action by running the equivalent command. The command reads the kubeconfig again, so it is
- * pinned to the context and server that the web UI shows.
+ * Executes a web UI action by running the equivalent `kubectl cslb` command. The command reloads the
+ * kubeconfig, which may have changed. It is therefore given the web UI's context, and is not run if that
+ * context now points to another server.
  */
 async function act(
   action: PageAction,
@@ -99,7 +100,7 @@ async function act(
     screenSize: () => UNWRAPPED,
   };
   const code = await runCommandLine([command, ...options, ...args], captured, BUTTON_COMMANDS);
-  // After a success, warnings about retries are obsolete.
+  // Drop stderr if the command succeeded, because its warnings about retries no longer matter.
   const output = [...(code === 0 ? [] : stderr), ...stdout].join('');
   return {
     lines: output

@@ -48,7 +48,8 @@ GUEST is a VMID or a name.`,
 });
 
 /**
- * Returns the guest's VMID and the clusters to search. Another cluster may use that VMID for another guest.
+ * Resolves the GUEST argument to a VMID and the clusters whose history to search. VMIDs are only unique
+ * within a cluster, so a guest name limits the search to the clusters that have a guest of that name.
  */
 async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<OptionTable>) {
   const all = await Promise.all(
@@ -73,7 +74,7 @@ async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<Op
 
 /**
  * Returns the guest's last successful migration, and the other clusters that have migrated the same VMID.
- * @throws OperatorError `InvalidInput` if the history has none
+ * @throws OperatorError `InvalidInput` if the history has no successful migration of the guest
  */
 function lastMigration(vmid: number, clusters: readonly StoredClusterFacts[]) {
   const [last, ...earlier] = clusters

@@ -86,10 +86,11 @@ function factsAbout(
         failures > 0 ? `its last migrations failed (${failures})` : 'it was migrated lately'
       }.`,
     }));
-  // A guest's report is stale once the plan has migrated the guest.
+  // Ignore the GuestReport if the guest is migrating or planned to migrate. Also ignore it if the current
+  // plan has already migrated the guest, because the report is then stale.
   const guest = moving.length === 0 && !isDone && guests.find((each) => each.vmid === vmid);
   const staying = guest
-    ? // The status explains a cooldown better than the report does.
+    ? // During a cooldown, drop the report's reason, because `cooldownFacts` has more detail.
       reportedFacts(guest, nodes).slice(cooldownFacts.length === 0 ? 0 : 1)
     : blockedFacts(vmid, plan);
   const found = [...moving, ...cooldownFacts, ...staying];
@@ -101,7 +102,10 @@ function factsAbout(
   ];
 }
 
-/** The maximum number of nodes to name per obstacle. The web UI has space to name them all. */
+/**
+ * The maximum number of node names to print for each reason that rules out target nodes. The web UI lists all
+ * names.
+ */
 const MAX_NODES = 5;
 
 /** Returns two facts from the guest's report: why it stays, and where it could go. */
@@ -136,8 +140,8 @@ function describePlanned(vmid: number, entry: PlanEntry): string {
 }
 
 /**
- * Describes a guest that neither the reports nor the status mention. The status lists only examples for each
- * reason.
+ * Describes a guest that appears in neither the GuestReports nor the policy status. Without GuestReports, the
+ * guest may still exist and be blocked, because `status.plan.blocked` lists only a few example guests.
  */
 function describeUnnamed(
   vmid: number,

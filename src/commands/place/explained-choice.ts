@@ -118,8 +118,8 @@ function overfilledNote(choices: readonly NodeChoice[], { relieveAbove }: Balanc
 }
 
 /**
- * Warns about nodes that would be overloaded if their stopped guests ran too. The table leaves stopped guests
- * out, because many of them never run again.
+ * Warns about nodes that would be overloaded if their stopped guests were started. The loads that `cslb
+ * place` prints exclude stopped guests, because many stopped guests never run again.
  */
 function crowdedNote(choices: readonly NodeChoice[]): string | undefined {
   const loads = new Map(choices.map(({ crowded }) => [crowded?.name, crowded]));

@@ -12,9 +12,9 @@ import {
 import { type CapacityMigrations, describeLoads, formatMigrations } from './capacity-migrations.ts';
 
 /**
- * Formats the chosen nodes for the terminal, in 80 columns unless names are too long. The first line is the
- * answer.
- * @param wanted The number of guests; undefined for a single guest.
+ * Formats the result of `cslb place` for the terminal. The output fits in 80 columns unless names are too
+ * long. The first line names the chosen nodes.
+ * @param wanted The value of `--count`, or undefined if that option was not given.
  */
 export function formatChoices(
   choices: readonly NodeChoice[],
@@ -67,7 +67,8 @@ function answer(node: ConsideredNode | undefined, style: Style): string {
 }
 
 /**
- * Formats the table of the other nodes. Their loads include the new guest, like the load in the first line.
+ * Formats the table of the nodes that were not chosen. Each row shows the load that the node would have with
+ * the new guest.
  */
 function otherLines(others: NodeChoice['others'], style: Style, title: string): string[] {
   const node: ItemColumn<ConsideredNode> = { title, cell: ({ name }) => printable(name, 63) };

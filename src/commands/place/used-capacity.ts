@@ -8,7 +8,7 @@ import type { LoadedCluster } from '../plan/cluster-source.ts';
 
 /**
  * Returns a warning if new guests use up the cluster's failover capacity. `breaksPolicy` is true if the
- * cluster satisfies the policy's `failures` only without the new guests.
+ * cluster satisfies `placement.failures` now, but would not after the guests are added.
  *
  * @param withNewGuests Adds the new guests to a cluster.
  */
@@ -25,7 +25,8 @@ export async function checkUsedCapacity(
       findLostCapacity(withNewGuests(cluster), settings, capacity, cpuTimeLimit(PLANNING_CPU_MS / 2));
     return { hadCapacity: capacity !== undefined, loss };
   };
-  // Examining every guest is slow. Without `failures`, that happens only if the inventory suggests a problem.
+  // Reading every guest's configuration is slow. Skip it if `placement.failures` is unset and a quick check
+  // without the configurations finds no problem.
   if (failures === undefined && compare(loaded.inventory.cluster).loss === undefined) return undefined;
   const { hadCapacity, loss } = compare(await examineRunning(loaded));
   const setting = `placement.failures: ${failures}`;

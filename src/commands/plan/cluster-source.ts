@@ -36,7 +36,10 @@ import { describeOptions, type OptionTable, type OptionValues } from '../option-
 import { PROXLB_OPTION } from '../proxlb-option.ts';
 import { printable } from '../terminal/table.ts';
 
-/** How messages refer to the settings that have flags. All other settings come from the policy file. */
+/**
+ * The phrases with which messages refer to settings: by flag if the setting has one, and otherwise by policy
+ * field.
+ */
 const PLAN_TERMS: SettingTerms = {
   ...SPEC_TERMS,
   chooseOptimize: 'try --strategy Optimize',
@@ -120,13 +123,25 @@ export interface LoadedCluster {
   readonly policy: BalancePolicy;
   /** Whether the guest's configuration and migration preconditions are available. */
   hasExamination(guest: GuestOnNode): boolean;
-  /** Reads the configuration and preconditions to find what ties the guest to its node. */
+  /**
+   * Reads the guest's configuration and migration preconditions, which show whether the guest can leave its
+   * node.
+   */
   examine(guest: GuestOnNode): Promise<GuestExamination>;
-  /** Examines a locked guest by its configuration alone, which is enough to tell where it can restart. */
+  /**
+   * Like `examine`, but for a locked guest. Reads only the configuration, which is enough to determine the
+   * nodes on which the guest can restart.
+   */
   examineLocked(guest: GuestOnNode): Promise<GuestExamination>;
-  /** Reads quorum votes, Ceph and privileges. If a snapshot lacks them, `assumption` holds a warning. */
+  /**
+   * Reads the quorum votes, the Ceph state and the user's privileges. If a snapshot lacks this data, defaults
+   * are returned and `assumption` holds a warning.
+   */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
-  /** Returns a note that lists the responses missing from the snapshot, which were assumed to be harmless. */
+  /**
+   * Returns a note that lists the API paths missing from the snapshot. Harmless defaults were used for those
+   * paths.
+   */
   assumed(): string | undefined;
   /** Returns notes about data that the credentials may not read. */
   unseen(): readonly string[];
@@ -167,9 +182,9 @@ export async function withClusterAndSettings<T>(
 }
 
 /**
- * Returns the settings of the given policy, or by default those of the cluster's policy.
- * @throws OperatorError `InvalidInput` for misspelled exclusions. A recorded policy is not checked, because
- *   the user cannot correct it.
+ * Returns the balance settings of the `given` policy, which defaults to `LoadedCluster.policy`.
+ * @throws OperatorError `InvalidInput` for misspelled exclusions. A policy from a snapshot is not checked,
+ *   because the user cannot correct it.
  */
 export function settingsFor(
   { inventory, policy }: LoadedCluster,
@@ -214,7 +229,8 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
     name: file === '-' ? 'cluster' : basename(file, '.json'),
     inventory,
     policy: reader.policy === undefined ? defaultPolicy() : checkPolicy(nameOf(file), reader.policy),
-    // PVE 8 has no preconditions for containers.
+    // A container needs only its configuration, because Proxmox VE 8 has no migration precondition endpoint
+    // for containers.
     hasExamination: (guest) =>
       reader.has(guestPath(guest, 'config')) &&
       (guest.type === 'lxc' ||
@@ -237,7 +253,10 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
   };
 }
 
-/** Returns default failover facts for snapshots from earlier releases, which did not record them. */
+/**
+ * Returns default quorum, Ceph and privilege data for a snapshot from an earlier release that did not record
+ * this data.
+ */
 function assumeFailoverFacts({ nodes }: Cluster): Awaited<ReturnType<LoadedCluster['failoverFacts']>> {
   const members = nodes.map(({ name, availability }) => ({
     node: name,

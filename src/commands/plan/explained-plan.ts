@@ -22,8 +22,8 @@ export type ExplainedPlan = Awaited<ReturnType<typeof explainPlan>>;
 export type PlanOptions = Awaited<ReturnType<typeof readPlanOptions>>;
 
 /**
- * Reads the policy and strategy options. An undefined value falls back to the snapshot's policy, or else to
- * the default policy.
+ * Reads `--policy` and `--strategy`. For an omitted option, `explainPlan` uses the snapshot's policy if there
+ * is one, and otherwise the default policy.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
 export async function readPlanOptions(
@@ -38,10 +38,11 @@ export async function readPlanOptions(
 }
 
 /**
- * Returns the plan that the operator would make, with notes about everything that limits it. Without a quorum
- * the plan has no migrations, because Proxmox would reject them.
+ * Returns the plan that the operator would make, with notes about everything that limits the plan. If the
+ * cluster has no quorum, the plan has no migrations, because Proxmox would reject them.
  *
- * @param earlier Existing examinations, used to explain guests that this plan does not examine.
+ * @param earlier Guest configurations and migration preconditions that were already read, by VMID. Planning
+ *   reads only some guests, so this data is used to explain why the other guests stay on their nodes.
  */
 export async function explainPlan(
   cluster: LoadedCluster,

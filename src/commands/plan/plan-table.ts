@@ -93,7 +93,7 @@ function verdict(plan: Plan, style: Style): string {
     plan.migrations.length === 0
       ? nothing
       : `${countOf(plan.migrations.length, 'migration')} ${outcome(plan.imbalance, plan.predicted)}${continues(plan)}`;
-  // An Optimize plan reports one spread per resource.
+  // Strategy Optimize reports a separate imbalance, called the spread, for each resource.
   const load = resources.length === 0 ? `imbalance ${percent(value)}` : `spread ${spreads(resources)}`;
   const found = present([
     value === undefined
@@ -122,7 +122,10 @@ function outcome(before: Imbalance, after: Imbalance): string {
   return `${verb} ${after.resources.length === 0 ? percent(after.value) : spreads(after.resources)}`;
 }
 
-/** Returns a clause that marks a plan as partial. Such a plan may lower one spread and raise another. */
+/**
+ * Returns a clause that announces more migrations if the plan balances the cluster only in part. The clause
+ * explains why a plan may, for example, reduce the memory imbalance but increase the CPU imbalance.
+ */
 function continues({ evensOut }: Plan): string {
   return evensOut === 'InPart' ? ', and more would follow in the next run' : '';
 }

@@ -1,7 +1,8 @@
 const EIGHTHS = ['', '▏', '▎', '▍', '▌', '▋', '▊', '▉'] as const;
 
 /**
- * Draws a bar that fills a fraction (0 to 1) of `width` columns, in eighths of a column, padded with spaces.
+ * Draws a bar that fills `fraction` (0 to 1) of `width` columns. The resolution is one eighth of a column.
+ * The result is padded with spaces to `width`.
  */
 export function bar(fraction: number, width: number): string {
   const eighths = Math.round(Math.min(1, Math.max(0, fraction)) * width * 8);

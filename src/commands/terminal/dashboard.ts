@@ -9,7 +9,8 @@ import { type ItemColumn, printable, tableOf, visibleLength, wrapText } from './
 
 const MIN_BAR_WIDTH = 8;
 /**
- * The minimum width of the role column, so that bars keep their length when the first node becomes Neutral.
+ * The minimum width of the ROLE column. `Neutral` is longer than `Source` and `Target`, so without this
+ * minimum the load bars would shrink when a node's role changes to `Neutral`.
  */
 const MIN_ROLE_WIDTH = 'Neutral'.length;
 const MAX_BAR_WIDTH = 60;
@@ -17,8 +18,8 @@ const MAX_BAR_WIDTH = 60;
 const MIN_NAME_WIDTH = 20;
 
 /**
- * Renders the node loads and migrations from a policy's status. With short names, the output needs 76
- * columns, and nine rows plus one per node.
+ * Renders the node loads and migrations from a policy's status. With short names, the output is 76 columns
+ * wide. It needs one row per node and nine more rows.
  */
 export function dashboard(observation: Observation, view: View): readonly string[] {
   const { policy, imbalances, maxWeight } = observation;
@@ -37,7 +38,7 @@ export function nodeTable(
     imbalance?.mean === undefined
       ? bar(load, width)
       : markedBar(load, Number(imbalance.mean) / largestWeight, width);
-  // The Optimize strategy has no weights.
+  // Only strategy Cslb gives each node a weight, which is a combined CPU and memory load score.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
   const formatOf = (role: NodeEntry['role']) => ROLE_FORMATS[role] ?? 'cyan';
   const loadOf = ({ role, weight = 0, cpu, memory }: NodeEntry) => {

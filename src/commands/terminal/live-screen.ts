@@ -43,8 +43,8 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
   let drawn: readonly string[] = [];
 
   /**
-   * Returns the escape sequence that moves to the region's first line, allowing for lines that a resize has
-   * wrapped.
+   * Returns the escape sequence that moves the cursor to the region's first line. The row count uses the
+   * current terminal width, because a resize may have wrapped some lines.
    */
   function backToTop(): string {
     const rows = rowsOf(drawn, screenSize().columns);
@@ -65,7 +65,10 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
 
   const timer = setInterval(redraw, TICK_MS);
   return {
-    /** Draws the content now, and redraws it whenever a resize or the passing time changes it. */
+    /**
+     * Draws the content now, and redraws it whenever the renderer's output changes, for example after a
+     * resize.
+     */
     show(next: Renderer): void {
       render = next;
       redraw();
@@ -80,8 +83,8 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
       },
     }),
     /**
-     * Stops redrawing and leaves the content on the terminal. `last` replaces the content and is not
-     * truncated.
+     * Stops redrawing and leaves the content on the terminal. If `last` is given, it renders the final
+     * content, which may be taller than the screen.
      */
     end(last?: Renderer): void {
       clearInterval(timer);
@@ -94,7 +97,8 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
 }
 
 /**
- * Truncates lines to the screen, leaving the last row for the cursor so that the terminal does not scroll.
+ * Returns as many lines as fit on the screen. The last row stays free for the cursor, so that the terminal
+ * does not scroll.
  */
 function firstRows(lines: readonly string[], { columns, rows }: ScreenSize): readonly string[] {
   const cut = lines.findIndex((_, index) => rowsOf(lines.slice(0, index + 1), columns) >= rows);

@@ -7,7 +7,10 @@ export interface Observation<P = StoredPolicy> {
   readonly policy: P;
   /** The imbalance at each evaluation, oldest first, such as `61.5%`. */
   readonly imbalances: readonly string[];
-  /** The highest node weight in any evaluation so far, at least 1. */
+  /**
+   * The highest `status.nodes[].weight` seen so far, or 1 if that is greater. It sets the scale of the load
+   * bars.
+   */
   readonly maxWeight: number;
   /** Planned migrations that have not started. */
   readonly waiting: readonly PlanEntry[];
@@ -15,13 +18,14 @@ export interface Observation<P = StoredPolicy> {
   readonly startTimes: ReadonlyMap<string, number>;
 }
 
-/** An observation of only a status, which is all that the tables need. */
+/** An observation that holds only the policy's `status`. The terminal tables need no other policy field. */
 export type StatusObservation = Observation<Pick<StoredPolicy, 'status'>>;
 
 /**
  * Adds a policy's new state to the previous observation.
- * @param now Local time in milliseconds since the epoch. The cluster's clock may differ, so its start times
- *   are used only for the first observation.
+ * @param now This machine's time in milliseconds since the epoch. It is used as the start time of each new
+ *   migration, because the Proxmox clock may be skewed. Only the first observation takes start times from the
+ *   status.
  */
 export function observe<P extends Pick<StoredPolicy, 'status'>>(
   before: Observation<P> | undefined,

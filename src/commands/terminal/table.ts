@@ -14,7 +14,7 @@ export interface ItemColumn<T> extends Column {
 }
 
 const GAP = '  ';
-/** The width of static output, on any terminal and in files. */
+/** The default column at which text is wrapped, regardless of the terminal's width. */
 const DEFAULT_WIDTH = 80;
 
 /**
@@ -108,7 +108,7 @@ function pad(cell: string, width: number, align: 'left' | 'right'): string {
   return align === 'right' ? padding + cell : cell + padding;
 }
 
-/** Whether the lines leave the last column of the terminal free. */
+/** Whether every line is shorter than the terminal's width. */
 export function fit(lines: readonly string[], columns: number): boolean {
   return lines.every((line) => visibleLength(line) < columns);
 }

@@ -8,8 +8,8 @@ export interface PageAssets {
 }
 
 /**
- * Returns the bundled web UI. The built program has neither its sources nor a bundler, so the build replaces
- * this module with one that contains the result.
+ * Bundles the web UI from source and returns the assets. A release contains neither the UI sources nor a
+ * bundler, so the build replaces this module with one that returns prebuilt assets.
  */
 export async function pageAssets(): Promise<PageAssets> {
   return (await bundlePage()).assets;

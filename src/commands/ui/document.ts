@@ -27,7 +27,10 @@ function contentPolicy(script: string, style: string): string {
   return `default-src 'none'; script-src ${script}; style-src ${style}; img-src data:; base-uri 'none'; form-action 'none'`;
 }
 
-/** The Content Security Policy of the served UI, which may call its own server and must not be framed. */
+/**
+ * The Content Security Policy for the live web UI. It allows requests to the UI's own server, and forbids
+ * embedding the UI in a frame.
+ */
 export const LIVE_POLICY = `${contentPolicy("'self'", "'self'")}; connect-src 'self'; frame-ancestors 'none'`;
 
 /** Returns the web UI as one self-contained HTML file. Guest names are embedded as JSON, never as markup. */

@@ -4,7 +4,10 @@ import type { LoadedCluster } from '../plan/cluster-source.ts';
 
 type Examinations = ReadonlyMap<number, GuestExamination>;
 
-/** Examines every guest that a snapshot has recorded. */
+/**
+ * Examines every guest that a snapshot has data for. Examining a guest means reading its configuration and
+ * migration preconditions.
+ */
 export async function examineRecorded({
   inventory,
   hasExamination,
@@ -15,8 +18,8 @@ export async function examineRecorded({
 }
 
 /**
- * Examines a live cluster's guests in the background. The returned function takes each new reading of the
- * cluster, and returns the examinations so far.
+ * Examines a live cluster's guests in the background. Call the returned function each time the cluster is
+ * reloaded. That function returns the examinations that have completed so far.
  */
 export function examineInBackground(first: LoadedCluster): (cluster: LoadedCluster) => Examinations {
   let latest = first;

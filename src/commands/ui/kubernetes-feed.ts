@@ -24,7 +24,9 @@ import type { CommandClient, KubernetesValues } from '../kubectl/shared/kubernet
 import { readOperatorLease } from '../kubectl/shared/operator-lease.ts';
 import { type PageFeed, publishState } from './feed.ts';
 
-/** How often to probe the API server. A broken watch looks the same as an idle one for minutes. */
+/**
+ * How often to probe the API server. Probes are needed because a broken watch can go unnoticed for minutes.
+ */
 const PROBE_INTERVAL_MS = 5_000;
 const LEASE_INTERVAL_MS = 30_000;
 /** The debounce delay, because several objects often change together. */
@@ -61,7 +63,10 @@ export async function createKubernetesFeed(
     await refreshPermissions();
   }
 
-  /** Sends one access review for each kind and namespace that has a button. */
+  /**
+   * Checks whether the user may patch the displayed policies and maintenances, as the web UI's buttons
+   * require. Sends one access review per kind and namespace.
+   */
   async function refreshPermissions(): Promise<void> {
     const { policies, maintenances } = watched.objects();
     for (const { kind: kindName, metadata } of [...policies, ...maintenances]) {
@@ -91,7 +96,7 @@ export async function createKubernetesFeed(
       leaseReadAt = clock.now();
       lease = await readOperatorLease(client, leaseReadAt, signal);
     }
-    // Views also depend on the time: plans expire and statuses go stale.
+    // Refresh even if no object has changed, because plans expire and statuses go stale over time.
     await refresh();
   }
 
@@ -133,7 +138,10 @@ export async function createKubernetesFeed(
   };
 }
 
-/** Starts a watch for each kind, and resolves once all caches are filled. The caches outlast an outage. */
+/**
+ * Starts a watch for each kind, and resolves once all caches have synced. The caches keep their contents
+ * during an API server outage.
+ */
 async function watchObjects(
   client: CommandClient,
   namespace: string | undefined,
@@ -186,8 +194,8 @@ function describeOutage(error: unknown): string {
 }
 
 /**
- * Returns the namespace to watch, or undefined for all. The default is all namespaces if the user may list
- * them.
+ * Returns the namespace to watch, or undefined for all namespaces. Without `--namespace`, all namespaces are
+ * watched if the user may list BalancePolicies cluster-wide.
  */
 async function visibleNamespace(
   client: CommandClient,
@@ -213,7 +221,10 @@ async function visibleNamespace(
   }
 }
 
-/** Rethrows an error unless it is a 4xx response other than 401, which shows that the API server works. */
+/**
+ * Rethrows network errors, 5xx responses and 401 responses. Other 4xx responses are ignored, because they
+ * show that the API server is up.
+ */
 function rethrowIfUnavailable(error: unknown): void {
   const { status = 0 } = error instanceof ApiError ? error : {};
   if (status < 400 || status === 401 || status >= 500) throw error;

@@ -14,7 +14,7 @@ const LINUX_OPENER = ['xdg-open'] as const;
 export interface OpenedBrowser {
   /** Whether the desktop's URL opener could be started. */
   readonly isOpen: boolean;
-  /** Removes the file with the secret. */
+  /** Removes the temporary redirect file, which contains the web UI's secret URL. */
   cleanUp(): void;
 }
 
@@ -24,8 +24,8 @@ export function hasDisplay(env: Readonly<Record<string, string | undefined>>): b
 }
 
 /**
- * Opens the address in the user's browser. Every local user can read process arguments, so the browser is
- * given a private file that redirects to the address.
+ * Opens the web UI in the user's browser. The address contains a secret, and every local user can read
+ * process arguments. The browser is therefore given a private file that redirects to the address.
  */
 export async function openBrowser(
   address: string,
@@ -46,8 +46,9 @@ export async function openBrowser(
 }
 
 /**
- * Creates a directory that only the user and their browser can read. A snap has its own /tmp and may not read
- * hidden directories, so snap users get a visible directory in their home.
+ * Creates a directory that only the user and their browser can read. A browser that is installed as a Snap
+ * package has a private /tmp and cannot read hidden directories. If ~/snap exists, a non-hidden directory is
+ * therefore created in the home directory.
  */
 function createPrivateDirectory(home: string | undefined): string {
   const prefix = 'cslb-ui-';

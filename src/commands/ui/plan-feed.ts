@@ -25,7 +25,7 @@ import { type PageFeed, publishState } from './feed.ts';
 export type ShownPlan = ExplainedPlan & {
   readonly failover?: FailoverView | undefined;
   readonly verdicts?: readonly NodeVerdict[];
-  /** The conditions that the operator would set, except for the failover verdict. */
+  /** The conditions that the operator would set on a BalancePolicy, except for `SurvivesNodeLoss`. */
   readonly conditions: readonly ConditionUpdate[];
 };
 
@@ -45,14 +45,18 @@ const FAILOVER_CONDITIONS = {
 /** How often a live cluster is read. Reading a large one takes seconds and puts load on its nodes. */
 export const REFRESH_MS = 30_000;
 
-/** The CPU time limit of the failover check, which blocks the web UI's server. */
+/**
+ * The CPU time limit for the failover check. It is short because the web UI's server cannot respond during
+ * the check.
+ */
 const FAILOVER_CPU_MS = 2_000;
 
 /**
- * Makes a plan, and adds the verdict of `cslb check` if the policy has `placement.failures`.
+ * Makes a plan, and adds the result of `cslb check` if the policy has `placement.failures`.
  *
- * @param examinations If given, the failover check uses these instead of examining guests. The check is then
- *   cheap enough to give each node a verdict even without `placement.failures`.
+ * @param examinations Guest configurations and migration preconditions that were already read, by VMID. They
+ *   make the failover check cheap, so each node then gets a failover result even without
+ *   `placement.failures`.
  */
 export async function explainForPage(
   seen: LoadedCluster,
@@ -87,7 +91,8 @@ function conditionsOf(
   { inventory, unseen }: LoadedCluster,
 ): readonly ConditionUpdate[] {
   const { cluster, quorate } = inventory;
-  // Any other activity would add advice about the operator's mode, which does not apply here.
+  // Use `Acting`, because other activities add advice about the policy's mode to the condition messages. That
+  // advice does not apply without the operator.
   const activity = { kind: 'Acting' } as const;
   const spec = { ...policy.spec, strategy: made.strategy };
   return [
@@ -98,7 +103,7 @@ function conditionsOf(
   ];
 }
 
-/** Shows plans for one cluster without Kubernetes. */
+/** A web UI data source that shows the plans for one Proxmox cluster. It does not need Kubernetes. */
 export interface PlanFeed extends PageFeed {
   show(plan: ShownPlan): void;
   /** Marks the data as stale until the next `show`. */
@@ -143,7 +148,10 @@ function contentsOf({ name, guests }: ShownPlan): ReportContents {
   return reportContents(name, guests.nodes, guests.guests);
 }
 
-/** Builds the view of an offline plan by presenting it as the status of an evaluated policy. */
+/**
+ * Builds the cluster view for a plan that was made without the operator. The plan is converted to a
+ * BalancePolicy status, so that `viewCluster` can be reused.
+ */
 function viewOfflinePlan(plan: ShownPlan): ClusterView {
   const { name, made, time, failover, conditions, verdicts } = plan;
   const evaluated = formatTime(time);
@@ -160,7 +168,7 @@ function viewOfflinePlan(plan: ShownPlan): ClusterView {
   );
   const why = withoutRepeats(summarize(made), view.problems);
   const shown = [why, ...view.problems.map(({ message }) => message)].join(' ');
-  // Drop the notes that only repeat a displayed message with a prefix such as `In placement,`.
+  // Drop notes that repeat a displayed message. The comparison ignores prefixes such as `In placement,`.
   const notes = plan.notes.filter((note) => !shown.includes(note.replace(/^In \w+, |\.$/g, '')));
   const nodes = verdicts ? view.nodes.map((node) => withVerdict(node, verdicts)) : view.nodes;
   return {

@@ -10,7 +10,10 @@ import { LIVE_DOCUMENT, LIVE_POLICY } from './document.ts';
 import type { PageFeed } from './feed.ts';
 
 export interface PageServer {
-  /** The URL to open. The secret is in the fragment, which browsers never send. */
+  /**
+   * The URL to open. Its fragment holds the secret that authenticates the user, because browsers do not
+   * include fragments in requests.
+   */
   readonly address: string;
   /** Resolves on the first authenticated request. */
   readonly opened: Promise<void>;
@@ -21,8 +24,8 @@ const HOST = '127.0.0.1';
 /** Matches a loopback `Host` header with any port, because port forwarding may change the number. */
 const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/;
 /**
- * The maximum number of update streams. A browser's tabs share six connections per server, so further tabs
- * poll instead, which keeps connections free for actions.
+ * The maximum number of open `/updates` streams. Further browser tabs poll instead. A browser opens at most
+ * six connections per server across all tabs, and some must stay free for `/actions` requests.
  */
 const MAX_STREAMS = 2;
 const HEADERS = {

@@ -20,7 +20,10 @@ interface KubernetesOptions extends KubernetesTarget {
   readonly replacesEndpoints: boolean;
 }
 
-/** Opens the Secret, PveCluster and BalancePolicy for a cluster. An existing policy is never changed. */
+/**
+ * Returns the destination that stores init's result in Kubernetes, as a Secret, a PveCluster and a
+ * BalancePolicy. An existing BalancePolicy is never changed.
+ */
 export async function openKubernetes(cluster: ClusterName, options: KubernetesOptions): Promise<Destination> {
   const { client, namespace, io, signal } = options;
   const manifests = manifestsFor(cluster, options);
@@ -67,7 +70,8 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
         secret = await client.create(SECRETS, manifest, signal);
         return;
       }
-      // In a merge patch, null removes a key. The resource version makes a concurrent run fail.
+      // Send unset keys as null, so that the merge patch removes them. With `resourceVersion`, the patch
+      // fails if another client has changed the Secret in the meantime.
       const data = Object.fromEntries(
         Object.entries(manifest.data).map(([key, value]) => [key, value ?? null]),
       );
@@ -118,7 +122,10 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
   };
 }
 
-/** Rejects a second PveCluster for the same cluster, which would never become Ready. */
+/**
+ * Throws if another PveCluster already connects to this Proxmox cluster. A duplicate PveCluster would never
+ * become Ready.
+ */
 async function rejectDuplicate(
   { identity }: ClusterName,
   name: string,

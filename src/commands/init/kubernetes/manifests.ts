@@ -14,7 +14,10 @@ export interface ObjectNames {
   readonly name: string | undefined;
 }
 
-/** Returns builders for the three objects that connect a cluster. */
+/**
+ * Returns builders for the Secret, PveCluster and BalancePolicy that connect a Proxmox cluster to the
+ * operator.
+ */
 export function manifestsFor(
   cluster: ClusterName,
   { namespace, name = cluster.name.toLowerCase() }: ObjectNames,
@@ -51,7 +54,7 @@ export function manifestsFor(
   };
 }
 
-/** Rejects a PveCluster that the API server would reject, before a token is created for it. */
+/** Validates a PveCluster against its CRD, so that init fails before it creates a Proxmox token. */
 export function requireValid(pveCluster: object): void {
   const validation = validateManifest(pveCluster);
   if (validation.kind === 'Valid') return;

@@ -29,7 +29,8 @@ export interface KubernetesTarget {
 
 /**
  * Checks the operator, the namespace and the user's permissions before the Proxmox login.
- * @param skipsOperator Whether the CRDs are enough, because the operator was not installed by its chart.
+ * @param skipsOperator Whether to skip looking for the operator's Deployment, for installations without the
+ *   Helm chart. The CRDs are still required.
  */
 export async function checkKubernetes(target: KubernetesTarget, skipsOperator: boolean): Promise<void> {
   const { client, namespace, contextFlags, io, signal } = target;
@@ -78,7 +79,8 @@ async function checkOperator(target: KubernetesTarget): Promise<void> {
     report(io, 'warning', 'cannot check that the operator runs, because you may not list Deployments');
     return;
   }
-  // Uninstalling the chart leaves the CRDs behind.
+  // The CRDs alone do not prove that the operator is installed, because uninstalling the chart leaves them
+  // behind.
   if (deployments.items.length === 0) {
     printInstallCommands(target);
     throw invalidInput(
@@ -120,7 +122,9 @@ function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
   );
 }
 
-/** Returns `Forbidden` for a 403, because a tenant may be unable to read cluster-wide objects. */
+/**
+ * Returns `Forbidden` instead of throwing on a 403, because the user may only have access to one namespace.
+ */
 export async function orForbidden<T>(request: Promise<T>): Promise<T | 'Forbidden'> {
   try {
     return await request;

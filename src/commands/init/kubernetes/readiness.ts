@@ -20,8 +20,9 @@ interface WaitOptions extends KubernetesTarget {
 }
 
 /**
- * Requests a new probe, because the current status may predate the Secret. Returns the `Ready` message.
- * @throws OperatorError if the probe fails or times out
+ * Waits for the operator to reconcile the PveCluster, and returns the message of its `Ready` condition. A new
+ * reconcile is requested first, because the current status may be older than the Secret.
+ * @throws OperatorError if the PveCluster is not Ready after the reconcile, or if the wait times out
  */
 export async function waitForCluster(options: WaitOptions): Promise<string> {
   const { client, namespace, name, io, signal } = options;

@@ -25,7 +25,8 @@ export function explainAuthError(error: unknown): unknown {
   const [rbacMatch, verb, resource = ''] = RBAC_DENIAL.exec(error.message) ?? [];
   const namespace = NAMESPACE.exec(error.message)?.[1];
   if (rbacMatch === undefined) {
-    // An admission policy's own message follows the names of the policy and its binding.
+    // If a ValidatingAdmissionPolicy denied the request, drop the prefix that names the policy and its
+    // binding.
     const message = error.message.split(' denied request: ').at(-1) ?? error.message;
     return forbidden(message.replace(REQUEST, ''));
   }

@@ -18,17 +18,21 @@ import type { CommandClient } from './kubernetes-options.ts';
 import { createObjects, createPolicies, listGuestReports } from './objects.ts';
 import { readOperatorLease } from './operator-lease.ts';
 
-/** Reads the selected policies together with related objects, which the user may not be allowed to list. */
+/**
+ * Reads the selected BalancePolicies and their related objects. Related objects are omitted if the user lacks
+ * permission to list them.
+ */
 export interface ClusterReader {
   /**
-   * Returns each policy with the maintenances of its cluster. Unless a policy was named, the result also
-   * includes clusters that have maintenances but no policy.
+   * Returns each policy with the NodeMaintenances of its cluster. If the command line names no policy, the
+   * result also includes clusters that have maintenances but no policy.
    * @throws OperatorError `InvalidInput` if there is neither a policy nor a maintenance
    */
   withMaintenances(): Promise<readonly StoredClusterFacts[]>;
   /**
-   * Returns everything that the problem list is derived from.
-   * @throws OperatorError `InvalidInput` if there is no policy, unless `orMaintenances` is set and some exist
+   * Returns all objects that `kubectl cslb status` needs to detect problems.
+   * @throws OperatorError `InvalidInput` if there is no policy. With `orMaintenances`, a NodeMaintenance is
+   *   enough to avoid this error.
    */
   forStatus(now: number, options?: { readonly orMaintenances: boolean }): Promise<VisibleObjects>;
 }
@@ -47,13 +51,16 @@ export function createClusterReader(
       return { items: await createObjects<T>(client, kind, namespace).list(), unreadableKinds: [] };
     } catch (error) {
       if (isOperatorError(error, 'Forbidden')) return { items: [], unreadableKinds: [kind.kind] };
-      // An older installation lacks the CRD.
+      // Treat a 404 as an empty list, because an older installation may lack the CRD.
       if (error instanceof ApiError && error.status === 404) return { items: [], unreadableKinds: [] };
       throw error;
     }
   }
 
-  /** Lists the GuestReports only if a node is offline, to name its guests. The reports are large. */
+  /**
+   * Lists the GuestReports if a node is offline, so that the output can name that node's guests. Otherwise
+   * the reports are skipped, because they are large.
+   */
   async function neededReports({ metadata, status }: StoredPolicy) {
     return status?.nodes?.some(({ role }) => role === 'Offline')
       ? listGuestReports(client, metadata, signal)
@@ -92,7 +99,7 @@ export function createClusterReader(
   };
 }
 
-/** Returns a note for each kind that is missing from a command's output because it is unreadable. */
+/** Returns a note for each resource kind that the user lacks permission to list. */
 export function unreadableNotes(clusters: readonly StoredClusterFacts[]): readonly string[] {
   const kinds = new Set(clusters.flatMap(({ unreadableKinds = [] }) => unreadableKinds));
   return [...kinds].map((kind) => `You may not list ${kind}s, so their migrations are left out.`);

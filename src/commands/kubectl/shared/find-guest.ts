@@ -17,7 +17,7 @@ export function isReported({ nodes }: ExplainedGuests): boolean {
  */
 export function findVmid(text: string, guests: readonly NamedGuest[], isComplete: boolean): number {
   const isVmid = /^[1-9]\d{2,8}$/.test(text);
-  // A guest may be named like another guest's VMID.
+  // Match VMIDs before names, because one guest's name may equal another guest's VMID.
   if (isVmid && guests.some(({ vmid }) => vmid === Number(text))) return Number(text);
   const vmids = [...new Set(guests.filter(({ name }) => name === text).map(({ vmid }) => vmid))];
   if (vmids.length > 1) {

@@ -20,7 +20,10 @@ export interface Objects<T> {
   list(): Promise<readonly T[]>;
   /** Applies a JSON merge patch. */
   change(object: T, patch: object): Promise<T>;
-  /** Sets `spec.suspend`, even if it already has that value, because another client may be changing it. */
+  /**
+   * Sets `spec.suspend`. The patch is sent even if `object` already has the requested value, because another
+   * client may have changed the field since it was read.
+   */
   setSuspend(object: T, suspend: boolean): Promise<T>;
 }
 
@@ -39,8 +42,8 @@ export function createObjects<T extends KubernetesObject>(
     change,
     async setSuspend(object, suspend) {
       const changed = await change(object, { spec: { suspend } });
-      // Owning the field would make the next Helm 4 upgrade that sets it fail. This is best effort, because
-      // the patch has already succeeded.
+      // Give up ownership of `spec.suspend` in `managedFields`. Otherwise a Helm 4 upgrade that sets the
+      // field would fail with a conflict. Errors are ignored, because the patch has already succeeded.
       await client.disown(kind, changed.metadata, signal).catch(() => undefined);
       return changed;
     },
@@ -106,8 +109,8 @@ function namesOf(policies: readonly StoredPolicy[]): string {
 }
 
 /**
- * Lists a policy's GuestReports, which explain why each guest stays. Returns none if the operator, the CRDs
- * or the RBAC roles predate GuestReports.
+ * Lists a policy's GuestReports, which explain why each guest stays on its node. Returns an empty list if the
+ * operator, the CRDs or the RBAC roles are from a release without GuestReports.
  */
 export async function listGuestReports(
   client: Pick<ApiClient, 'list'>,

@@ -4,17 +4,19 @@ import { isOperatorError } from '../../../lib/errors.ts';
 import type { OperatorLease } from '../../../presentation/cluster-facts.ts';
 
 /**
- * The name fragment that identifies the operator's Lease, which has no labels. The default name contains it,
- * with or without the chart.
+ * The operator's Lease has no labels, so it is recognised by this substring of its name. Both the operator's
+ * and the Helm chart's default Lease names contain the substring.
  */
 const LEASE_NAME = 'pve-cslb';
-/** The grace period after a Lease expires. It allows for a restart and for clock skew. */
+/**
+ * The grace period before an expired Lease is reported. It allows for an operator restart and for clock skew.
+ */
 const GRACE_MS = 90_000;
 const LIST_OPTIONS = { fieldSelector: 'metadata.namespace!=kube-node-lease', limit: 500 } as const;
 
 /**
- * Checks the operator's leader election Lease. Returns undefined if the user may not list Leases, if there is
- * none, or if the Leases of several operators disagree.
+ * Returns whether the operator's leader election Lease is live or expired. Returns undefined if Leases cannot
+ * be listed or no Lease matches. Also returns undefined if several Leases match and only some have expired.
  */
 export async function readOperatorLease(
   client: Pick<ApiClient, 'list'>,

@@ -39,7 +39,10 @@ export interface PolicyRequest<T extends OptionTable> {
    * `--namespace` overrides both.
    */
   objects<O extends KubernetesObject>(kind: ResourceKind, where: 'Here' | 'Everywhere'): Objects<O>;
-  /** Returns why each guest of the policy stays. The result is empty if there are no GuestReports. */
+  /**
+   * Reads the policy's GuestReports, which explain why each guest stays on its node. The result is empty if
+   * there are no GuestReports.
+   */
   guestsOf(policy: StoredPolicy): Promise<ExplainedGuests>;
   readonly io: CommandIo;
   readonly style: Style;
@@ -140,7 +143,7 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
   };
 }
 
-/** Combines the output for each policy, with a title above each if there are several. */
+/** Renders each policy and combines the output. If there are several policies, each gets a title. */
 export function outputPerPolicy(
   policies: readonly StoredPolicy[],
   style: Style,

@@ -14,13 +14,16 @@ import type { OptionTable } from '../../option-table.ts';
 import { printable } from '../../terminal/table.ts';
 import { type PolicyRequest, titleOf } from './policy-command.ts';
 
-/** The concurrency limit for a slow API server. A fast one receives the requests sequentially. */
+/**
+ * The maximum number of concurrent requests. Requests are sent one at a time unless they take longer than
+ * `SLOW_REQUEST_MS`.
+ */
 const MAX_REQUESTS = 10;
 const SLOW_REQUEST_MS = 200;
 const RETRY_TIMEOUT_MS = 300_000;
 const BACKOFF_MS = { base: 1_000, cap: 15_000 } as const;
 
-/** The prefix of the warning that a whole kind could not be listed. */
+/** The start of the warning that is printed if listing the BalancePolicies or the NodeMaintenances fails. */
 export const INCOMPLETE_WARNING = 'NOT everything is';
 
 type Request = Pick<PolicyRequest<OptionTable>, 'objects' | 'io' | 'wrap' | 'style'>;
@@ -94,7 +97,8 @@ async function setSuspendOnKind<T extends StoredPolicy | StoredMaintenance>(
   };
   const listed = await read('Everywhere');
   const limited = createConcurrencyLimit(MAX_REQUESTS, SLOW_REQUEST_MS);
-  // A stop also patches suspended objects, because another client may be resuming them.
+  // When suspending, also patch objects that are already suspended, because another client may be resuming
+  // them.
   const results = listed.found
     .filter(({ spec }) => suspend || spec.suspend)
     .map((object) =>
