@@ -48,8 +48,9 @@ export const MAX_NODE_CLOCK_SKEW_MS = 120_000;
  */
 export interface ProxmoxCluster extends NodePower {
   /**
-   * Reads the cluster's identity and health. It runs at every `probeInterval`, so it must be cheap. Every ten
-   * minutes it also reads each node's history for later inventories, with one call per node.
+   * Reads the cluster's identity and health. The probe runs at every `probeInterval`, so it must be cheap.
+   * Every ten minutes it also reads each node's statistics history, with one call per node. `readInventory`
+   * uses that history.
    */
   probe(signal: AbortSignal): Promise<ClusterProbe>;
   /**
@@ -61,7 +62,10 @@ export interface ProxmoxCluster extends NodePower {
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
   /** Whether the credentials can see every guest. Proxmox silently omits inaccessible guests from lists. */
   seesAllGuests(signal: AbortSignal): Promise<boolean>;
-  /** Reads votes, Ceph and permissions. Unless `isFresh` is set, they may be up to 15 minutes old. */
+  /**
+   * Reads the quorum votes, the Ceph state and our permissions. Unless `isFresh` is set, the result may be up
+   * to 15 minutes old.
+   */
   readFailoverFacts(inventory: Inventory, isFresh: boolean, signal: AbortSignal): Promise<FailoverFacts>;
   /** Reads where all virtual machines are, in one call. */
   readVirtualMachines(signal: AbortSignal): Promise<readonly VirtualMachine[]>;
@@ -74,11 +78,15 @@ export interface ProxmoxCluster extends NodePower {
    * result.
    */
   examineGuest(guest: GuestToExamine, signal: AbortSignal): Promise<GuestExamination>;
-  /** The cached examinations that still hold for the latest inventory, by VMID. Makes no request. */
+  /**
+   * Returns the cached results of `examineGuest` by VMID, without making a request. Results that the latest
+   * inventory has invalidated are omitted.
+   */
   cachedExaminations(): ReadonlyMap<number, CachedExamination>;
   /**
-   * Starts examining, in the background, the guests whose cache entry is missing or due for a refresh.
-   * Returns the running batch, if any, as a promise that never rejects. Probes start further batches.
+   * Starts a batch of background `examineGuest` calls for guests whose cache entry is missing or expired. If
+   * a batch is running, returns a promise for its end, which never rejects. Batches are rate-limited, and
+   * each `probe` continues with the remaining guests.
    */
   refreshExaminations(): Promise<void> | undefined;
   /**
@@ -101,8 +109,8 @@ export interface ProxmoxCluster extends NodePower {
    */
   taskTargets(upid: string, target: string, signal: AbortSignal): Promise<boolean | undefined>;
   /**
-   * Returns the last hour's load samples, oldest first. Those before the first probe are estimated from node
-   * history.
+   * Returns the last hour's load samples, oldest first. Samples for the time before the first probe are
+   * estimated from the nodes' statistics history.
    */
   loadHistory(): readonly LoadSample[];
   /** Returns the last day's CPU use. After an operator restart, the first calls restore it from Proxmox. */
@@ -119,8 +127,8 @@ export interface ProxmoxCluster extends NodePower {
  * Creates a `ProxmoxCluster` on top of a client.
  *
  * @param openAccount Charges responses to a shared memory budget. Without it, only per-response limits apply.
- * @param options A process that evaluates only once turns `readsInBackground` off. `openCacheAccount` is
- *   charged for data that is kept between evaluations.
+ * @param options Set `readsInBackground` to false in a process that plans only once. `openCacheAccount` is
+ *   like `openAccount`, but for data that stays cached between policy evaluations.
  */
 export function createProxmoxCluster(
   client: ProxmoxClient,
@@ -142,7 +150,10 @@ export function createProxmoxCluster(
     cacheAccounts?.open,
   );
 
-  /** Runs reads on one memory account, which stays open until they finish and `until` is aborted. */
+  /**
+   * Charges all reads in `run` to one memory account. The account is closed once `run` has finished and the
+   * `until` signal has been aborted.
+   */
   async function withSharedAccount<T>(
     run: (reader: ProxmoxReader) => Promise<T>,
     until: AbortSignal = AbortSignal.abort(),

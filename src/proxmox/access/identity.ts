@@ -12,8 +12,9 @@ const MAX_PEM_LENGTH = 16 * 1024;
 
 export interface ClusterIdentity {
   /**
-   * Identifies the physical cluster by its name and its root CA's fingerprint, independently of the endpoint
-   * or PveCluster. If Proxmox does not report that fingerprint, a digest of the nodes' fingerprints is used.
+   * Identifies the physical Proxmox cluster, whichever endpoint or PveCluster is used to reach it. The value
+   * consists of the cluster name and the root CA's fingerprint. If Proxmox does not report that fingerprint,
+   * a digest of the nodes' certificate fingerprints takes its place.
    */
   readonly identity: string;
   /**

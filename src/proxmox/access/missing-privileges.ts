@@ -4,8 +4,8 @@ import { type Infer, oneOf, record } from '../responses/schema.ts';
 export type Permissions = Infer<typeof permissions>;
 
 /**
- * GET /access/permissions (docs/development/proxmox-api.md §4.13): privileges by path. 1 means that the
- * privilege propagates.
+ * GET /access/permissions (docs/development/proxmox-api.md §4.13): the caller's privileges by ACL path. A
+ * value of 1 means that the privilege propagates to deeper paths.
  */
 export const permissions = record(record(oneOf(0, 1)));
 
@@ -25,7 +25,7 @@ export const NEEDED_PRIVILEGES = [
 /** The additional privileges for rebooting nodes. */
 const POWER_PRIVILEGES = [needed('Sys.PowerMgmt', '/nodes', ['/nodes'], 'to reboot nodes')];
 
-/** The privileges for the pool that serves as the reboot lock. */
+/** The privileges for the reboot lock, a Proxmox pool that lets only one node reboot at a time. */
 export const LOCK_PRIVILEGES = [
   needed('Pool.Allocate', '/pool', ['/pool'], 'to take the reboot lock'),
   needed('Pool.Audit', '/pool', ['/pool'], 'to see who holds the reboot lock'),
@@ -42,7 +42,8 @@ type NeededPrivilege = ReturnType<typeof needed>;
 
 /**
  * Declares a required privilege.
- * @param areas The ACL subtrees in which any grant is sufficient. A propagating grant on `/` always is.
+ * @param areas ACL subtrees, such as `/vms`. A grant anywhere in one of these subtrees meets the requirement.
+ *   A propagating grant on `/` also meets it.
  * @param purpose Why the operator needs the privilege.
  */
 function needed(privilege: string, on: string, areas: readonly string[], purpose: string) {
@@ -66,7 +67,7 @@ export function missingPrivileges(
   needed: readonly NeededPrivilege[] = NEEDED_PRIVILEGES,
 ): readonly string[] {
   const missing = needed.filter((each) => !isGranted(permissions, each)).map(nameOf);
-  // A role on `/` propagates to `/nodes`, so one entry is enough.
+  // If Sys.Audit is missing on both paths, report only `/`, because a grant there propagates to `/nodes`.
   return missing.includes('Sys.Audit on /')
     ? missing.filter((name) => name !== 'Sys.Audit on /nodes')
     : missing;
@@ -85,8 +86,9 @@ export function missingPowerPrivileges(permissions: Permissions, startsGuests = 
 }
 
 /**
- * Whether the credentials can see every guest. Proxmox silently omits guests outside a token's scope. It also
- * omits paths with the NoAccess role, so this check cannot detect guests hidden by that role.
+ * Whether the credentials can see every guest. Proxmox silently omits guests outside a token's scope. This
+ * check cannot detect guests that the NoAccess role hides, because `permissions` does not list ACL paths with
+ * that role.
  */
 export function seesAllGuests(permissions: Permissions): boolean {
   return isGrantedForAllGuests(permissions, 'VM.Audit');

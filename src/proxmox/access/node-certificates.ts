@@ -13,7 +13,7 @@ export interface NodeCertificate {
 
 export interface ClusterCertificates {
   readonly rootCa: X509Certificate;
-  /** The certificate of the responding endpoint. Behind a reverse proxy, it belongs to no node. */
+  /** The certificate that the endpoint presented. It may belong to a reverse proxy instead of a node. */
   readonly presented: X509Certificate;
   readonly nodes: readonly NodeCertificate[];
 }
@@ -23,7 +23,7 @@ export async function readClusterCertificates(
   reader: BoundReader,
   status: readonly ClusterStatusEntry[],
 ): Promise<ClusterCertificates> {
-  // The node must be named, because Proxmox returns only the CA for `localhost`.
+  // Use the connected node's real name in the request. For `localhost`, Proxmox returns only the CA.
   const connected = status.find((entry) => entry.type === 'node' && entry.local);
   if (!connected) throw unexpectedResponse('/cluster/status', 'it marks no node as local');
   const { rootCa, served, presented } = await readNode(reader, connected.name);

@@ -17,7 +17,10 @@ import {
 /** GET /version (docs/development/proxmox-api.md §4.1). */
 const version = object({ version: text({ minLength: 1, maxLength: 64 }) });
 
-/** The timeout for reading host memory, so that one hanging node does not fail the cluster's probe. */
+/**
+ * The timeout for reading how much host memory the VMs use. It keeps one hanging node from failing the probe
+ * of the whole cluster.
+ */
 const HOST_MEMORY_TIMEOUT_MS = 3_000;
 
 /** The identity and health of a cluster. */
@@ -49,7 +52,8 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
   const responses = [versionResponse, permissionsResponse, statusResponse, resourcesResponse];
   const identity = await readIdentity(bound, name, responses);
   if (hostMemory?.isNew()) {
-    // The first load sample needs the VMs' host memory. After that, inventories keep it up to date.
+    // Read the VMs' host memory use once, because the first load sample needs it. Later, `readInventory`
+    // keeps these values up to date.
     const online = nodes.filter((node) => node.online).map((node) => node.name);
     const limited = bind(reader, AbortSignal.any([signal, AbortSignal.timeout(HOST_MEMORY_TIMEOUT_MS)]));
     await hostMemory

@@ -54,9 +54,12 @@ export function createReadOnlyUser<R extends ProxmoxReader>(reader: R) {
 
   return {
     reader: { ...reader, get },
-    /** A reader for locked guests, whose preconditions Proxmox never reports. */
+    /**
+     * A reader that always derives the preconditions from the configuration. Use it for locked guests,
+     * because Proxmox does not report their preconditions to any user.
+     */
     configReader: { ...reader, get: getFromConfig },
-    /** Returns messages that describe the assumptions made so far. */
+    /** Returns a warning for the user if `reader` has had to derive any guest's preconditions. */
     notes: (): readonly string[] => (hasAssumed ? [WITHOUT_VM_MIGRATE] : []),
   };
 }

@@ -44,7 +44,10 @@ export function createTokenAuthentication(
   };
 }
 
-/** The first delay is short, because the rejection may come from a node that is remounting `/etc/pve`. */
+/**
+ * The first backoff delay after PVE rejects the credentials. It is short, because a node also rejects valid
+ * credentials while it remounts `/etc/pve`.
+ */
 const BACKOFF_BASE_MS = 5_000;
 const MAX_BACKOFF_MS = 300_000;
 const JITTER = 0.1;
@@ -52,9 +55,9 @@ const JITTER = 0.1;
 type LoginBackoff = ReturnType<typeof createLoginBackoff>;
 
 /**
- * Backs off exponentially after PVE rejects our credentials, because directory services lock an account after
- * a few wrong passwords and firewalls ban the address. The state is per client, so new credentials are tried
- * immediately.
+ * Backs off exponentially after PVE rejects our credentials. After a few wrong passwords, a directory service
+ * may lock the account, or a firewall may ban our IP address. Each client has its own backoff, so a client
+ * with new credentials tries them immediately.
  */
 export function createLoginBackoff(clock: Pick<Clock, 'monotonic'>, random: () => number) {
   let refusal: { readonly error: OperatorError; readonly until: number } | undefined;
@@ -65,7 +68,7 @@ export function createLoginBackoff(clock: Pick<Clock, 'monotonic'>, random: () =
   }
 
   return {
-    /** Throws the last rejection until the backoff has expired. */
+    /** Throws the last authentication error if the backoff is still active. */
     check(): void {
       if (refusal && isBackingOff()) throw refusal.error;
     },
@@ -91,7 +94,7 @@ export type TicketResponse = Infer<typeof ticketResponse>;
  * token are sent back in headers, so they must not contain line breaks.
  */
 export const ticketResponse = object(
-  // `username` has the realm's spelling, which may differ in case from what we sent.
+  // `username` is spelled as in the authentication realm, so its letter case may differ from what we sent.
   { username: text(), ticket: text({ pattern: '^PVE:[\\x21-\\x7e]+$', maxLength: 8192 }) },
   {
     CSRFPreventionToken: text({ pattern: '^[\\x21-\\x7e]+$', maxLength: 8192 }),
@@ -189,7 +192,8 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
     if (token === undefined) {
       throw new OperatorError('UnexpectedAnswer', `The login of ${user} returned no CSRF token.`);
     }
-    // Some realms ignore case in names. Tasks carry the name as the realm spells it.
+    // Adopt the returned spelling of the user name, because Proxmox records that spelling in its tasks. It
+    // can differ from ours if the authentication realm is case-insensitive.
     if (response.username.toLowerCase() === username.toLowerCase()) user = response.username;
     const cookie = `PVEAuthCookie=${encodeURIComponent(value)}`;
     return {

@@ -79,8 +79,8 @@ export interface ClientOptions extends FailoverOptions {
 export interface ProxmoxClientOptions extends ClientOptions, ConnectionOptions {
   readonly credentials: Credentials;
   /**
-   * Returns the response to a two-factor challenge ticket, such as `totp:123456`. Each response is sent at
-   * most once. Without this option, a user with a second factor cannot log in.
+   * Answers a two-factor challenge with a code such as `totp:123456`. Each code is sent at most once. Without
+   * this option, a user with a second factor cannot log in.
    */
   readonly secondFactor?: (challenge: string) => Promise<string>;
 }
@@ -93,8 +93,9 @@ const SLOW_FAILURE_MS = 10_000;
 const REFUSALS = ['InvalidRequest', 'Unauthorized', 'Forbidden', 'ServerError', 'NotImplemented'] as const;
 
 /**
- * Creates the HTTPS client. Throws `InvalidSpec`, `CredentialsInvalid` or `CertificateUntrusted` for invalid
- * options. The client's errors and log lines never contain a token secret, a password or a ticket.
+ * Creates the HTTPS client. The client's errors and log lines never contain a token secret, a password or a
+ * ticket. Throws `InvalidSpec` for a missing or invalid endpoint, `CredentialsInvalid` for malformed
+ * credentials, and `CertificateUntrusted` for an invalid CA bundle.
  */
 export function createProxmoxClient(options: ProxmoxClientOptions): ProxmoxClient {
   const { clock, logger, credentials, settingNames = PVE_CLUSTER_SETTINGS } = options;
@@ -128,7 +129,7 @@ interface ClientParts extends ClientOptions, Pick<ProxmoxClientOptions, 'secondF
   readonly authenticate: (login: Login) => Authentication;
 }
 
-/** Creates a client on top of any transport. It adds failover, retries, errors and at-most-once writes. */
+/** Creates a client that adds failover, retries, error mapping and at-most-once writes to a transport. */
 export function createClient(parts: ClientParts): ProxmoxClient {
   const { endpoints, transport, redaction, observer } = parts;
   const { openAccount = (maxBytes) => createMemoryBudget().open('', maxBytes) } = parts;
@@ -209,7 +210,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
       const headers = await authentication.headers(combinedSignal);
       const call = { ...request, headers: headers.write, account: openWriteAccount() };
       const response = await failover.write(call, combinedSignal);
-      // The request is not repeated, but the next one needs a new ticket.
+      // Record the rejected credentials, so that the next request gets a new ticket. Do not retry this write.
       if (isRefusedLogin(response)) authentication.refused(headers, toError(response));
       return outcomeOf(response);
     } catch (error) {
@@ -221,7 +222,8 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   return {
     async get(path, query = {}, signal, account) {
       const combinedSignal = anySignal(signal, closed.signal);
-      // A system report consists of padded tables, and the meter charges each space as a list entry.
+      // Responses about one node get the smaller memory limit, except for the system report. The report's
+      // tables are padded with spaces, and the memory estimate counts each space as a list entry.
       const isSmall = nodeOfPath(path) !== undefined && !path.endsWith('/report');
       const own = account ?? openAccount(isSmall ? MAX_RESPONSE_BYTES : MAX_CLUSTER_BYTES);
       try {
@@ -265,7 +267,10 @@ function checkOptions(options: ProxmoxClientOptions, names: SettingNames): reado
   return endpoints;
 }
 
-/** Retries a read that failed quickly with a transient error: no response, or one not from Proxmox VE. */
+/**
+ * Retries a read that failed quickly with a transient error. An error is transient if there was no response,
+ * or if the response did not come from Proxmox VE.
+ */
 async function withRetries<T>(
   read: () => Promise<T>,
   { clock, random = Math.random }: ClientOptions,
@@ -316,9 +321,9 @@ export type SentWriteResult<T extends object = object> =
 export const UNEXPECTED_RESPONSE_TEXT = 'not as Proxmox VE does';
 
 /**
- * Converts the outcome of a write to its result.
+ * Converts a write's HTTP outcome to a `WriteResult`.
  *
- * @param what Names the request: `the reboot of pve1`.
+ * @param what Describes the request in messages, such as `the reboot of pve1`.
  * @param accept Parses the response data. For unexpected data, returns a phrase such as `without a task`.
  */
 export function toWriteResult<T extends object>(

@@ -11,7 +11,8 @@ export interface ConnectionFailure {
   /** Whether it is certain that no part of the request reached the server. */
   readonly neverConnected: boolean;
   /**
-   * Whether to try another endpoint. False if the response was invalid, or the node in the path timed out.
+   * Whether the endpoint itself failed, so that another endpoint is worth trying. False if the response was
+   * invalid, or if a request for `/nodes/{node}/...` timed out waiting for that node.
    */
   readonly endpointFails: boolean;
   /**
@@ -97,8 +98,8 @@ export function classifyConnectionError(
   }
   const node = nodeOfPath(path);
   if (node !== undefined && error instanceof TimeoutError && error.event === 'request') {
-    // The connection was made, and the endpoint forwards the call to that node. So the endpoint itself may be
-    // fine.
+    // Blame the node that the URL names, and not the endpoint. The endpoint accepted the connection and only
+    // forwards the request to that node.
     const advice = `Check whether node ${node} hangs; a response may take 30 seconds.`;
     const message = `${endpoint} did not respond to ${method} ${path} in time. ${advice}`;
     return responseFailure(new OperatorError('NodeUnreachable', message));
@@ -153,7 +154,7 @@ function isBeforeConnection(error: unknown, code: string): boolean {
   return roots.length > 0 && roots.every((root) => Object(root).syscall === 'connect');
 }
 
-/** Returns the root causes. There is one for each address of the host that Node tried. */
+/** Returns an error's root causes. Node.js reports one cause for each IP address that it tried. */
 function rootCauses(error: unknown): readonly unknown[] {
   const { cause, errors } = Object(error);
   if (Array.isArray(errors)) return errors.flatMap(rootCauses);

@@ -13,7 +13,7 @@ interface EndpointFailure {
 const BACKOFF_BASE_MS = 30_000;
 const MAX_BACKOFF_MS = 300_000;
 
-/** Remembers which endpoints work, and prefers the first of them in the list. */
+/** Tracks which endpoints work, and prefers the working endpoint that comes first in `endpoints`. */
 export function createEndpointSelector(endpoints: readonly string[], clock: Pick<Clock, 'monotonic'>) {
   const failures = new Map<string, EndpointFailure>();
   const responsive = new Set<string>();
@@ -62,7 +62,10 @@ export function createEndpointSelector(endpoints: readonly string[], clock: Pick
       return startingWith(endpoints.slice(0, endpoints.indexOf(best)).find(shouldTry));
     },
     shouldTry,
-    /** The order for a call that must be sent only once. It starts with an endpoint that is known to work. */
+    /**
+     * Returns the endpoints in the order to try for a write. A write is sent only once, so an endpoint that
+     * is known to work comes first.
+     */
     forWrite: () => startingWith(known()),
     /** Records a response. Returns whether the endpoint has recovered from a failure. */
     responded(endpoint: string): boolean {

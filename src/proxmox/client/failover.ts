@@ -32,8 +32,8 @@ export interface FailoverOptions {
  */
 const MAX_IN_FLIGHT = 3;
 /**
- * How long a call waits to reuse the previous call's connection. Opening another connection takes as much CPU
- * time as ten requests.
+ * How long a call waits for the previous call to finish, so that it can reuse the same connection. Opening
+ * another connection takes as much CPU time as ten requests.
  */
 const NEXT_AFTER_MS = 500;
 
@@ -81,7 +81,10 @@ export function createFailover(
     return isSuccess(exchange.response) ? undefined : toError(exchange.response).code;
   }
 
-  /** Queues a call for one endpoint. Sends nothing if the endpoint has failed since `sequence`. */
+  /**
+   * Queues a call for one endpoint. The call is skipped if the endpoint has failed since the caller obtained
+   * `sequence` from `endpoints.mark()`.
+   */
   async function send(
     endpoint: string,
     call: Call,
@@ -147,16 +150,18 @@ export function createFailover(
 }
 
 /**
- * Whether the endpoint itself failed. A status of 595 to 599 normally means that the node in the path did not
- * respond, so it counts against the endpoint only if the path names no node.
+ * Whether the response shows that the endpoint itself failed. Proxmox uses the statuses 595 to 599 for proxy
+ * errors. For a request to `/nodes/{node}/...`, they mean that this node did not respond. For any other
+ * request, they count as a failure of the endpoint.
  */
 function isFromFailedEndpoint({ status, path }: HttpResponse): boolean {
   return status >= 595 && status <= 599 && nodeOfPath(path) === undefined;
 }
 
 /**
- * Whether another endpoint may know the path, because it runs a newer release during an upgrade. This does
- * not apply to node paths, which every endpoint forwards to the same node.
+ * Whether this endpoint lacks an API path that another endpoint may support. During an upgrade, endpoints can
+ * run different releases. Always false for `/nodes/{node}/...`, because every endpoint forwards such a
+ * request to the same node.
  */
 function isUnknownPath({ status, path }: HttpResponse): boolean {
   return status === 501 && nodeOfPath(path) === undefined;

@@ -46,9 +46,10 @@ export function envelopeOf(response: HttpResponse): Infer<typeof envelopeSchema>
 }
 
 /**
- * Whether Proxmox VE itself sent the response, and not a proxy in front of it. PVE names itself in `Server`.
- * Its body is the JSON envelope, empty, or plain text without a content type for errors below the API layer
- * (docs/development/proxmox-api.md §1.6, §2.7, §3.5). A proxy puts its own name into `Server` or sends HTML.
+ * Whether the response comes from Proxmox VE itself rather than from a reverse proxy. PVE identifies itself
+ * in the `Server` header, and its body is normally the JSON envelope or empty. For errors below the API
+ * layer, PVE sends plain text without a content type (docs/development/proxmox-api.md §1.6, §2.7, §3.5). A
+ * proxy puts its own name into `Server` or sends HTML.
  */
 export function isFromProxmox(response: HttpResponse): boolean {
   if (response.server !== undefined && !hasProxmoxServerHeader(response)) return false;
@@ -65,7 +66,8 @@ export function contentOf(response: HttpResponse): ProxmoxResponse {
   const envelope = envelopeOf(response);
   if (!envelope) throw notProxmoxError(response, describeBody(response));
   if (response.date === undefined) {
-    // Tasks and statistics must be compared with Proxmox's clock, and ours may differ.
+    // Require the header, because it supplies Proxmox's clock. Timestamps of tasks and statistics must be
+    // compared with that clock, which may differ from ours.
     throw notProxmoxError(response, 'it has no valid `Date` header');
   }
   const { data, total } = envelope;

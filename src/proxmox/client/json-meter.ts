@@ -24,9 +24,9 @@ for (const separator of ',; ') SEPARATOR_COSTS[separator.charCodeAt(0)] = 40;
 const MAX_SHAPE_KEYS = 64;
 const KEY_COST = 48;
 /**
- * The cost of a key order not seen before, for which V8 builds a new shape in up to 10 µs. Perl orders each
- * object's keys differently, so 10,000 guests produce 23,000 key sequences, or up to 120,000 with 45
- * privileges per guest.
+ * The cost in bytes that is charged for each new sequence of object keys. V8 spends up to 10 µs building a
+ * shape for such a sequence. Proxmox is written in Perl, which orders each object's keys differently. So
+ * 10,000 guests produce 23,000 sequences, or up to 120,000 if a response lists 45 privileges per guest.
  */
 const NEW_SEQUENCE_COST = 200;
 /** The hash multiplier. It is random so that a server cannot craft colliding keys. */
@@ -44,7 +44,10 @@ for (const [character, step] of Object.entries({ '[': 1, '{': 1, ']': -1, '}': -
   DEPTH_CHANGES[character.charCodeAt(0)] = step;
 }
 
-/** Mixes a value into a hash. Without the shift, Thue–Morse strings collide for every multiplier. */
+/**
+ * Mixes a value into a hash. Without the final bit shift, crafted keys (Thue–Morse strings) would collide
+ * regardless of the multiplier.
+ */
 function mix(hash: number, next: number): number {
   const product = Math.imul(hash ^ next, MULTIPLIER) + 1;
   return product ^ (product >>> 15);
@@ -61,7 +64,10 @@ export function createJsonMeter() {
   /** The hash of the last string. */
   let hash = 0;
   let isWide = false;
-  /** The bytes charged at the Latin-1 rate so far. They are charged again if a wide character appears. */
+  /**
+   * The length of the text that has been counted at one byte per character. If a character outside Latin-1
+   * appears, this text doubles in size and is counted a second time.
+   */
   let narrowBytes = 0;
   /** Whether the scanner is inside a string, and whether the next character is escaped. */
   let state: 'Outside' | 'String' | 'Escaped' = 'Outside';

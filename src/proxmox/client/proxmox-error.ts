@@ -37,8 +37,9 @@ const PERMISSION = /\((\/[^,()]*), ([^()]+)\)/;
  * Returns the error for a non-2xx response. PVE never returns 404, 409 or 429. It returns 500 for every error
  * inside an API method (docs/development/proxmox-api.md §2.7, §2.8, §3, §1.15).
  *
- * Messages quote only Proxmox VE. Otherwise, a user who may create a PveCluster could name any server that
- * the operator can reach and read its responses in the status.
+ * The error message quotes the response only if the server identifies itself as Proxmox VE. Otherwise, a user
+ * could point a PveCluster at any server that the operator can reach, and read that server's responses in the
+ * PveCluster's status.
  *
  * @param user The authenticated user: `user@realm` or `user@realm!token`.
  * @param clean Removes secrets from untrusted text.

@@ -20,7 +20,7 @@ export function createRedaction() {
     hide(secret: string): void {
       permanent.push(...encodings(secret));
     },
-    /** Redacts a ticket or CSRF token until newer ones evict it, long after it has expired. */
+    /** Adds a ticket or CSRF token to the redaction list. It stays listed until long after it has expired. */
     hideTemporarily(secret: string): void {
       temporary.push(encodings(secret));
       if (temporary.length > MAX_TEMPORARY_SECRETS) temporary.shift();

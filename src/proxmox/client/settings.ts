@@ -24,7 +24,10 @@ function urlProblem(url: URL | undefined): string | undefined {
   return hasMore ? 'it must not carry credentials, a query or a fragment' : undefined;
 }
 
-/** Throws `CertificateUntrusted`, naming `setting`, if a PEM bundle has no certificate or a broken one. */
+/**
+ * Throws `CertificateUntrusted` if a PEM bundle is empty or contains an invalid certificate. The error
+ * message names `setting`.
+ */
 export function checkCaCertificates(pem: string, setting: string): void {
   const certificates = certificatesIn(pem);
   try {
@@ -39,7 +42,10 @@ export function checkCaCertificates(pem: string, setting: string): void {
 const BEGIN = '-----BEGIN CERTIFICATE-----';
 const END = '-----END CERTIFICATE-----';
 
-/** Splits a PEM bundle in linear time, because any user who may create a ConfigMap can supply a megabyte. */
+/**
+ * Splits a PEM bundle into certificates. This must run in linear time, because the bundle may be a megabyte
+ * of untrusted text from a ConfigMap.
+ */
 function certificatesIn(pem: string): readonly string[] {
   return pem
     .split(BEGIN)

@@ -29,7 +29,7 @@ export function createTlsAgents(
 ) {
   const pins = new Set(fingerprints.map((fingerprint) => fingerprint.toUpperCase()));
   const common = {
-    // A resumed TLS session has no certificate to compare with the fingerprints.
+    // Disable TLS session resumption, because a resumed session has no certificate to check against the pins.
     maxCachedSessions: 0,
     // Without a shared context, Node parses the CA again and allocates 40 KiB for each connection.
     secureContext: createSecureContext({ ca: caCertificates, minVersion: 'TLSv1.2' }),
@@ -117,7 +117,10 @@ export async function fetchFingerprint(endpoint: string): Promise<string | undef
 
 interface InspectedCertificate {
   readonly fingerprint: string;
-  /** Whether the certificate is valid for the endpoint's host under the given CA, or else the default CAs. */
+  /**
+   * Whether the certificate is valid for the endpoint's host. It is verified against the given CA, or against
+   * the default CAs if none was given.
+   */
   readonly isTrusted: boolean;
 }
 

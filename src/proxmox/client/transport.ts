@@ -23,7 +23,7 @@ export interface ExchangeRequest extends RequestLine {
 
 export interface Transport {
   /**
-   * Sends a request without retries. Throws only the signal's reason. A GET reuses a keep-alive connection
+   * Sends a request without retries. Throws only if `signal` is aborted. A GET reuses a keep-alive connection
    * unless `fresh` is true.
    */
   send(request: ExchangeRequest, signal: AbortSignal, fresh?: boolean): Promise<Exchange>;
@@ -121,7 +121,7 @@ export function createHttpsTransport(options: ConnectionOptions, clean: (text: s
       const connectionWasReused = stream?.reusedSocket === true && stream.response === undefined;
       return { ...classifyConnectionError(error, request, settingNames), connectionWasReused };
     } finally {
-      // The stream listens to the signal until it is destroyed, so a later abort would cause an uncaught
+      // Destroy the stream to detach it from the signal. Otherwise, a later abort would cause an uncaught
       // error.
       stream?.destroy();
     }

@@ -43,7 +43,7 @@ export async function readDownCause(
   const { entries } = await readTaskList(reader, guest);
   const [newest] = entries
     .filter((entry) => entry.id === String(guest.vmid) && entry.starttime * 1_000 >= since)
-    // A stop that failed is not why the guest is down.
+    // Skip failed stop tasks, because they did not stop the guest.
     .filter(
       ({ type, status }) =>
         START_TASK_TYPES.includes(type) || (STOP_TASK_TYPES.includes(type) && !hasFailed(status)),

@@ -11,7 +11,10 @@ import {
 } from '../responses/memory-budget.ts';
 import { SHORT_TTL_MS } from './response-cache.ts';
 
-/** The latest successful examination of a guest. */
+/**
+ * A guest's latest successful examination, which is the check of its configuration and migration
+ * preconditions.
+ */
 export interface CachedExamination {
   readonly examination: ExaminedGuest;
   /** When the guest was read, in Proxmox time. */
@@ -25,7 +28,7 @@ const RETRY_DELAY_MS = 60_000;
 /** Background reads draw on a token bucket with this rate and size. */
 const GUESTS_PER_SECOND = 1;
 const MAX_BURST_GUESTS = 100;
-/** How many distinct lists the cache shares between guests. */
+/** How many distinct `allowedNodes` lists are remembered, so that guests with equal lists share one array. */
 const MAX_SHARED_LISTS = 256;
 
 interface Entry {
@@ -42,8 +45,8 @@ interface Entry {
 
 /**
  * Caches the examinations of a cluster's guests, and refreshes them in the background at a bounded rate
- * (docs/development/decisions/guest-cache.md). The cache has no timer: inventories and probes advance its
- * clock.
+ * (docs/development/decisions/guest-cache.md). The cache has no timer. It gets the current time from calls to
+ * `update` and `resume`.
  *
  * @param examineInBackground Never called for two guests concurrently.
  */
@@ -61,7 +64,7 @@ export function createExaminationCache(
   let running: Promise<void> | undefined;
 
   const isCurrent = (entry: Entry) => entries.get(entry.guest.vmid) === entry;
-  // A due time too far in the future means that the cluster's clock was set back.
+  // Also refresh an entry whose `dueTime` is too far in the future, because the cluster's clock was set back.
   const isDue = ({ dueTime }: Entry) => dueTime <= now || dueTime > now + REFRESH_INTERVAL_MS;
 
   function advance(time: number): void {
@@ -101,7 +104,8 @@ export function createExaminationCache(
   function start(): void {
     if (running !== undefined || queue.length === 0) return;
     running = readQueue()
-      // A failure of the whole cluster ends the batch. Probes and evaluations report it.
+      // A cluster-wide error ends this batch of reads. Ignore it here, because health probes and policy
+      // evaluations report such errors.
       .catch(() => undefined)
       .finally(() => {
         running = undefined;
@@ -109,7 +113,7 @@ export function createExaminationCache(
   }
 
   return {
-    /** Drops every examination that a new inventory shows to be out of date. */
+    /** Drops the cached examinations that no longer match the given cluster state. */
     update(cluster: Cluster, time: number): void {
       advance(time);
       const online = onlineNodes(cluster).map(({ name }) => name);
@@ -121,12 +125,12 @@ export function createExaminationCache(
       for (const guest of guests) {
         const old = entries.get(guest.vmid);
         const fingerprint = fingerprintOf(guest);
-        // A lower uptime means a restart, which applies any pending configuration changes.
+        // A lower uptime means that the guest has restarted, which applies any pending configuration changes.
         const isSame = old?.fingerprint === fingerprint && guest.uptimeSeconds >= old.uptimeSeconds;
         if (isSame && (old.nodes === nodes || coversOnline(old.nodes))) {
           old.uptimeSeconds = guest.uptimeSeconds;
           obsolete.delete(old);
-          // Proxmox rejects the precondition request for a locked guest.
+          // Postpone the refresh of a locked guest, because Proxmox would reject its precondition request.
           if (guest.lock !== undefined) old.dueTime = Math.max(old.dueTime, now + RETRY_DELAY_MS);
         } else entries.set(guest.vmid, newEntry(guest, fingerprint, nodes));
       }
@@ -135,7 +139,10 @@ export function createExaminationCache(
         if (isCurrent(entry)) entries.delete(entry.guest.vmid);
       }
     },
-    /** Queues the guests that are due. Returns the running batch, if any, as a promise that never rejects. */
+    /**
+     * Queues the guests that are due for a refresh. If background reads are running, returns a promise that
+     * resolves when they stop. The promise never rejects.
+     */
     refresh(): Promise<void> | undefined {
       queue = [...entries.values()]
         .filter(isDue)
@@ -180,8 +187,9 @@ function reserve(entry: Entry, examination: ExaminedGuest, openAccount: OpenAcco
 }
 
 /**
- * Returns a function that fingerprints the inventory data that a guest's examination depends on. This
- * includes where the other guests in its HA rules run, because that affects which targets Proxmox allows.
+ * Returns a function that computes a guest's fingerprint. If the fingerprint changes, the guest must be
+ * examined again. The fingerprint includes the nodes of guests that share an HA rule with this guest, because
+ * their placement affects which targets Proxmox allows.
  */
 function fingerprints({ ha }: Cluster): (guest: Guest) => string {
   const nodeByVmid = new Map(ha.services.map(({ vmid, node }) => [vmid, node]));
@@ -203,7 +211,8 @@ function fingerprints({ ha }: Cluster): (guest: Guest) => string {
 function createListSharing(): (examination: ExaminedGuest) => ExaminedGuest {
   const lists = new Map<string, WeakRef<readonly string[]>>();
   return (examination) => {
-    // Without the copy, substrings would keep the whole configuration in memory.
+    // Make a deep copy. In V8, a substring keeps its source string alive, here the guest's whole
+    // configuration.
     const copy = structuredClone(examination);
     if (copy.allowedNodes === undefined) return copy;
     const key = hash('sha256', JSON.stringify(copy.allowedNodes), 'base64');

@@ -37,7 +37,7 @@ export async function examineGuest(
     return {
       kind: 'Examined',
       ...found,
-      // Proxmox lists nodes in random order, and equal findings must compare as equal.
+      // Sort the nodes, which Proxmox lists in random order, so that two results can be compared.
       allowedNodes: found.allowedNodes?.toSorted(),
       refusals: found.refusals.toSorted((left, right) => compareNames(left.node, right.node)),
       ...(await targetChecks.check(guest, { config, machine, proxmoxTime }, signal)),
@@ -81,8 +81,8 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
 }
 
 /**
- * Lists the volumes, because PVE does not check whether the target has their storages
- * (docs/development/proxmox-api.md §6.3).
+ * Lists a container's volumes. We must check that the migration target has their storages, because PVE does
+ * not (docs/development/proxmox-api.md §6.3).
  */
 function volumesOf(vmid: number, config: GuestConfig): readonly GuestVolume[] {
   // `parent` is the latest snapshot, and the only trace of snapshots in the configuration.

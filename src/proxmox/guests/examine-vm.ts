@@ -64,7 +64,9 @@ function clipboardRefusals(config: GuestConfig, runningMachine = '', { allowed_n
   return /\bclipboard=vnc\b/.test(String(config.vga)) ? allowed_nodes.map((node) => ({ node, reasons })) : [];
 }
 
-/** The devices that bind the VM to its node. A mapped device may allow live migration. */
+/**
+ * Returns the devices that bind the VM to its node. Mapped devices that support live migration are omitted.
+ */
 function devicesOf(precondition: VmPrecondition): readonly string[] {
   const mapped = precondition['mapped-resource-info'] ?? {};
   return precondition.local_resources.filter(
@@ -86,7 +88,7 @@ async function cpuOf(reader: BoundReader, config: GuestConfig): Promise<GuestCpu
   const path = apiPath('cluster', 'qemu', 'custom-cpu-models', type);
   const custom = await ifNodeResponds(unlessError(reader.read(cpuModel, path), 'Forbidden'));
   const model = custom?.data['reported-model'];
-  // An unreadable model may be based on the host CPU too.
+  // Treat an unreadable model as unknown, because it may be based on the host CPU.
   if (custom === undefined || model === 'host' || model === 'max') return { kind: 'Unknown', type };
   const all = [...(flagsOf(`flags=${custom.data.flags ?? ''}`).flags ?? []), ...(flags.flags ?? [])];
   return { kind: 'Named', type, model: model ?? 'kvm64', flags: all };
@@ -98,10 +100,7 @@ function flagsOf(cpu: string): Pick<GuestCpu, 'flags'> {
   return flags === undefined ? {} : { flags };
 }
 
-/**
- * The drives in the configuration, and other volumes that PVE finds on local storage, such as those of
- * snapshots.
- */
+/** Returns the VM's configured drives, plus its other volumes on local storage, such as snapshot volumes. */
 function volumesOf(vmid: number, config: GuestConfig, localDisks: readonly LocalDisk[]) {
   const local = new Map(localDisks.map((disk) => [disk.volid, disk]));
   const drives = volumesIn(config, DRIVES).map(([key, found]) =>

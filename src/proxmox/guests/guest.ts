@@ -35,7 +35,7 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
     return {
       kind: 'Present',
       name: name || String(guest.vmid),
-      /** The QMP state of a VM when known, else PVE's own status. */
+      /** The state that QEMU reports for a VM, such as `paused`. Falls back to PVE's own status. */
       status: qmpstatus || status,
       lock: lock || undefined,
       template: Boolean(template),

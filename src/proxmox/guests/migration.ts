@@ -59,9 +59,9 @@ function isTaskOf({ type, vmid, node }: MigrationRequest, task: Upid): boolean {
 const migrationCapabilities = partial({ 'has-dbus-vmstate': FLAG });
 
 /**
- * Whether a VM's conntrack state can be migrated, so that its connections survive a live migration. As in
- * PVE's web UI, both source and target must support it. Never throws: an unreadable node counts as
- * unsupported.
+ * Whether a VM's conntrack state can be migrated, so that its connections survive a live migration. Both the
+ * source and the target node must support conntrack migration; PVE's web UI makes the same check. Never
+ * throws: returns false if either node cannot be read.
  */
 async function canMigrateConntrack(reader: BoundReader, nodes: readonly string[]): Promise<boolean> {
   const paths = nodes.map((node) => apiPath('nodes', node, 'capabilities', 'qemu', 'migration'));

@@ -2,7 +2,10 @@ import type { NodeRejection } from '../../balancing/model/guest-examination.ts';
 import type { VmPrecondition } from '../responses/guest-responses.ts';
 import { ownValue } from '../responses/lenient.ts';
 
-/** Converts PVE's reasons for rejecting nodes to messages. An empty object means that the node is allowed. */
+/**
+ * Returns the nodes that PVE rejects as migration targets, with readable reasons. A node that PVE lists
+ * without any reason is allowed.
+ */
 export function refusalsOf(refused: VmPrecondition['not_allowed_nodes'] = {}): readonly NodeRejection[] {
   return Object.entries(refused).flatMap(([node, details]) => {
     const reasons = Object.entries(details).flatMap(([reason, items]) => describeReason(reason, items));
@@ -26,8 +29,9 @@ const REASONS: Readonly<Record<string, (items: readonly unknown[]) => readonly s
 };
 
 /**
- * Describes the HA resources that block a node. With the cause `node-affinity`, the resource is the guest
- * itself or one that HA moves with it. With any other cause, it is a guest already on that node.
+ * Describes the HA resources (HA-managed guests) that block a migration to a node. If the cause is
+ * `node-affinity`, the resource is the migrating guest or a guest that HA would move along with it. For any
+ * other cause, the resource is a guest that is already on the target node.
  */
 function haReasons(items: readonly unknown[]): readonly string[] {
   const bound = items.filter((item) => Object(item).cause === 'node-affinity');

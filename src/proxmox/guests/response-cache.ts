@@ -8,14 +8,17 @@ export type CachedResponse =
   | { readonly kind: 'Data'; readonly data: unknown }
   /** The node reports that the resource does not exist. */
   | { readonly kind: 'Missing' }
-  /** The path is forbidden to this user, unsupported by this Proxmox version, or absent from the snapshot. */
+  /**
+   * The user may not read the API path, this Proxmox version does not support it, or the recorded cluster
+   * snapshot does not contain it.
+   */
   | { readonly kind: 'Unavailable' }
   /** The request failed, and may succeed later. */
   | { readonly kind: 'Failed' };
 
 export type ResponseCache = ReturnType<typeof createResponseCache>;
 
-/** The maximum age of an error, and of a response that must be current. */
+/** How long an error is cached. Callers that need recent data also pass this value as `maxAgeMs`. */
 export const SHORT_TTL_MS = 300_000;
 /** The maximum age of any cached response. */
 export const LONG_TTL_MS = 3_600_000;

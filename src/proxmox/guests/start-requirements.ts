@@ -5,7 +5,8 @@ import { list, matches, object, text } from '../responses/schema.ts';
 import { type CachedResponse, LONG_TTL_MS, type ResponseCache, SHORT_TTL_MS } from './response-cache.ts';
 
 /**
- * GET /nodes/{node}/capabilities/qemu/machines (docs/development/proxmox-api.md §4.15): `10.1`, `9.2+pve1`.
+ * GET /nodes/{node}/capabilities/qemu/machines (docs/development/proxmox-api.md §4.15). Versions look like
+ * `10.1` or `9.2+pve1`.
  */
 const machineTypes = list(object({ version: text({ pattern: '^\\d+\\.\\d+' }) }));
 /** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
@@ -21,7 +22,10 @@ export interface StartRequirements {
   readonly machine: string | undefined;
   /** The bridges and VNets that the guest is connected to. */
   readonly networks: readonly string[];
-  /** The node that the guest is about to migrate to. Its responses may be at most five minutes old. */
+  /**
+   * The node that the guest is about to migrate to. Cached responses from this node are used for at most five
+   * minutes.
+   */
   readonly target: string | undefined;
 }
 
@@ -36,9 +40,9 @@ export function createRequirementChecks(responses: ResponseCache) {
       nodes = names;
     },
     /**
-     * Returns the requirements that other nodes lack. A node that is unreachable or denies access yields
-     * nothing here; see `findUnverified`. Positive results are cached for an hour, and negative ones for five
-     * minutes.
+     * Returns the guest's requirements that other nodes do not meet. A node that is unreachable or denies
+     * access is skipped; see `findUnverified`. A node's result is cached for an hour if the node meets all
+     * requirements, and for five minutes otherwise.
      *
      * @param now Proxmox time, in milliseconds since the epoch.
      */
@@ -89,7 +93,8 @@ async function findMissing(
     ...(machine === undefined ? [] : [checkMachineVersion(get, node, machine)]),
     ...networks.map(async (network): Promise<readonly UnmetRequirement[]> => {
       if ((await hasNetwork(get, node, network)) !== false) return [];
-      // If even the guest's own node does not list the network, it is merely hidden from this user.
+      // Report the network as missing only if the guest's current node lists it. Otherwise, the network is
+      // merely hidden from this user.
       return (await hasNetwork(get, source, network)) ? [{ node, kind: 'Network', network }] : [];
     }),
   ]);
@@ -111,8 +116,9 @@ async function checkMachineVersion(
 }
 
 /**
- * Whether a node has a bridge or VNet, or undefined if the node does not respond. A bridge can be read by
- * name with Sys.Audit. VNets appear only in the list, and only with SDN privileges.
+ * Whether a node has a bridge or VNet, or undefined if the node does not respond. A bridge can be requested
+ * by name, which needs Sys.Audit. A VNet appears only in the node's interface list, and only if the user has
+ * SDN privileges.
  */
 async function hasNetwork(get: CachedGet, node: string, network: string): Promise<boolean | undefined> {
   const bridge = await get(apiPath('nodes', node, 'network', network));

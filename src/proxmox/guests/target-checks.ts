@@ -14,14 +14,19 @@ import { networkTies } from './ties/local-networks.ts';
 import { snippetTies } from './ties/snippets.ts';
 import type { TieContext } from './ties/tie-context.ts';
 
-/** How long the list of backup jobs is reused, so that all guests of an evaluation share one request. */
+/**
+ * How long the list of backup jobs is cached, so that one request serves all guests in a policy evaluation.
+ */
 const MAX_BACKUP_JOBS_AGE_MS = 60_000;
-/** How old a response may be in a preflight check. Proxmox time has a resolution of one second. */
+/**
+ * The maximum age of a cached response in the preflight check right before a migration. One second is the
+ * resolution of Proxmox's timestamps.
+ */
 const MAX_PREFLIGHT_AGE_MS = 1_000;
 
 export type TargetChecks = ReturnType<typeof createTargetChecks>;
 
-/** Compares what a guest needs with what the other nodes have. All guests share the nodes' responses. */
+/** Compares what a guest needs with what the other nodes have. All guests share one response cache. */
 export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAccount) {
   const responses = createResponseCache(reader, openAccount);
   const requirementChecks = createRequirementChecks(responses);
@@ -45,7 +50,8 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
         return response;
       },
     });
-    // Confirm each tie with recent data, so that a user's fix does not take an hour to be noticed.
+    // A tie is a dependency of the guest on its node. If cached data shows a tie, check again with recent
+    // data, so that a user's fix does not take an hour to be noticed.
     const confirmed = async (find: typeof snippetTies) =>
       (await find(context(LONG_TTL_MS))).length === 0 ? [] : await find(context(SHORT_TTL_MS));
     const ties = await Promise.all([
@@ -97,8 +103,8 @@ interface GuestFacts {
 }
 
 /**
- * Returns a possible tie for options that name host files or devices. No API shows whether another node has
- * them.
+ * Returns a tie (a dependency on the current node) for guest options that name host files or devices. Its
+ * harm is only `Possible`, because no API shows whether another node has those files or devices.
  */
 function hostResourceTies(keys: readonly string[], nodes: readonly string[]): readonly NodeTie[] {
   const detail = `it relies on its node's setup (${abbreviateList(keys)}), which the target may lack`;

@@ -5,7 +5,7 @@ import { matches } from '../responses/schema.ts';
 /** A virtual machine and its current node. */
 export type VirtualMachine = Awaited<ReturnType<typeof readVirtualMachines>>[number];
 
-/** Lists all VMs except templates. The reported node is up to date moments after a migration. */
+/** Lists all VMs except templates. After a migration, Proxmox reports the VM's new node within moments. */
 export async function readVirtualMachines(reader: BoundReader) {
   const { data } = await reader.read(clusterResources, '/cluster/resources', { type: 'vm' });
   return data.flatMap((entry) => {

@@ -24,7 +24,10 @@ export function volumesIn(config: GuestConfig, keys: RegExp): readonly (readonly
 /** The configuration keys of a VM's drives, including detached ones. */
 export const DRIVES = /^(?:ide|sata|scsi|virtio|efidisk|tpmstate|unused)\d+$/;
 
-/** Builds a guest volume. `disk` is its entry in the migration preconditions, if it is on local storage. */
+/**
+ * Builds a `GuestVolume`. For a volume on local storage, `disk` is the matching `local_disks` entry from the
+ * VM's migration preconditions.
+ */
 export function volumeOf(vmid: number, key: string, value: VolumeValue, disk?: LocalDisk): GuestVolume {
   const { volume, storage, options } = value;
   return {

@@ -55,9 +55,9 @@ export function hasCaseSensitiveTags(options: unknown): boolean {
 }
 
 /**
- * Reads the HA rules (PVE 9), and the HA groups (PVE 8) if a guest uses one. Both may exist during an
- * upgrade. Proxmox then also lists each group as a rule, but omits its `nofailback`
- * (docs/development/proxmox-api.md §4.11, §9).
+ * Reads the HA rules (PVE 9). Also reads the HA groups (PVE 8) if any guest belongs to a group. During an
+ * upgrade, rules and groups can coexist. Proxmox then lists each group as a rule too, but without the group's
+ * `nofailback` option (docs/development/proxmox-api.md §4.11, §9).
  */
 async function readPlacement(
   reader: BoundReader,

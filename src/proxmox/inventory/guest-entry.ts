@@ -14,8 +14,8 @@ import type { ClusterReads } from './cluster-reads.ts';
 import { activeTasks } from './running-migration.ts';
 
 /**
- * How long a change takes to show in PVE's statistics: two pvestatd rounds plus their broadcast
- * (docs/development/proxmox-api.md §4.3, Staleness).
+ * How long a change takes to show in PVE's statistics. This covers two reporting intervals of pvestatd, PVE's
+ * statistics daemon, plus the broadcast to the other nodes (docs/development/proxmox-api.md §4.3, Staleness).
  */
 export const SETTLE_SECONDS = 25;
 /** The reporting interval of pvestatd. A guest's uptime lags by up to this much. */
@@ -40,7 +40,7 @@ export function readGuests(
 
 type GuestContext = ReturnType<typeof contextOf>;
 
-/** Indexes the data that is needed besides a guest's own entry. */
+/** Indexes the cluster-wide data that is needed to interpret a guest's entry. */
 function contextOf(reads: ClusterReads, nodes: readonly ClusterNode[], running: readonly TaskEntry[]) {
   return {
     nodes: new Map(nodes.map((node) => [node.name, node])),
@@ -60,7 +60,7 @@ function readGuestEntry(entry: ResourceEntry, context: GuestContext): Guest | Un
   if (!matches(guestResource, entry)) {
     return unreadable(entry, `its entry is malformed: ${describeMismatch(guestResource, entry)}`);
   }
-  // PVE repeats the last entries of an offline node's guests for minutes, so their real state is unknown.
+  // Mark the guests of an offline node as unknown, because PVE keeps reporting their last state for minutes.
   if (node.availability === 'Offline') return guestOf({ ...entry, status: 'unknown' }, context);
   if (entry.status === 'unknown') return unreadable(entry, 'its node has no statistics of it');
   if (entry.status === 'running') {
@@ -71,8 +71,8 @@ function readGuestEntry(entry: ResourceEntry, context: GuestContext): Guest | Un
 }
 
 /**
- * Returns the first required statistic that is missing. Without it, a running guest would seem to fit
- * everywhere. A `cpu` of 0 is valid and means idle.
+ * Returns the name of the first required statistic that the entry lacks. A running guest with missing
+ * statistics would seem to fit on every node. A `cpu` of 0 is valid and means idle.
  */
 function missingStat(entry: GuestResource): string | undefined {
   if (entry.cpu === undefined) return 'cpu';
@@ -104,8 +104,8 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     tags: splitTags(entry.tags ?? ''),
     pool: entry.pool || undefined,
     ha: context.ha.serviceOf(vmid, entry.hastate),
-    // A job that is being removed still restricts the guest to replication targets, but Proxmox rejects that
-    // job's own target.
+    // Omit the target of a replication job that is being removed, because Proxmox rejects migrations to that
+    // node. The job still limits the guest to replication targets, so this list may be empty.
     replicationTargets: context.replications
       .get(vmid)
       ?.flatMap(({ target, remove_job }) => (typeof target === 'string' && !remove_job ? [target] : [])),

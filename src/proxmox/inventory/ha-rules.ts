@@ -52,8 +52,8 @@ function isActive({ disable, errors }: Entry): boolean {
 }
 
 /**
- * Reads GET /cluster/ha/groups (PVE 8). Turns groups into the same node affinity rules as the upgrade to PVE
- * 9 does.
+ * Parses the response of GET /cluster/ha/groups (PVE 8). Converts each group to a node affinity rule, in the
+ * same way as Proxmox does during the upgrade to PVE 9.
  */
 export function placementOfGroups(
   entries: readonly Entry[],

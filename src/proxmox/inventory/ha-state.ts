@@ -57,7 +57,7 @@ export function readHa(
             fieldsOf(entry).state === 'ignored' ? [] : [vmid],
           ),
         }),
-        // Since PVE 9.2, all but the basic scheduler can rebalance guests themselves.
+        // Since PVE 9.2, HA can rebalance guests on its own, unless it uses the `basic` scheduler.
         nativeRebalancing: scheduler !== 'basic' && isSet(schedulerOptions(options.crs)['ha-auto-rebalance']),
         ...(scheduler !== 'basic' && { scheduler }),
         rules: placement.rules,
@@ -99,9 +99,11 @@ function notConfigured(state: string | undefined): HaService {
 }
 
 /**
- * Combines a guest's requested state with its two reported states. A reported state that differs from the
- * request wins, and becomes `starting` or `stopping` if HA is about to change it. Returns undefined until HA
- * reports a state.
+ * Returns a guest's effective HA state, or undefined until HA reports a state. `wanted` is the requested
+ * state. `live` holds the states reported by /cluster/resources and by the HA manager.
+ *
+ * A reported state that differs from `wanted` takes precedence. In that case, `started` is returned as
+ * `stopping` and `stopped` as `starting`, because HA is about to change the state.
  */
 function stateOf(wanted: string, live: readonly (string | undefined)[]): string | undefined {
   const known = live.filter((state) => state !== undefined);
@@ -123,8 +125,8 @@ function servicesOf(status: Fields = {}) {
 }
 
 /**
- * Parses HA's disarm state. Disarmed HA either freezes or ignores its guests (docs/development/proxmox-api.md
- * §10.4).
+ * Parses whether an admin has disarmed (paused) HA. Depending on the mode, disarmed HA either freezes or
+ * ignores its guests (docs/development/proxmox-api.md §10.4).
  */
 function disarmingOf(disarm: unknown) {
   if (disarm === undefined || disarm === null) return { ignoring: false };
@@ -195,8 +197,9 @@ export function withoutStaleStates({ status, resources }: HaNodeStates, proxmoxT
 }
 
 /**
- * Whether the HA manager has stopped writing its status. The nodes' local resource managers keep writing, so
- * their timestamps also serve as the current time.
+ * Whether the HA manager has no guests and has stopped updating its status. Each node's local resource
+ * manager (LRM) keeps updating its own status. So the current time is taken from `proxmoxTime` or the newest
+ * LRM timestamp, whichever is later.
  */
 function isIdle({ manager_status: manager, lrm_status: agents }: HaManagerStatus, proxmoxTime: number) {
   if (Object.keys(manager?.service_status ?? {}).length > 0) return false;
@@ -214,8 +217,9 @@ function timestampOf(status: unknown): number | undefined {
 }
 
 /**
- * Returns a message clause about a node whose state may make HA move guests at any moment. An offline node
- * stays `unknown` indefinitely, so it is ignored once HA has recovered its guests.
+ * Finds a node whose HA state means that HA may move guests at any moment, and describes it for a message. An
+ * offline node stays in the `unknown` state indefinitely, so it is ignored once HA has restarted its guests
+ * elsewhere.
  *
  * @param nodesWithHaGuests The nodes that still have guests which HA would recover.
  */

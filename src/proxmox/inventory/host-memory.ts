@@ -4,13 +4,20 @@ import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { anyOf, BYTES, DIGITS, list, matches, object, VMID } from '../responses/schema.ts';
 
 /**
- * GET /nodes/{node}/qemu. Without `full`, `mem` comes from the QEMU process and not from the balloon driver.
+ * GET /nodes/{node}/qemu. We omit the `full` parameter, so `mem` is the host memory that the QEMU process
+ * uses, rather than the value from the guest's balloon driver.
  */
 const vmList = list(object({ vmid: anyOf(VMID, DIGITS) }, { mem: BYTES }));
 
-/** How long a value is reused. QEMU rarely frees memory, and any growth shows in the guest-reported `mem`. */
+/**
+ * How long a VM's host memory use is cached. Caching is safe because QEMU rarely frees memory, and any growth
+ * also shows in the `mem` value that the guest reports.
+ */
 const MAX_AGE_MS = 240_000;
-/** The uptime below which a VM's value is never reused, because Windows touches all its memory on boot. */
+/**
+ * A VM's host memory use is read every time until the VM reaches this uptime, because Windows touches all its
+ * memory while it boots.
+ */
 const MIN_UPTIME_SECONDS = 300;
 
 interface NodeReading {
@@ -22,8 +29,9 @@ interface NodeReading {
 export type HostMemory = ReturnType<typeof createHostMemory>;
 
 /**
- * Supplies `memhost` for Proxmox VE 8 and older, whose /cluster/resources reports only the memory use seen
- * inside the guest. With Windows or a large page cache, the VM needs far more than that on a target.
+ * Supplies `memhost`, the host memory that a VM uses, for Proxmox VE 8 and older. In those versions,
+ * /cluster/resources reports only the memory use seen inside the guest. A VM with Windows or a large page
+ * cache needs far more memory than that on a migration target.
  */
 export function createHostMemory() {
   const byNode = new Map<string, NodeReading>();
@@ -65,7 +73,8 @@ export function createHostMemory() {
           });
         } catch (error) {
           if (reader.signal.aborted || !isOperatorError(error)) throw error;
-          // Older snapshots lack the response.
+          // Ignore `NotImplemented`, which comes from older cluster snapshots that did not record this
+          // response.
           if (error.code !== 'NotImplemented') failures.set(node, messageOf(error));
         }
       }
@@ -74,7 +83,8 @@ export function createHostMemory() {
       return failures;
     },
     /**
-     * Adds the known `memhost` values. They tend to be low, so each is raised to at least the guest's `mem`.
+     * Adds the cached `memhost` values to the VMs' entries. These values tend to be too low, so the guest's
+     * `mem` is used if it is higher.
      */
     apply(resources: readonly ResourceEntry[]): readonly ResourceEntry[] {
       if (byNode.size === 0) return resources;

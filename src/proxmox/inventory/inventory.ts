@@ -39,14 +39,15 @@ export interface Inventory {
 const MAX_CLUSTER_CALLS = 9;
 
 /**
- * The limit on nodes times guests. Planning checks every such pair, so an endpoint that reports a huge
- * cluster would block planning for all other clusters. 10,000 guests on 100 nodes are a quarter of the limit.
+ * The limit on the node count multiplied by the guest count. Planning checks every guest against every node,
+ * so one huge cluster would block planning for all other clusters. A cluster with 10,000 guests on 100 nodes
+ * uses a quarter of the limit.
  */
 const MAX_PLACEMENTS = 4_000_000;
 
 /**
- * Reads a cluster of N nodes in at most 9 + N calls, plus those of `hostMemory` before Proxmox VE 9. The
- * reader limits concurrency.
+ * Reads a cluster of N nodes in at most 9 + N calls. Before Proxmox VE 9, `hostMemory` adds up to one call
+ * per node. The reader limits concurrency.
  *
  * Throws if a cluster-wide read fails or is malformed, because incomplete data must not cause a migration. An
  * error about a single node or guest excludes only that node or guest, and its `detail` gives the reason.
@@ -146,8 +147,9 @@ function isShuttingDown(
   if (running.some(({ type, node }) => type === 'stopall' && node === name)) return true;
   if (availability === 'Offline') return false;
   const bootTime = resourcesTime - uptimeSeconds * 1_000;
-  // After `stopall`, the node still has to leave HA and stop its services. A shutdown runs the task as
-  // root@pam, whereas a manual bulk stop usually has another user.
+  // A recently finished `stopall` task also counts, because the node still has to leave HA and stop its
+  // services. Consider only tasks of root@pam: a shutdown runs as that user, and a manual bulk stop usually
+  // does not.
   return tasks.some(({ type, node, upid, endtime = 0 }) => {
     const endTime = endtime * 1_000;
     const isRecent = endTime > bootTime && resourcesTime - endTime < MAX_SHUTDOWN_MS;
@@ -179,8 +181,8 @@ export function onlineNodes({ cluster }: Inventory): readonly string[] {
 const MAX_COMPARISONS = 100_000_000;
 
 /**
- * Throws `UnexpectedAnswer` when the HA rules keep so many guests apart that planning would stop everything
- * else for minutes. Proxmox itself ignores a rule that keeps more guests apart than there are nodes.
+ * Throws `UnexpectedAnswer` if the HA anti-affinity rules are so large that planning would block the process
+ * for minutes. Proxmox itself ignores an anti-affinity rule that has more guests than the cluster has nodes.
  */
 function rejectOversizedRules({ nodes, ha }: Pick<Cluster, 'nodes' | 'ha'>): void {
   const partners = new Map<number, number>();

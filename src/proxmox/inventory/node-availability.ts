@@ -50,7 +50,8 @@ function listedNodes({ resources, status, haStatus }: ClusterReads) {
     const own = entries.filter((_, index) => identities[index]?.node === name);
     const [entry] = own;
     const resource = own.length === 1 && matches(nodeResource, entry) ? entry : undefined;
-    // A node that only /cluster/resources lists is being removed from the cluster.
+    // Treat a node as offline if /cluster/status does not list it. Such a node is being removed from the
+    // cluster.
     const unavailability = unavailabilityOf(name, Boolean(online.get(name)), resource, haStatus);
     if (unavailability) return { name, uptimeSeconds: resource?.uptime ?? 0, ...unavailability };
     if (resource) return { name, resource };
@@ -125,9 +126,10 @@ function isMaintenanceRequested(name: string, ha: HaManagerStatus): boolean {
 }
 
 /**
- * Builds an online cluster member. It is `Unknown` if its statistics are missing or stale.
+ * Builds the `ClusterNode` for an online node. Its availability is `Unknown` if its statistics are missing or
+ * stale.
  *
- * @param version8Nodes The nodes with Proxmox VE 8, which may not understand the statistics of newer nodes.
+ * @param version8Nodes The nodes that run Proxmox VE 8. They may fail to parse the statistics of newer nodes.
  */
 function onlineNode(
   name: string,
@@ -190,7 +192,8 @@ function statsOf(status: NodeStatus, cpuUsedShare: number): NodeStats {
     ksmSharedBytes: status.ksm?.shared ?? 0,
     ...(swapTotal > 0 && swapUsed > FULL_SWAP_FRACTION * swapTotal && { fullSwapBytes: swapUsed }),
   };
-  // `wait` is only a fallback for a node without history. It covers no fixed period, and pvesh reports 0.
+  // Use `status.wait` as the I/O wait only until the node's history supplies a better value. `status.wait` is
+  // not averaged over a fixed period, and is 0 when read through pvesh.
   return withIoWait(stats, Number(status.wait ?? 0));
 }
 

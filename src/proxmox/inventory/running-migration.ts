@@ -63,8 +63,8 @@ export function runningMigrations(running: readonly TaskEntry[], resources: read
 }
 
 /**
- * Returns the successful migrations in the recent task list. For HA guests, only `hamigrate` requests count,
- * because HA runs the actual migration as root whether or not a user requested it.
+ * Returns the successful migrations in the recent task list. For an HA guest, only the `hamigrate` task
+ * counts, because it shows who requested the migration. HA always runs the actual migration task as root.
  */
 export function endedMigrations(tasks: readonly TaskEntry[], guests: readonly Guest[]) {
   const haVmids = new Set(guests.flatMap(({ vmid, ha }) => (ha === undefined ? [] : [vmid])));
@@ -74,7 +74,9 @@ export function endedMigrations(tasks: readonly TaskEntry[], guests: readonly Gu
     if (vmid === undefined || task === undefined || endtime === undefined) return [];
     if (!isMigrateTask(type) || (type === 'hamigrate') !== haVmids.has(vmid)) return [];
     if (!succeeded(status)) return [];
-    /** The node that the guest left. It is unknown for an HA request, which any node accepts. */
+    /**
+     * The node that the guest left. Unknown for a `hamigrate` task, because that task can run on any node.
+     */
     const source = type === 'hamigrate' ? undefined : task.node;
     return [{ vmid, user: task.user, endTime: endtime * 1_000, source }];
   });

@@ -10,7 +10,10 @@ const MAX_AGE_MS = 240_000;
 
 /** An optional Proxmox feature. Its response is cached for as long as the feature is unused. */
 interface Feature {
-  /** The path that shows whether the feature is used. An inventory requests it first and never caches it. */
+  /**
+   * The API path whose response shows whether the feature is used. Each read of the cluster requests this
+   * path before the feature's own path, and never takes it from the cache.
+   */
   readonly evidence: string;
   isUnused(evidence: unknown): boolean;
   /** Returns the data to cache, or undefined if the response must not be reused. */
@@ -39,8 +42,8 @@ const FEATURES = new Map<string, Feature>([
 ]);
 
 /**
- * Skips the HA and replication requests in clusters that do not use these features. The returned function
- * wraps the reader of one inventory.
+ * Skips the HA and replication requests in clusters that do not use these features. Call the returned
+ * function once per `readInventory` to wrap its reader.
  */
 export function createUnusedFeatureCache(): (reader: ProxmoxReader) => ProxmoxReader {
   const cached = new Map<string, ProxmoxResponse>();

@@ -24,7 +24,10 @@ export type CpuRecorder = ReturnType<typeof createCpuRecorder>;
 /** Keeps a day of CPU use for each guest and node of one cluster. */
 export function createCpuRecorder(openAccount?: OpenAccount) {
   const stored = new Map<LoadKey, StoredSeries>();
-  /** The interval at index 0 of every series, counted from the epoch. */
+  /**
+   * The number of the newest five-minute interval, counted from the Unix epoch. Every series stores this
+   * interval at index 0.
+   */
   let newest = 0;
 
   /** Gets or creates the series of a guest or node. Returns undefined if the memory budget is exhausted. */
@@ -54,7 +57,9 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
   }
 
   return {
-    /** Records samples, given oldest first. Skips those of intervals that are already fully recorded. */
+    /**
+     * Records samples, which must be sorted oldest first. Skips a sample if its interval is already complete.
+     */
     record(samples: readonly LoadSample[]): void {
       const first = Math.min(newest, intervalOf(samples.at(-1)?.time ?? 0));
       for (const [interval, group] of Map.groupBy(samples, ({ time }) => intervalOf(time))) {
@@ -66,7 +71,10 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
         }
       }
     },
-    /** Adds a guest's history from Proxmox. Readings that are coarser than an interval only fill gaps. */
+    /**
+     * Adds a guest's history from Proxmox. A reading that spans several intervals is used only for the
+     * intervals that have no value yet.
+     */
     restore(vmid: number, readings: readonly CpuReading[]): void {
       const series = seriesOf(vmid);
       if (!series) return;
@@ -79,7 +87,9 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
         }
       }
     },
-    /** Returns a copy of the series. Their first value is the average of the five minutes before `now`. */
+    /**
+     * Returns a copy of every series. Index 0 of each copy is the average of the five minutes before `now`.
+     */
     series(samples: readonly LoadSample[], now: number): CpuHistory['series'] {
       const recent = averageLoads(samples.filter(({ time }) => time > now - INTERVAL_MS));
       const elapsed = intervalOf(now - INTERVAL_MS / 2) - newest;

@@ -5,17 +5,23 @@ import { CPU_FRACTION, type Infer, integer, list, number, object } from '../resp
 import type { CpuReading, CpuRecorder } from './cpu-recorder.ts';
 
 /**
- * GET /nodes/{node}/{type}/{vmid}/rrddata?timeframe=day has a row for each minute on Proxmox VE 9, and for
- * each half hour on 8. A row without data has only its time, in seconds since the epoch.
+ * GET /nodes/{node}/{type}/{vmid}/rrddata?timeframe=day. Proxmox VE 9 returns one row per minute, and Proxmox
+ * VE 8 one row per half hour. `time` is in seconds since the epoch. A row without data has no other field.
  */
 const guestRows = list(object({ time: integer(0, 1e11) }, { cpu: CPU_FRACTION, maxcpu: number(0, 1e6) }), {
   maxItems: 3_000,
 });
 
 const MAX_ROW_PERIOD_MS = 1_800_000;
-/** How many guests are restored, starting with those with the most CPUs. Each response is up to 460 kB. */
+/**
+ * The maximum number of guests whose CPU history is read from Proxmox. Guests with more CPUs come first. Each
+ * response is up to 460 kB.
+ */
 const MAX_GUESTS = 256;
-/** One evaluation makes at most `MAX_REQUESTS` requests, and starts none after `MAX_READ_MS`. */
+/**
+ * One policy evaluation makes at most `MAX_REQUESTS` history requests. It starts no further request once
+ * `MAX_READ_MS` has elapsed.
+ */
 const MAX_REQUESTS = 64;
 const MAX_READ_MS = 30_000;
 /**
@@ -23,17 +29,23 @@ const MAX_READ_MS = 30_000;
  */
 const MAX_FAILED_NODES = 2;
 /**
- * After this time, the operator's own samples suffice to detect sustained load. Guests are then no longer
- * reported as pending, and failed reads are not retried.
+ * How long a guest's history may stay pending. After this time, the operator has collected enough samples of
+ * its own to detect sustained load, so failed reads are no longer retried.
  */
 const RESTORE_TIMEOUT_MS = LASTING_INTERVALS * INTERVAL_MS;
 
-/** Restores the guests' CPU history from Proxmox after the operator has started, spread over evaluations. */
+/**
+ * Restores the guests' CPU history from Proxmox after an operator restart. The requests are spread over
+ * several policy evaluations.
+ */
 export function createHistoryRestorer(recorder: CpuRecorder) {
   let startTime: number | undefined;
   const pending = new Set<number>();
 
-  /** Reads the next guests, and returns the VMIDs that are still pending. `now` is Proxmox time. */
+  /**
+   * Reads the history of the next batch of guests. Returns the VMIDs whose history is still pending. `now` is
+   * the current time on Proxmox's clock.
+   */
   return async (guests: readonly Guest[], now: number, reader: BoundReader): Promise<ReadonlySet<number>> => {
     if (startTime === undefined) {
       startTime = now;
@@ -43,7 +55,7 @@ export function createHistoryRestorer(recorder: CpuRecorder) {
     if (elapsedMs >= DAY_INTERVALS * INTERVAL_MS) pending.clear();
     const isOverdue = elapsedMs >= RESTORE_TIMEOUT_MS;
     const queue = [...pending].flatMap((vmid) => guests.find((each) => each.vmid === vmid) ?? []);
-    // The guests of an offline node wait until it is back, or until HA has started them elsewhere.
+    // Skip an offline node's guests until the node is back, or until HA has started them elsewhere.
     const reachable = queue.filter(({ status }) => status !== 'unknown');
     const failedNodes = new Set<string>();
     let requests = 0;

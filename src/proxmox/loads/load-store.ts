@@ -24,15 +24,23 @@ import {
   summarizeHistory,
 } from './node-history.ts';
 
-/** How often node history is read. It costs one call per node, and the ZFS cache grows slowly. */
+/**
+ * How often each node's statistics history is read. The interval is long because a read costs one call per
+ * node, and the ZFS cache size that it supplies changes slowly.
+ */
 const HISTORY_INTERVAL_MS = 600_000;
-/** The minimum time between samples, because probes can run in quick succession. */
+/**
+ * The minimum time between load samples. Each cluster probe offers a sample, and probes can run in quick
+ * succession.
+ */
 const MIN_SAMPLE_INTERVAL_MS = 30_000;
 const MAX_SAMPLES = 60;
 
 export type LoadStore = ReturnType<typeof createLoadStore>;
 
-/** Stores a cluster's recent loads, so that evaluations need not request them. */
+/**
+ * Stores a cluster's recent CPU and memory loads, so that policy evaluations need not query Proxmox for them.
+ */
 export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount) {
   const readTimes = new Map<string, number>();
   const nodeHistories = new Map<string, NodeHistory>();
@@ -94,7 +102,8 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       return { series: cpu.series(samples(), now), unread };
     },
     /**
-     * Stores the loads from a probe, and reads the history of the nodes that are due. Never throws.
+     * Stores the loads that a cluster probe observed. Also reads each node's history if the last read was at
+     * least `HISTORY_INTERVAL_MS` ago. Never throws.
      *
      * @param now Proxmox time, in milliseconds since the epoch.
      */

@@ -20,17 +20,18 @@ const STATS = {
 
 /**
  * GET /nodes/{node}/rrddata?timeframe=hour, oldest row first (docs/development/proxmox-api.md §4.9).
- * `memused` includes the ZFS cache, whose size is `arcsize`. `arcsize` and the pressures exist since PVE 9.0.
+ * `memused` includes the ZFS cache, whose size is `arcsize`. PVE 9.0 added `arcsize` and the pressure stall
+ * (PSI) fields.
  */
 const nodeMinutes = list(object({ time: integer(0, 1e11) }, STATS), { maxItems: 1_000 });
 
 /**
- * The statistics that are only available from a node's history, which requires Sys.Audit. The ZFS cache size
- * and the pressures also require PVE 9.0.
+ * The statistics that are only available from a node's history. Reading the history requires Sys.Audit. The
+ * ZFS cache size and the pressure stall values also require PVE 9.0.
  */
 export type NodeHistory = Pick<NodeStats, 'zfsCacheBytes'> &
   Pick<OnlineNode, 'pressures'> & {
-    /** The average I/O wait of the last minutes, which every version reports. */
+    /** The average I/O wait over the last ten minutes. It is available on every PVE version. */
     readonly ioWaitFraction?: number;
   };
 
@@ -60,7 +61,7 @@ export function summarizeHistory(minutes: readonly NodeMinute[]): NodeHistory {
   return {
     ...(waits.length > 0 && { ioWaitFraction: waits.reduce((sum, wait) => sum + wait) / waits.length }),
     ...(zfsCacheBytes !== undefined && { zfsCacheBytes }),
-    // If no row has data, it is unknown whether the node reports pressure.
+    // Leave `pressures` unset if no row has data, because it is then unknown whether the node reports them.
     ...(minutes.some(({ cpu }) => cpu !== undefined) && { pressures: pressures.slice(-MAX_MINUTES) }),
   };
 }

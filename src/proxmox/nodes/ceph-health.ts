@@ -45,7 +45,7 @@ export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealth
   return [{ weight: 'Unsafe', message: `Ceph reports ${health.status} without a reason` }];
 }
 
-/** The checks for missing or damaged replicas. A user cannot ignore these. */
+/** The Ceph health checks that report missing or damaged replicas. They count as unsafe even if muted. */
 const DATA_CHECKS = /^(?:PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|PG_RECOVERY_FULL|OBJECT_UNFOUND|OSD_FULL)$/;
 /** The checks for OSDs that are down, hanging or too full to recover. */
 const DOUBTFUL_CHECKS =
@@ -54,7 +54,7 @@ const DOUBTFUL_CHECKS =
 const FLAGS = /^(?:OSDMAP_FLAGS|OSD_FLAGS)$/;
 /** Matches `noout,noscrub flag(s) set` and `host pve3 has flags noout`. */
 const FLAG_LIST = /^([\w,-]+) flag\(s\) set$|has flags ([\w,-]+)$/;
-/** The flags that admins set for a reboot. They block neither an OSD's return nor recovery. */
+/** The Ceph flags that admins set for a reboot. With these flags, OSDs can still rejoin and recover data. */
 const HARMLESS_FLAG = /^(?:noout|norebalance|noscrub|nodeep-scrub|nosnaptrim|notieragent|noautoscale)$/;
 
 /** Classifies one health check. Returns undefined if it is muted and not about missing data. */

@@ -68,10 +68,13 @@ const osdTree = schema<{ readonly root: OsdTree }>({
   ...object({ root: BUCKET }),
 });
 
-/** Matches the errors of a node without Ceph. The `rados_connect` error means no monitors and no key. */
+/**
+ * Matches the errors of a node without Ceph. The `rados_connect` error means that the node has neither
+ * monitors nor a Ceph key configured.
+ */
 const WITHOUT_CEPH =
   /^binary not installed|not initialized|^rados_connect failed - No such file or directory/;
-/** Matches the errors that occur if no monitor responds or accepts the key. */
+/** Matches the errors that occur if no Ceph monitor responds, or if the monitors reject the node's key. */
 const UNREACHABLE = /^rados_|timeout|timed out/;
 
 /**
@@ -132,7 +135,10 @@ export async function readCeph(
   };
 }
 
-/** Like `readCeph`, but adds the ok-to-stop results and restart tasks for a planned shutdown. */
+/**
+ * Like `readCeph`, but for a planned shutdown of `node`. Also reads Ceph's ok-to-stop result for each daemon
+ * on the node, and any running tasks that stop or restart Ceph daemons.
+ */
 export async function readCephForShutdown(
   reader: BoundReader,
   node: string,
@@ -190,8 +196,8 @@ function listOsds(entry: OsdTree, buckets: Osd['buckets']): readonly Omit<Osd, '
 }
 
 /**
- * Returns the host name of each OSD. The API node handles this request itself, so the result is empty if that
- * node has no Ceph.
+ * Returns the host name of each OSD. Proxmox does not forward this request, so the result is empty if the
+ * node that we are connected to has no Ceph.
  */
 async function readOsdHostnames(reader: BoundReader): Promise<ReadonlyMap<string, string | undefined>> {
   try {
@@ -209,7 +215,8 @@ async function readStatus(reader: BoundReader, node: string): Promise<CephStatus
   } catch (error) {
     if (!(error instanceof ProxmoxError) || error.code !== 'ServerError') throw error;
     if (WITHOUT_CEPH.test(error.text)) return undefined;
-    // An admin may have removed Ceph and left its configuration behind.
+    // Treat an unreachable Ceph as absent if nothing uses it. An admin may have removed Ceph and left its
+    // configuration behind.
     if (UNREACHABLE.test(error.text) && !(await isInUse(reader, node))) return undefined;
     throw error;
   }

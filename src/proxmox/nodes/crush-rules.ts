@@ -14,7 +14,7 @@ export function parseCrushRules(map: string): ReadonlyMap<number, readonly Crush
   return rules;
 }
 
-/** Real rules have a few steps. The limit bounds the recursion over them. */
+/** The maximum number of steps in a rule. Steps are evaluated recursively, and real rules have only a few. */
 const MAX_STEPS = 64;
 
 function parseSteps(lines: readonly (readonly string[])[]): readonly CrushSelection[] | undefined {

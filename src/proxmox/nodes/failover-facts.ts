@@ -21,7 +21,10 @@ interface FactsWithSource {
   readonly cephSource: CephSource | undefined;
 }
 
-/** Reads what the failover check needs in addition to the inventory: votes, Ceph and permissions. */
+/**
+ * Reads the quorum votes, the Ceph state and our permissions. The failover check needs these facts to predict
+ * the effect of a node failure.
+ */
 export async function readFailoverFacts(reader: BoundReader, cluster: Cluster): Promise<FailoverFacts> {
   return (await readAll(reader, cluster, createQDeviceLookup())).facts;
 }
@@ -41,12 +44,12 @@ async function readAll(
   return { facts: { quorum, ceph, seesAllGuests: seesAll }, cephSource };
 }
 
-/** If Ceph is down, every request times out, so the search ends after this many failures. */
+/** `findCeph` gives up after this many nodes have failed, because every request times out if Ceph is down. */
 const MAX_FAILED_NODES = 2;
 
 /**
- * Queries the nodes in turn until one has Ceph. The storage configuration cannot replace this search, because
- * guests may use Ceph directly, for example through ceph-csi.
+ * Queries the nodes in turn until one has Ceph. Checking Proxmox's storage configuration would not be enough,
+ * because guests may use Ceph directly, for example through ceph-csi.
  */
 async function findCeph(
   reader: BoundReader,
@@ -69,7 +72,10 @@ async function findCeph(
   return { ceph: failures[0] ?? { kind: 'Read', value: undefined } };
 }
 
-/** How long a change to the votes or permissions, or a new Ceph installation, may go unnoticed. */
+/**
+ * The cache lifetime. Changed quorum votes, changed permissions and a new Ceph installation can go unnoticed
+ * for this long.
+ */
 const MAX_AGE_MS = 900_000;
 
 /**

@@ -9,7 +9,10 @@ import type { GuestOnNode } from '../responses/guest-responses.ts';
  */
 export interface NodePower {
   readKernels(node: string, signal: AbortSignal): Promise<NodeKernels>;
-  /** With `skipsVotes`, the quorum is `Unreadable`. Reading the votes may take seconds. */
+  /**
+   * Reads what a shutdown of the node would affect. Reading the quorum votes may take seconds. Set
+   * `skipsVotes` to skip that step, in which case the result's `quorum` is `Unreadable`.
+   */
   readShutdownImpact(
     node: string,
     signal: AbortSignal,
@@ -21,24 +24,29 @@ export interface NodePower {
     signal: AbortSignal,
   ): Promise<{ readonly uptimeSeconds: number; readonly proxmoxTime: number }>;
   readInterfaces(node: string, signal: AbortSignal): Promise<NodeInterfaces>;
-  /** Whether the node has started a `stopall` task after `since` (Proxmox time). Throws like `readUptime`. */
+  /**
+   * Whether the node has started a `stopall` task after `since` (Proxmox time). Throws `NodeUnreachable`
+   * while the node is down.
+   */
   isShuttingDown(node: string, since: number, signal: AbortSignal): Promise<boolean>;
   /**
    * Requests a reboot at most once, and only if `maySend` returns true just before sending. Never throws.
    * Proxmox creates no task for a reboot.
    */
   rebootNode(node: string, signal: AbortSignal, maySend: () => boolean): Promise<WriteResult>;
-  /** Whether the credentials may create and read the reboot lock. */
+  /** Whether the credentials may create and read the Proxmox pool that serves as the reboot lock. */
   mayLockReboots(signal: AbortSignal): Promise<boolean>;
   /** Acquires the cluster-wide lock for drains and reboots, or updates it if `holder` already owns it. */
   takeRebootLock(holder: RebootHolder, signal: AbortSignal, maySend: () => boolean): Promise<LockResponse>;
-  /** Returns the lock's comment, or undefined if the lock is free. */
+  /** Returns the lock pool's `comment` field, which names the holder. Undefined if the lock is free. */
   readRebootLock(signal: AbortSignal): Promise<string | undefined>;
   /** Removes the lock if this holder has it. Returns whether the lock is free afterwards. */
   releaseRebootLock(id: string, signal: AbortSignal): Promise<boolean>;
   /** Returns the restart state of the guests that a reboot shut down, by VMID. */
   readRestarts(stopped: StoppedGuests, signal: AbortSignal): Promise<ReadonlyMap<number, Restart>>;
-  /** Starts guests in their startup order. Sends the request as `rebootNode` does. */
+  /**
+   * Starts guests in their startup order. Sends the request at most once, and only if `maySend` returns true.
+   */
   startGuests(
     guests: { readonly node: string; readonly vmids: readonly number[] },
     signal: AbortSignal,
@@ -87,14 +95,17 @@ export type Restart =
   /** The guest has not been started since the shutdown. */
   | { readonly kind: 'Down' }
   | { readonly kind: 'Starting' }
-  /** The guest was already started, or a user stopped it before the node shut down. */
+  /**
+   * The guest must not be started. Either it has already been started since the shutdown, or a user stopped
+   * it before the shutdown.
+   */
   | { readonly kind: 'LeftAlone' }
   /** The start failed. `message` is the task's exit status. */
   | { readonly kind: 'Failed'; readonly message: string };
 
 /**
- * The content of the lock. It informs users, and lets a restarted operator finish the reboot of a deleted
- * maintenance.
+ * The data stored in the reboot lock. It shows users who holds the lock. After an operator restart, it also
+ * lets the operator finish a node reboot whose NodeMaintenance has been deleted.
  */
 export interface RebootHolder {
   /** The UID of the NodeMaintenance. */
@@ -104,9 +115,12 @@ export interface RebootHolder {
   /** The UID of the PveCluster. */
   readonly cluster: string;
   readonly node: string;
-  /** Set while guests migrate and no reboot is requested. The holder has to renew such a lock. */
+  /**
+   * Set while the node is being drained and no reboot has been requested. In this phase, the lock acts as a
+   * lease that the holder must renew.
+   */
   readonly isLease?: true;
-  /** When the reboot was requested or the lease was renewed, RFC 3339 in Proxmox time. */
+  /** When the reboot was requested or the lease was renewed. An RFC 3339 timestamp on Proxmox's clock. */
   readonly time: string;
   /** The VMIDs of the guests that the reboot shuts down. */
   readonly guests: readonly number[];

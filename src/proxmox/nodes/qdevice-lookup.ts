@@ -9,11 +9,15 @@ import { text, unexpectedResponse } from '../responses/schema.ts';
 import { parseAlgorithm, parseVotes } from './system-report.ts';
 
 /**
- * Reads the facts about a QDevice that only a node's system report shows. A report takes seconds, so the
- * results are cached (docs/development/decisions/stopped-qdevice.md).
+ * Reads details about the QDevice, corosync's external quorum voter, from a node's system report. No other
+ * API shows these details. A report takes seconds, so the results are cached
+ * (docs/development/decisions/stopped-qdevice.md).
  */
 export interface QDeviceLookup {
-  /** Returns the configured QDevice, if any, for a cluster whose endpoint runs no QDevice daemon. */
+  /**
+   * Returns the QDevice configured in corosync.conf, if any. Use this method if no QDevice daemon is running
+   * on the node that we are connected to.
+   */
   findStopped(reader: BoundReader): Promise<QDevice | undefined>;
   /** Returns the online nodes for which a running QDevice does not vote. */
   findDisconnectedNodes(reader: BoundReader): Promise<Reading<readonly string[]>>;
@@ -25,7 +29,10 @@ type ClusterStatus = ProxmoxResponse<readonly ClusterStatusEntry[]>;
 const systemReport = text();
 const MIN_RETRY_MS = 300_000;
 const MAX_RETRY_MS = 1_800_000;
-/** How long votes are cached. A rebooted node settles for longer, so the next reboot sees new votes. */
+/**
+ * How long the QDevice's votes are cached. A maintenance waits longer than this after a node reboot, so the
+ * votes are read again before the next reboot.
+ */
 const MAX_VOTES_AGE_MS = 240_000;
 
 export function createQDeviceLookup(): QDeviceLookup {
@@ -41,8 +48,9 @@ export function createQDeviceLookup(): QDeviceLookup {
     async findStopped(reader) {
       const status = await readClusterStatus(reader);
       const { name, version } = fieldsOf(status.data.find(({ type }) => type === 'cluster'));
-      // The corosync.conf version starts at 1 and grows with each join or other change. If it equals the node
-      // count, no QDevice was ever added.
+      // Skip the slow report if no QDevice can have been added. The corosync.conf version starts at 1 and
+      // increases with every change. If the version equals the node count, the only changes were nodes
+      // joining.
       if (version === status.data.filter(({ type }) => type === 'node').length) return undefined;
       const result = await readAlgorithm(reader, status, JSON.stringify([name, version]));
       if (result.kind === 'Unreadable') throw new OperatorError('UnexpectedAnswer', result.detail);
@@ -57,7 +65,9 @@ export function createQDeviceLookup(): QDeviceLookup {
   };
 }
 
-/** Returns the online nodes, starting with the endpoint, which is known to respond. */
+/**
+ * Returns the online nodes. The node that we are connected to comes first, because it is known to respond.
+ */
 function onlineNodes({ data }: ClusterStatus) {
   return data
     .filter((entry) => entry.type === 'node')
@@ -68,8 +78,8 @@ function onlineNodes({ data }: ClusterStatus) {
 }
 
 /**
- * Caches one parsed fact until it expires or its key changes. After a failure, the next node is tried, with
- * exponential backoff.
+ * Caches one value parsed from a system report, until `maxAgeMs` has passed or the cache key changes. After a
+ * failure, the next node is tried, with exponential backoff.
  */
 function cacheReport<T>(maxAgeMs: number, parse: (report: string, status: ClusterStatus) => T | undefined) {
   let cached: { readonly key: string; readonly time: number; readonly result: Reading<T> } | undefined;
@@ -90,8 +100,8 @@ function cacheReport<T>(maxAgeMs: number, parse: (report: string, status: Cluste
 }
 
 /**
- * Reads and parses a report. Even a connection error is only `Unreadable`, because a proxy may drop just this
- * slow request, which must not stop balancing.
+ * Reads and parses a node's system report. Returns `Unreadable` instead of throwing, even for a connection
+ * error. A proxy may drop this slow request while all others work, and that must not stop balancing.
  */
 async function readReport<T>(
   reader: BoundReader,

@@ -5,7 +5,10 @@ import type { QDeviceLookup } from './qdevice-lookup.ts';
 
 /** GET /cluster/config/nodes. Empty on a standalone host. */
 const corosyncNodes = list(object({ node: NODE_NAME }, { quorum_votes: DECIMAL }));
-/** GET /cluster/config/qdevice. Empty unless the QDevice daemon runs on the endpoint. */
+/**
+ * GET /cluster/config/qdevice. A QDevice is corosync's external quorum voter. The response is empty unless
+ * the QDevice daemon runs on the node that we are connected to.
+ */
 const qdeviceStatus = partial({ State: text(), Algorithm: text() });
 
 /** Reads the votes of the nodes and of the QDevice (docs/development/proxmox-api.md §14.6). */
@@ -27,7 +30,8 @@ export async function readQuorum(
   const members = [...votes].map(([node, count]) => ({ node, votes: count, isOnline: online.has(node) }));
   if (device?.isConnected)
     return { members, qdevice: device, disconnectedNodes: await qdeviceLookup.findDisconnectedNodes(reader) };
-  // With an even number of nodes, a QDevice has one vote, and the quorum is the same without it.
+  // Search for a stopped QDevice only if the node count is odd. With an even count, a QDevice has one vote,
+  // which does not change the number of votes needed for quorum.
   const mayRaiseQuorum = members.length > 1 && members.length % 2 === 1;
   return {
     members,
@@ -35,7 +39,7 @@ export async function readQuorum(
   };
 }
 
-/** Reads the QDevice as its daemon on the endpoint reports it. Undefined if no daemon runs there. */
+/** Reads the QDevice status from the connected node. Undefined if that node runs no QDevice daemon. */
 export async function readRunningQDevice(reader: BoundReader): Promise<QDevice | undefined> {
   const response = await unlessError(reader.read(qdeviceStatus, '/cluster/config/qdevice'), 'NotImplemented');
   const { State: state, Algorithm: name } = response?.data ?? {};

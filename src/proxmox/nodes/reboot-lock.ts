@@ -23,7 +23,10 @@ export function mayLockReboots(permissions: Permissions): boolean {
   );
 }
 
-/** Creates the lock, or updates its comment if `holder` already owns it. */
+/**
+ * Creates the lock pool. If `holder` already owns the lock, updates the pool's `comment` field, which
+ * describes the holder.
+ */
 export async function takeRebootLock(
   client: ProxmoxClient,
   holder: RebootHolder,
@@ -46,7 +49,7 @@ export async function takeRebootLock(
   }
   if (outcome.kind === 'Done') return { kind: 'Taken' };
   if (outcome.kind === 'Refused' && isOperatorError(outcome.error, 'Forbidden')) return { kind: 'Forbidden' };
-  // The request may have created the pool despite the error.
+  // Release the lock, because the request may have created the pool despite the error.
   await releaseRebootLock(client, holder.id, signal);
   return { kind: 'Failed', message: messageOf(outcome.error) };
 }
@@ -68,7 +71,7 @@ export function describeLock({ id, name, cluster, node, time, guests, isLease }:
 const LOCK =
   /^([\w.-]+) (reboots|is in maintenance)\.(?: Guests that start again afterwards: ([\d, ]+)\.)? NodeMaintenance '([^']+)', (\S+), (\S+), (\S+)$/;
 
-/** Parses the pool's comment. Returns undefined if no operator wrote it. */
+/** Parses the pool's comment. Returns undefined if it does not have the format of `describeLock`. */
 export function parseLock(by: string): RebootHolder | undefined {
   const [, node, phase, vmids, name, time, cluster, id] = LOCK.exec(by) ?? [];
   if (!node || !name || !time || !cluster || !id || Number.isNaN(Date.parse(time))) return undefined;
@@ -76,7 +79,7 @@ export function parseLock(by: string): RebootHolder | undefined {
   return { id, name, cluster, node, time, guests, ...(phase !== 'reboots' && { isLease: true }) };
 }
 
-/** Whether the lock's comment names the holder with this ID. */
+/** Whether the pool's comment names the holder with this ID. */
 export function isLockOf(id: string, by: string): boolean {
   return by.endsWith(id);
 }

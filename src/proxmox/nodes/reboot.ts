@@ -22,7 +22,7 @@ export async function readUptime(reader: BoundReader, node: string) {
 /** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
 const interfaces = list(object({ iface: text() }, { exists: anyOf(FLAG, text()) }));
 
-/** Reads the node's physical network interfaces, which needs no privilege. */
+/** Reads the node's physical network interfaces. This request needs no Proxmox privilege. */
 export async function readInterfaces(reader: BoundReader, node: string): Promise<NodeInterfaces> {
   const { data: all } = await reader.read(interfaces, apiPath('nodes', node, 'network'), { type: 'eth' });
   const namesOf = (exist: boolean) =>

@@ -9,7 +9,8 @@ import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
 import type { Restart, StoppedGuests } from './node-power.ts';
 
 /**
- * Requests for the guests that are restarted after a reboot (docs/development/proxmox-api.md §14.2, §14.3).
+ * The Proxmox requests for starting guests again after their node has rebooted
+ * (docs/development/proxmox-api.md §14.2, §14.3).
  */
 
 const STARTS: readonly string[] = ['qmstart', 'vzstart'];
@@ -36,7 +37,8 @@ export async function readRestarts(
     return newestFirst(tasks, [type], since / 1_000);
   };
   const [stopAll, [start]] = await Promise.all([read('stopall'), read('startall')]);
-  // Users can run `stopall` too, so assume that the earliest one run by root belongs to the shutdown.
+  // Find the `stopall` task of the node's shutdown. Users can run `stopall` too, so pick the earliest such
+  // task that root ran.
   const shutdown = stopAll.findLast(({ upid }) => parseUpid(upid)?.user === 'root@pam');
   const restarts = await Promise.all(
     guests.map(async (guest) => {
@@ -66,7 +68,7 @@ function restartOf(
     return succeeded(status) ? { kind: 'LeftAlone' } : { kind: 'Failed', message: status };
   }
   const [stop] = newestFirst(tasks, STOPS, sinceSeconds);
-  // After a failed stop task, the guest kept running until the reboot.
+  // Without a successful stop task, the guest was still running when the node rebooted, so it needs a start.
   if (!stop || !succeeded(stop.status ?? '')) return { kind: 'Down' };
   const stoppedBefore = stop.starttime < (shutdownSeconds ?? Number.POSITIVE_INFINITY);
   return { kind: stoppedBefore ? 'LeftAlone' : 'Down' };
@@ -84,7 +86,10 @@ export async function readSystemUuid(reader: BoundReader, guest: GuestOnNode): P
   return /(?:^|,)uuid=([0-9a-f-]{36})(?:,|$)/i.exec(String(data.smbios1))?.[1]?.toLowerCase();
 }
 
-/** Returns the VMIDs of the guests with `onboot`, which start on boot even if a user has stopped them. */
+/**
+ * Returns the VMIDs of the guests that have `onboot` set. Proxmox starts these guests when their node boots,
+ * even if a user had stopped them.
+ */
 export async function readOnbootGuests(reader: BoundReader, guests: readonly GuestOnNode[]) {
   const results = await Promise.all(
     guests.map(async (guest) => {

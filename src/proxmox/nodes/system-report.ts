@@ -1,11 +1,14 @@
-/** Parses the QDevice's configuration and votes in the text of GET /nodes/{node}/report. */
+/**
+ * Parses a node's system report (GET /nodes/{node}/report) for the configuration and votes of the QDevice,
+ * which is corosync's external quorum voter.
+ */
 
 const CONFIG_HEADING = '# cat /etc/pve/corosync.conf';
 const STATUS_HEADING = '# pvecm status';
 
 /** Returns the text from a heading to the end of the cluster section, with single spaces between words. */
 function textFrom(report: string, heading: string): string {
-  // Guest descriptions come earlier in the report, and may contain the heading.
+  // Use the last occurrence, because a guest description earlier in the report may contain the same text.
   const start = report.lastIndexOf(heading);
   if (start < 0) return '';
   // The client replaces line breaks in responses, so the report is parsed by words instead of lines.
@@ -29,7 +32,10 @@ export function parseVotes(report: string): ReadonlyMap<number, boolean> | undef
   return new Map(rows.map(([, id, flags]) => [Number(id), flags !== undefined]));
 }
 
-/** Reduces a system report to its QDevice. The rest includes secrets, and must not be recorded. */
+/**
+ * Strips a system report down to the QDevice data. The rest of the report includes secrets, and must not be
+ * saved in a cluster snapshot.
+ */
 export function reduceReport(report: unknown): string {
   if (typeof report !== 'string') return '';
   const rows = [...(parseVotes(report) ?? [])].map(

@@ -7,9 +7,10 @@ import { quoted } from './node-shell.ts';
 export const UNKNOWN_EXIT_CODE = 200;
 
 /**
- * Returns the script that systemd runs. This script renames the file `go` before it starts, and `startScript`
- * renames the same file to cancel. Only one rename can succeed, so a cancelled request never runs. The
- * directory is kept for a minute, which is longer than `startScript` polls it.
+ * Returns the script that systemd runs. Before running `pvesh`, the script claims the request by renaming the
+ * marker file `go`. To cancel the request, `startScript` renames the same file. Only one rename can succeed,
+ * so a cancelled request never runs. The temporary directory is kept for another minute, so that
+ * `startScript` can finish polling it.
  */
 function unitScript(create: string): string {
   return `dir=$1

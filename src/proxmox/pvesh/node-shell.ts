@@ -4,7 +4,7 @@ import { OperatorError } from '../../lib/errors.ts';
 /** A root POSIX shell on Proxmox VE nodes. */
 export interface NodeShell {
   /**
-   * Runs a script. Throws only the signal's reason. The script may keep running after an abort.
+   * Runs a script. Throws only if `signal` is aborted. The script may keep running after an abort.
    *
    * @param endpoint The node, as given in the client's list of endpoints.
    */
@@ -41,8 +41,8 @@ export function runProcess(
 ): Promise<ProcessOutput> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
-    // Use a separate process group, so that Ctrl-C reaches only us and we can kill the child with its
-    // children.
+    // Start the child in its own process group. Ctrl-C then does not reach the child, and we can kill the
+    // child together with its descendants.
     const child = spawn(program, args, { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     const output = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const) {

@@ -33,7 +33,7 @@ export function createPveshClient(options: ClientOptions & { readonly shell: Nod
   });
 }
 
-/** The timeout for an unresponsive shell. Starting a task takes less time than this. */
+/** The timeout of the script that starts a task. It is only reached if the shell stops responding. */
 const START_TIMEOUT_SECONDS = 60;
 const CLUSTER_STATUS = '/cluster/status';
 
@@ -44,7 +44,8 @@ function createPveshTransport(shell: NodeShell): Transport {
 
   async function get(request: PveshRequest, signal: AbortSignal): Promise<Exchange> {
     const { endpoint, path, query } = request;
-    // Run on the node in the path. Until its address is known, `pvesh` forwards the call, which is slower.
+    // Run a request for `/nodes/{node}/...` directly on that node. If the node's address is not known yet,
+    // run it on the endpoint and let `pvesh` forward it, which is slower.
     const node = nodesByEndpoint.get(endpoint)?.get(nodeOfPath(path) ?? '');
     const outcome = await read({ endpoint, node, args: pveshArgs('get', path, query) }, signal);
     const exchange = exchangeOf(request, outcome);

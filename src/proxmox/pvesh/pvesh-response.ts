@@ -4,7 +4,8 @@ import { nodeOfPath } from '../responses/reader.ts';
 import type { ScriptResult } from './node-script.ts';
 
 /**
- * A request through `pvesh`. It has no memory account, because a node that gives us root access is trusted.
+ * A request through `pvesh`. Its response does not count against the memory budget, because we trust a node
+ * on which we have root access.
  */
 export type PveshRequest = Omit<ExchangeRequest, 'account'>;
 
@@ -12,12 +13,12 @@ export type PveshRequest = Omit<ExchangeRequest, 'account'>;
 const TIMED_OUT = 124;
 
 /**
- * Matches a line such as `400 Parameter verification failed.` A forwarded call repeats the remote node's last
- * line with a prefix.
+ * Matches a line such as `400 Parameter verification failed.` If `pvesh` forwarded the call to another node,
+ * it prints that node's last output line with the prefix `proxy handler failed: `.
  */
 const STATUS_LINE = /^(?:proxy handler failed: )?([45]\d\d) (\S.*)$/;
 const UNKNOWN_PATH = /^(?:proxy handler failed: )?no '\w+' handler/i;
-/** The errors that ssh prints if `pvesh` cannot reach the node in the path. */
+/** The errors that ssh prints if `pvesh` cannot forward a `/nodes/{node}/...` request to that node. */
 const SSH_FAILED =
   /^(?:proxy handler failed: )?(?:ssh: |Host key verification failed|\S+: Permission denied \(|Connection (?:closed|reset|timed out)|kex_exchange_identification|Timeout, server )/;
 /** The error of a node whose cluster file system is down. Such a node cannot serve any request. */

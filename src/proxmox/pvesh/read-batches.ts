@@ -17,9 +17,12 @@ interface WaitingRead extends PveshRead {
 
 /** This batch size keeps a batch's output well below the output limit of one process. */
 const MAX_BATCH_SIZE = 50;
-/** The limit per endpoint. sshd allows ten sessions per connection, and starting tasks uses up to three. */
+/**
+ * The maximum number of concurrent batches per endpoint. sshd allows ten sessions per connection, and write
+ * requests use up to three of them.
+ */
 const MAX_CONCURRENT_BATCHES = 5;
-/** The time allowed for logging in and loading the API. */
+/** The time allowed for the SSH login and for loading the Perl modules of the Proxmox API. */
 const START_TIMEOUT_SECONDS = 30;
 
 /** Batches concurrent reads into one script per node, because most of a read's cost is startup. */
@@ -85,7 +88,8 @@ async function run(
       const result = results.get(index);
       if (result) return { kind: 'Ended', result };
       if (end.kind === 'CutOff') return end;
-      // The script's own stderr explains the missing result, for example a failed SSH connection.
+      // This read has no result, so return the whole script's stderr. It shows the cause, such as a failed
+      // SSH connection.
       return { kind: 'Ended', result: { ...end.result, stdout: '', exitCode: end.result.exitCode || 255 } };
     };
   } finally {

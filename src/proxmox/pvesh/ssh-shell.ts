@@ -69,7 +69,9 @@ export function createSshShell(env: Environment, keyFile?: string): NodeShell {
   };
 }
 
-/** Opens a master connection that all commands share through `socket`, so that each takes milliseconds. */
+/**
+ * Opens an SSH master connection. All commands share it through `socket`, and so start within milliseconds.
+ */
 function logIn(destination: string, env: Environment, keyFile: string | undefined) {
   const directory = join(tmpdir(), `cslb-${randomUUID().slice(0, 8)}`);
   const socket = join(directory, 'ssh');

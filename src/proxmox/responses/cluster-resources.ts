@@ -23,8 +23,8 @@ export interface ResourceEntry {
 }
 
 /**
- * GET /cluster/resources (docs/development/proxmox-api.md §4.3). Entries are checked one by one, so that a
- * bad one hides no others.
+ * GET /cluster/resources (docs/development/proxmox-api.md §4.3). Callers validate each entry separately, so
+ * that one malformed entry does not invalidate the whole response.
  */
 export const clusterResources = list(schema<ResourceEntry>(object({ type: text() })), { maxItems: 100_000 });
 
@@ -87,8 +87,8 @@ export const guestResource = object(GUEST_IDENTITY, {
 });
 
 /**
- * A storage on one node. There is an entry for each node where the storage is enabled. `disk` is how much of
- * `maxdisk` is used.
+ * A storage on one node. There is an entry for each node where the storage is enabled. `disk` is the used
+ * space and `maxdisk` is the capacity, both in bytes.
  */
 export const storageResource = object(
   { storage: text({ minLength: 1 }), node: NODE_NAME, shared: FLAG, status: text() },

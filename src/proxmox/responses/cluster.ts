@@ -32,7 +32,10 @@ export const clusterStatus = list(
   { minItems: 1, maxItems: MAX_NODES + 1 },
 );
 
-/** Reads /cluster/status, and reports too many nodes as our own limit rather than as a malformed response. */
+/**
+ * Reads /cluster/status. If the cluster has more than `MAX_NODES` nodes, throws an error that explains this
+ * limit, instead of a schema validation error.
+ */
 export async function readClusterStatus(reader: BoundReader) {
   const response = await reader.get('/cluster/status');
   const nodes = Array.isArray(response.data) ? response.data.length - 1 : 0;
@@ -74,7 +77,8 @@ export async function removedSince(
   node: string,
   error: unknown,
 ): Promise<number | undefined> {
-  // An unknown node causes one of these errors: its name does not resolve, or its address does not respond.
+  // A request for a removed node fails with one of these errors, because the node's name no longer resolves
+  // or its address does not respond.
   if (!isOperatorError(error, 'ServerError', 'NodeUnreachable')) return undefined;
   const read = async () => {
     const { data: status, proxmoxTime } = await reader.read(clusterStatus, '/cluster/status');

@@ -68,7 +68,8 @@ export type LocalDisk = VmPrecondition['local_disks'][number];
 export type VmPrecondition = Infer<typeof vmPrecondition>;
 
 /**
- * GET /nodes/{node}/qemu/{vmid}/migrate (docs/development/proxmox-api.md §6.1). Most keys have underscores.
+ * GET /nodes/{node}/qemu/{vmid}/migrate (docs/development/proxmox-api.md §6.1). Unlike in the response for
+ * containers, most keys are spelled with underscores.
  */
 export const vmPrecondition = object(
   {

@@ -15,9 +15,9 @@ import {
 export type HaManagerStatus = Infer<typeof haManagerStatus>;
 
 /**
- * GET /cluster/ha/status/manager_status (docs/development/proxmox-api.md §4.11); nearly empty while HA was
- * never used. The entries of nodes and services are checked one by one, so that a bad one does not hide the
- * others.
+ * GET /cluster/ha/status/manager_status (docs/development/proxmox-api.md §4.11). The response is nearly empty
+ * if HA has never been used. Callers validate each node and service entry separately, so that one malformed
+ * entry does not invalidate the whole response.
  */
 export const haManagerStatus = partial({
   manager_status: partial({
@@ -39,7 +39,8 @@ export const haManagerStatus = partial({
 export const haResources = list(object({ sid: text() }));
 
 /**
- * One HA resource, with only the configured values. Without `state` it is `started`. Only PVE 8 has groups.
+ * One HA resource. Proxmox omits the options that are not configured. `state` defaults to `started`. `group`
+ * refers to an HA group, a PVE 8 feature.
  */
 export const haResource = object(
   { sid: text() },

@@ -2,7 +2,7 @@ import { getHeapStatistics } from 'node:v8';
 import { formatBytes } from '../../lib/bytes.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 
-/** Opens an account in the memory budget for one tenant. */
+/** Opens an account that charges one PveCluster's memory use to the budget that all clusters share. */
 export type OpenAccount = (maxBytes: number) => MemoryAccount;
 
 /** Tracks the memory of responses that are needed together, such as those of one inventory. */
@@ -16,7 +16,9 @@ export interface MemoryAccount {
   close(): void;
 }
 
-/** The limit for one read of a whole cluster. 10,000 guests on 100 nodes are metered at about 30 MiB. */
+/**
+ * The limit for one read of a whole cluster. For 10,000 guests on 100 nodes, a read is charged about 30 MiB.
+ */
 export const MAX_CLUSTER_BYTES = 64 * 1024 ** 2;
 /** The limit for a response about one node or guest. */
 export const MAX_RESPONSE_BYTES = 8 * 1024 ** 2;
@@ -27,8 +29,8 @@ const MAX_WRITE_RESPONSE_BYTES = 256 * 1024;
 const RESPONSE_FRACTION_OF_HEAP = 0.4;
 
 /**
- * Limits the memory used by the responses of all clusters. Any user who may create a PveCluster chooses the
- * server, and a few kilobytes from it can decompress to more than the whole heap.
+ * Limits the memory used by the responses of all clusters. Responses are untrusted, because a user can point
+ * a PveCluster at any server. A response of a few kilobytes can decompress to more than the whole heap.
  */
 export function createMemoryBudget(
   totalBytes = RESPONSE_FRACTION_OF_HEAP * getHeapStatistics().heap_size_limit,
@@ -76,7 +78,10 @@ export function createMemoryBudget(
 
 const CACHE_FRACTION_OF_HEAP = 0.25;
 
-/** Creates a separate budget for caches and load histories, so that they never crowd out an inventory. */
+/**
+ * Creates a separate budget for caches and load histories, so that they never use up the memory that is
+ * needed to read a cluster.
+ */
 export function createCacheBudget() {
   return createMemoryBudget(CACHE_FRACTION_OF_HEAP * getHeapStatistics().heap_size_limit);
 }
@@ -110,7 +115,8 @@ export function groupAccounts(openAccount: OpenAccount): { readonly open: OpenAc
 export type Reservation = Pick<MemoryAccount, 'close'>;
 
 /**
- * Reserves memory for a cache entry. Returns undefined if it does not fit. Without a budget, it always fits.
+ * Reserves memory for a cache entry. Returns undefined if the entry does not fit in the budget. Always
+ * succeeds if `openAccount` is undefined.
  */
 export function reserveMemory(
   openAccount: OpenAccount | undefined,

@@ -21,7 +21,7 @@ export interface ProxmoxReader {
 export type Query = Readonly<Record<string, string | number>>;
 
 export interface ProxmoxResponse<T = unknown> {
-  /** The `data` part of the response. Unchecked unless its type is known. */
+  /** The `data` part of the response. If `T` is `unknown`, the data has not been validated. */
   readonly data: T;
   /** The length of the whole list when the response is one page of it. */
   readonly total?: number;
@@ -56,7 +56,10 @@ export function apiPath(...parts: readonly (string | number)[]): string {
   return parts.map((part) => `/${encodeURIComponent(part)}`).join('');
 }
 
-/** Returns the node that the endpoint forwards a call to, or undefined if it serves the call itself. */
+/**
+ * Returns the node in a `/nodes/{node}/...` path, to which the API endpoint forwards the request. Returns
+ * undefined for `localhost` and for all other paths, which the endpoint serves itself.
+ */
 export function nodeOfPath(path: string): string | undefined {
   const node = /^\/nodes\/([^/]+)/.exec(path)?.[1];
   return node === 'localhost' ? undefined : node;

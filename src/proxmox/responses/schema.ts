@@ -20,8 +20,8 @@ type ObjectOf<Required extends Fields, Optional extends Fields> = {
   readonly [Name in keyof Required]: Infer<Required[Name]>;
 } & { readonly [Name in keyof Optional]?: Infer<Optional[Name]> };
 
-// Ajv rejects Infinity, which `1e999` parses to, so a validated number is finite. The schemas come from typed
-// builders, so the meta-schema is disabled to save memory.
+// A validated number is always finite: JSON such as `1e999` parses to Infinity, but Ajv rejects that value.
+// The meta-schema is disabled to save memory, which is safe because our schemas come from typed builders.
 const ajv = new Ajv({
   meta: false,
   validateSchema: false,
@@ -62,7 +62,7 @@ function describe(error: ErrorObject | undefined): string {
   const field = at.map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~')).join('.');
   const missing = error.keyword === 'required' ? error.params.missingProperty : undefined;
   if (typeof missing === 'string') return `\`${field ? `${field}.` : ''}${missing}\` is missing`;
-  // A key may be untrusted text of any length.
+  // Truncate the field name, because it may be untrusted text of any length.
   return `${field ? `\`${field.slice(0, 100)}\`` : 'it'} ${error.message ?? 'is malformed'}`;
 }
 

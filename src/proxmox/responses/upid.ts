@@ -59,7 +59,8 @@ export function parseVmid(text: string): number | undefined {
 }
 
 /**
- * Returns one node's tasks that started after `afterUpid`, oldest first. Without `afterUpid`, returns all.
+ * Returns the tasks that started after the task `afterUpid`, oldest first. All tasks must be from the same
+ * node. If `afterUpid` is undefined, returns every task.
  */
 export function tasksNewerThan<T extends { readonly upid: string }>(
   afterUpid: string | undefined,
@@ -75,7 +76,10 @@ export function newestUpid(tasks: readonly { readonly upid: string }[]): string 
   return tasksNewerThan(undefined, tasks).at(-1)?.upid;
 }
 
-/** Orders UPIDs by start time. Ties within a second are broken by the process start, in ticks since boot. */
+/**
+ * Orders UPIDs by start time. Tasks that started in the same second are ordered by `processStart`, which
+ * counts clock ticks since the node booted.
+ */
 function compareStarts(left: string, right: string): number {
   const [one, other] = [parseUpid(left), parseUpid(right)];
   const seconds = (one?.startTime ?? 0) - (other?.startTime ?? 0);

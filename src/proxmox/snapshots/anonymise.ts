@@ -30,7 +30,10 @@ export function anonymise(snapshot: Snapshot): AnonymousSnapshot {
   };
 }
 
-/** Preserves the prefixes of ProxLB tags, and rewrites pin tags to the new node names. */
+/**
+ * Keeps the tags of ProxLB, another Proxmox balancer, working after anonymisation. Each such tag keeps its
+ * prefix. A tag that pins a guest to a node gets the node's new name.
+ */
 function withProxlbMeanings(
   tags: ReadonlyMap<string, string> = new Map(),
   nodes: ReadonlyMap<string, string> = new Map(),

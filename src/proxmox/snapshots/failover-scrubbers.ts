@@ -6,7 +6,7 @@ import { byFixedKey, keep, listOf, nameOf, record, type Scrubber, text } from '.
 
 const cephName = nameOf('ceph');
 const host = text((name, rename) => rename('node', name.split('.')[0] ?? ''));
-/** Bucket types are renamed too, because admins may define their own. */
+/** Anonymises a Ceph CRUSH bucket type, because admins may define types with names of their own. */
 const bucketType = text((type, rename) => (type === 'osd' ? type : rename('ceph', type)));
 
 const bucket: Scrubber = record({
@@ -43,7 +43,9 @@ const cephStatus = record({
 
 const poolName = text((name, rename) => (name === '.mgr' ? name : rename('ceph', name)));
 
-/** The scrubbers for the responses that only the failover check needs. */
+/**
+ * The scrubbers (anonymising functions) for the responses that only the node failover check reads, by path.
+ */
 export const FAILOVER_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [
     /^\/access\/permissions$/,

@@ -11,8 +11,8 @@ import { bind, type ProxmoxReader } from '../responses/reader.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 
 /**
- * Records every response that a plan for the cluster may need, including each guest's examination. Throws if
- * the cluster cannot be read well enough to plan at all.
+ * Records every API response that a migration plan may need, including each guest's configuration and
+ * migration preconditions. Throws if the cluster cannot be read well enough to plan at all.
  */
 export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal): Promise<Snapshot> {
   const responses: Record<string, unknown> = {};
@@ -38,8 +38,8 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   targetChecks.setCluster(inventory.cluster);
   const guests = inventory.cluster.guests.filter(({ node, template }) => !template && online.includes(node));
   await Promise.all(guests.map((guest) => examineGuest(recorder, guest, signal, targetChecks)));
-  // Proxmox rejects the precondition request for a locked guest, so the failover check uses its
-  // configuration.
+  // Examine locked guests again, using only their configuration, as the failover check does. Proxmox rejects
+  // the precondition request for a locked guest.
   const { configReader } = createReadOnlyUser(recorder);
   const locked = guests.filter(({ lock }) => lock !== undefined);
   await Promise.all(locked.map((guest) => examineGuest(configReader, guest, signal, targetChecks)));

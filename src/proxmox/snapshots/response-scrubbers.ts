@@ -123,7 +123,8 @@ function volumeId(volume: string, rename: Rename): string {
 }
 
 /**
- * Keeps the parts that identify a volume's owner and kind: `100`, `vm-100-disk-0.qcow2`, `base-900-disk-0`.
+ * Anonymises one segment of a volume's path. Keeps text that only shows the owning VMID and the volume type,
+ * such as `100`, `vm-100-disk-0.qcow2` or `base-900-disk-0`.
  */
 function volumePart(part: string, rename: Rename): string {
   if (/^(?:\d+|iso|(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit)(?:\.[a-z0-9]+)?)$/.test(part))
@@ -153,8 +154,8 @@ const qemuArguments = text((args) => {
 });
 
 /**
- * Keeps the raw LXC options that tie a container to its node. Their values may contain paths, so all except
- * `lxc.idmap` values are replaced.
+ * Keeps the raw LXC options that make a container depend on its node. Their values may contain paths, so they
+ * are replaced with placeholders. Only `lxc.idmap` keeps its value.
  */
 const rawOptions: Scrubber = (pairs) =>
   [pairs].flat().flatMap((pair) => {

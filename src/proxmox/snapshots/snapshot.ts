@@ -21,11 +21,11 @@ export interface SnapshotReader extends ProxmoxReader {
   has(path: string): boolean;
   /** Whether Proxmox rejected the request because its guest was locked. */
   wasLocked(path: string): boolean;
-  /** The BalancePolicy that was recorded with the cluster, unchecked. */
+  /** The BalancePolicy that was recorded with the cluster. It has not been validated. */
   readonly policy: unknown;
   /**
-   * Returns the sorted paths that the snapshot lacks and for which a harmless default was served. Per-guest
-   * paths are omitted (see `has`).
+   * Returns the requested paths that were missing from the snapshot and got a default response, sorted.
+   * Per-guest paths are not listed; use `has` to check those.
    */
   assumed(): readonly string[];
 }
@@ -80,7 +80,8 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     if (Object.hasOwn(responses, path)) return { data: responses[path], proxmoxTime };
     const error = errors[path];
     if (error) throw new ProxmoxError(error.code, error.message, { ...error, proxmoxTime });
-    // PVE 8 has groups instead of rules.
+    // A snapshot with HA groups but no HA rules comes from PVE 8, so report the rules path as not
+    // implemented.
     const hasGroups = path === '/cluster/ha/rules' && Object.hasOwn(responses, '/cluster/ha/groups');
     if (hasGroups || OPTIONAL_PATH.test(path)) {
       throw new OperatorError('NotImplemented', `The snapshot has no response to GET ${path}.`);

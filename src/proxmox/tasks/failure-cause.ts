@@ -1,7 +1,8 @@
 /**
  * Extracts the cause of a failure from a task's log. Proxmox repeats an error several times and ends with a
- * summary, so the cause is the first decisive error. If that error is generic, the cause is the line before
- * it (docs/development/proxmox-api.md §6.6).
+ * summary, so this module looks for the first occurrence of the error that made the task fail. If that error
+ * is generic, such as an exit code, the preceding line is used instead (docs/development/proxmox-api.md
+ * §6.6).
  */
 
 /** Lines are truncated, because a guest's hook script may print anything to the log. */
@@ -35,7 +36,8 @@ const ABORTED = /^migration aborted \(duration [\d:]+\): /;
 const SUMMARY = /^migration (?:aborted$|problems$|finished with problems \()/;
 const LIVE_FAILURE = 'online migrate failure - ';
 /**
- * Errors that leave the guest stopped on its target. Other errors of the same task only concern the cleanup.
+ * Matches the errors that leave the guest stopped on the target node. They take precedence over the task's
+ * other errors, which only concern the cleanup.
  */
 const NOT_RUNNING = /^tunnel replied 'ERR: resume failed|^command '.* (?:pct start|qm resume) \d+/;
 
@@ -72,7 +74,7 @@ function outputBefore(lines: readonly Line[], end: number): readonly string[] {
   return lines.slice(step + 1, end).map(({ text }) => text.replace(/^- /, ''));
 }
 
-/** The last line of a failed start. The message of QEMU or LXC is in the lines before it. */
+/** Matches the last log line of a failed guest start. The actual QEMU or LXC error precedes this line. */
 const START_FAILED =
   /^(?:\[\S+\] )?start(?:up for container '\d+' failed$| failed: QEMU exited with code \d+$)/;
 /** Lines that report a failure without a reason. */

@@ -4,7 +4,10 @@ import { parseBytes } from '../../lib/bytes.ts';
 /** The threshold above which a VM's downtime counts as long. Proxmox VE's default target is 100 ms. */
 export const LONG_DOWNTIME_MS = 1_000;
 
-/** How long a migration kept a guest from running: a VM's pause, or a container's restart. */
+/**
+ * How long a guest was not running during its migration. A VM is paused briefly, whereas a container is shut
+ * down and restarted.
+ */
 export interface Downtime {
   readonly type: GuestType;
   readonly milliseconds: number;
@@ -46,7 +49,8 @@ export function impactOf(lines: readonly string[]): GuestImpact {
   const [raisedMs] = lastNumbers(lines, RAISED_LIMIT);
   const allowedDowntimeMs = raisedMs ?? (transfer && lastNumbers(lines, INITIAL_LIMIT)[0]);
   const maxPasses = transfer?.isOutpaced ? MAX_PASSES.whileOutpaced : MAX_PASSES.otherwise;
-  // Proxmox VE also doubles the limit when nothing remains to copy, so only a high limit indicates a problem.
+  // A raised downtime limit indicates a problem only above `LONG_DOWNTIME_MS`. Proxmox VE also doubles the
+  // limit in healthy migrations, when no memory remains to be copied.
   const notConverging = (raisedMs ?? 0) > LONG_DOWNTIME_MS || (transfer?.passes ?? 0) >= maxPasses;
   const downtime = downtimeOf(lines);
   return {
@@ -62,7 +66,8 @@ function downtimeOf(lines: readonly string[]): Downtime | undefined {
   const duration = lastNumbers(lines, FINISHED);
   const isRestart = lines.some((line) => line.includes('start container on target node'));
   if (!isRestart || duration.length === 0) return undefined;
-  // The task shuts the container down first and starts it last.
+  // Use the task's whole duration as the downtime, because the task begins by shutting the container down and
+  // ends by starting it.
   return { type: 'lxc', milliseconds: 1_000 * duration.reduce((total, part) => 60 * total + part) };
 }
 

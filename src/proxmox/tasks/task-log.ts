@@ -91,11 +91,11 @@ export function createTargetCache() {
 const TARGET = /\b(?:to|on remote) node ['"]?([A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)/gi;
 
 /**
- * Finds the target in the log of a migrate task. Undefined while the log does not name it. PVE may change the
- * wording of its log (docs/development/proxmox-api.md §7.3, §6.4), so this looks for little more than the
- * name of a node.
+ * Finds the target node in the log of a migrate task. Returns undefined if the log does not name a target
+ * yet. The pattern is deliberately loose, because PVE may change the wording of its log
+ * (docs/development/proxmox-api.md §7.3, §6.4).
  *
- * @param source The node where the task runs, which is never its target.
+ * @param source The node where the task runs. This node is never the target.
  */
 export function targetInLog(lines: readonly string[], source: string): string | undefined {
   return lines.flatMap(nodesNamedIn).find((node) => node !== source);

@@ -36,7 +36,7 @@ export interface MigrateTask {
 const MAX_LISTED_TASKS = 100;
 
 /**
- * Reads the state of a task from its own node, because no other node knows it
+ * Reads a task's state from the node that ran the task. No other node has this information
  * (docs/development/proxmox-api.md §7.2).
  */
 export async function readTask(reader: BoundReader, upid: string) {
@@ -61,7 +61,8 @@ export async function readTask(reader: BoundReader, upid: string) {
     // A stopped task without an exit status was killed before it could write one.
     const exitStatus = data.exitstatus || 'unexpected status';
     const isOk = succeeded(exitStatus);
-    // The cleanup of many local disks can push a VM's downtime out of the last lines.
+    // Read further back if the log tail of a successful VM migration lacks the downtime. Cleanup messages for
+    // many local disks can follow the line that reports it.
     const isEnough = (tail: readonly string[]) =>
       !isOk || type !== 'qmigrate' || 'downtime' in impactOf(tail);
     const needsLog = !isOk || type === 'qmigrate' || type === 'vzmigrate';
@@ -77,7 +78,10 @@ export async function readTask(reader: BoundReader, upid: string) {
   }
 }
 
-/** Whether enough of the log was read: either the migration converges, or its downtime limit is known. */
+/**
+ * Whether enough log lines were read. More lines are needed only if the migration is not converging and these
+ * lines do not show its downtime limit.
+ */
 function hasRelevantLimit(lines: readonly string[]): boolean {
   const { notConverging, allowedDowntimeMs } = impactOf(lines);
   return !notConverging || allowedDowntimeMs !== undefined;
@@ -125,7 +129,10 @@ export function succeeded(exitStatus: string | undefined): boolean {
   return exitStatus === 'OK' || /^WARNINGS: \d+$/.test(exitStatus ?? '');
 }
 
-/** Returns the error's Proxmox time if it reports that the task's log is gone, and undefined otherwise. */
+/**
+ * Checks whether an error means that Proxmox has deleted the task's log. If so, returns the time of the error
+ * response on Proxmox's clock. Otherwise, returns undefined.
+ */
 export function prunedSince(error: unknown): number | undefined {
   if (!(error instanceof ProxmoxError) || error.code !== 'InvalidRequest') return undefined;
   return error.fields.upid?.includes('no such task') ? error.proxmoxTime : undefined;

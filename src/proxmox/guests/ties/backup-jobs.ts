@@ -42,7 +42,8 @@ export async function backupTies({ guest, targets, storages, get }: TieContext):
   function worksOn(job: BackupJob, node: string): boolean {
     if (job.node !== undefined) return job.node === node;
     const reachedFrom = storages.find(({ name }) => name === job.storage)?.nodes ?? [];
-    // Ignore a storage that no node can reach: its backup server may just be switched off between jobs.
+    // If no node can reach the job's storage, assume that the job works on every node. The backup server may
+    // just be switched off between jobs.
     return reachedFrom.length === 0 || reachedFrom.includes(node);
   }
 

@@ -26,12 +26,14 @@ const COMMON_NUMBER = '(?:10:(?:200|229)|1:(?:[35789]|11))';
 const isPluggedIn = except(/(?:^|,)link_down=1(?:,|$)/);
 
 /**
- * Classifies every guest option, and every cluster object that names a node, by how it ties a guest to a
- * node. A test compares the names with Proxmox's API schema. A name may appear in several rows.
+ * Maps each guest option to the node dependency that it causes. The `cluster` rows do the same for cluster
+ * objects that refer to nodes. A test compares the option names with Proxmox's API schema. An option may
+ * appear in several rows.
  */
 export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster', readonly Row[]>> = {
   qemu: [
-    // The precondition response reports these devices. The rows are for users who cannot read that response.
+    // Proxmox normally reports these devices in a VM's migration preconditions. The `Device` rows are the
+    // fallback for users who may not read the preconditions.
     ['Device', 'hostpci[n] parallel[n] virtiofs[n] ivshmem amd-sev intel-tdx'],
     ['Device', 'usb[n]', except(/(?:^|,)(?:host=)?spice\b/i)],
     ['Device', 'serial[n]', except(/^socket$/)],
@@ -43,7 +45,8 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['HostResource', 'rng0', matching(/\/dev\/hwrng/)],
     // VirGL renders on the node's GPU.
     ['HostResource', 'vga', matching(/\bvirtio-gl\b/)],
-    // Some paths are exempt: QEMU creates its own sockets, and every node has the same packages.
+    // `args` may name host devices or files. Paths such as /run and /usr/share are exempt, because QEMU
+    // creates its own sockets and every node has the same packages.
     [
       'HostResource',
       'args',
@@ -51,7 +54,8 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
         /vfio-pci|usb-host|(?:^|[\s='"]|file:)\/(?!dev\/(?:null|u?random)\b|(?:var\/)?run\/|usr\/share\/|etc\/pve\/)/,
       ),
     ],
-    // Only later snapshots and hibernation write to this storage, and they fail visibly.
+    // A migration does not need this storage. If the target lacks it, a later snapshot or hibernation fails
+    // with a visible error.
     ['None', 'vmstatestorage'],
     // These options appear only in snapshots and in hibernated VMs, which are locked anyway.
     ['None', 'runningcpu runningmachine running-nets-host-mtu snaptime'],
@@ -68,9 +72,9 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['Hardware', 'arch memory'],
     ['Snippet', 'hookscript'],
     ['LocalNetwork', 'net[n]', isPluggedIn],
-    // `rawLxc` classifies the entries of this list.
+    // The `lxc` option is a list of raw LXC options, which `rawLxc` below classifies individually.
     ['None', 'lxc'],
-    // These are limits: a container starts with whatever the node has.
+    // These options are only upper limits, so a container also starts on a node with fewer resources.
     ['None', 'cores cpulimit cpuunits swap'],
     ['None', 'cmode console debug entrypoint env features hostname nameserver ostype searchdomain'],
     ['None', 'description digest lock onboot protection snaptime startup tags template timezone tty'],

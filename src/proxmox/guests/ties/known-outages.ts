@@ -2,8 +2,9 @@ import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
 import type { GuestOnNode } from '../../responses/guest-responses.ts';
 
 /**
- * Remembers the ties that would certainly cause an outage. Otherwise, one failed request could downgrade such
- * a tie to an uncertain one, which a drain ignores.
+ * Remembers each guest's ties (dependencies on its node) that are certain to cause an outage if the guest
+ * migrates. Without this record, one failed request could make such a tie look uncertain. A node drain
+ * ignores uncertain ties, and would migrate the guest.
  */
 export function createKnownOutages() {
   const outages = new Map<string, readonly NodeTie[]>();
@@ -15,7 +16,10 @@ export function createKnownOutages() {
       const present = new Set(guests.map(keyOf));
       for (const key of outages.keys()) if (!present.has(key)) outages.delete(key);
     },
-    /** Returns the ties that a check found, plus the known outages that it missed because requests failed. */
+    /**
+     * Returns the ties in `found`, plus any remembered outage ties that could not be confirmed this time
+     * because a request failed.
+     */
     merge(guest: GuestOnNode, found: readonly NodeTie[], hasFailed: (target: string) => boolean) {
       const isInDoubt = ({ kind }: NodeTie, target: string) => {
         const alike = found.filter((tie) => tie.kind === kind && tie.nodes.includes(target));
@@ -25,7 +29,8 @@ export function createKnownOutages() {
         .map((tie) => ({ ...tie, nodes: tie.nodes.filter((target) => isInDoubt(tie, target)) }))
         .filter(({ nodes }) => nodes.length > 0);
       const ties = [...hidden, ...found];
-      // Without the copy, substrings would keep the whole configuration in memory.
+      // Make a deep copy. In V8, a substring keeps its source string alive, here the guest's whole
+      // configuration.
       if (ties.some(isOutage)) outages.set(keyOf(guest), structuredClone(ties.filter(isOutage)));
       else outages.delete(keyOf(guest));
       return ties;

@@ -55,12 +55,14 @@ async function bridgeTies(context: TieContext, name: string): Promise<readonly N
 
 function hasNoPorts({ method, bridge_ports, ovs_ports }: Bridge): boolean {
   const ports = bridge_ports ?? ovs_ports;
-  // Proxmox always sends `method`. If it is missing, this is an older anonymised snapshot with unknown ports.
+  // Proxmox always sends `method`. A bridge without it comes from an older anonymised cluster snapshot, which
+  // did not record ports. Do not treat that bridge as having no ports.
   return ports === undefined ? method !== undefined : ['', 'none'].includes(ports.trim());
 }
 
 /**
- * Whether the guest certainly loses its uplink or gateway. Equal NAT bridges on both nodes may still work.
+ * Whether a migration would certainly cut the guest off from its uplink or gateway. False if both nodes have
+ * a NAT bridge with the same subnet, because that setup may still work.
  */
 function isCutOff(source: Bridge, target: Bridge): boolean {
   if (!hasNoPorts(target)) return false;

@@ -10,7 +10,7 @@ const storageContent = list(object({ volid: text() }));
 /** A guest has at most one hookscript and four cloud-init files. */
 const MAX_SNIPPETS = 5;
 
-/** Returns ties for the targets that may lack a guest's hookscript or custom cloud-init files. */
+/** Finds the migration targets that may lack a guest's hookscript or custom cloud-init files. */
 export async function snippetTies(context: TieContext): Promise<readonly NodeTie[]> {
   const snippets = optionsOf(context.guest.type, context.config, 'Snippet').flatMap(({ key, value }) =>
     value.split(',').map((part) => ({ key, volume: part.replace(/^\w+=/, '') })),
@@ -32,7 +32,8 @@ function findingOf(key: string, volume: string, isPresent: boolean | undefined):
   const file = key === 'hookscript' ? volume : `file in ${volume.split('/')[0]}`;
   const need = `it cannot start without its ${key} ${file}`;
   if (isPresent === undefined) return { harm: 'Possible', detail: `${need}, which the target may lack` };
-  // A migration runs the hookscript on the target, but keeps the cloud-init image until the next start.
+  // A missing hookscript causes an immediate outage, because the migration runs it on the target. A missing
+  // cloud-init file matters only at the guest's next start, when the cloud-init image is rebuilt.
   return { harm: key === 'hookscript' ? 'Outage' : 'Later', detail: `${need}, which the target lacks` };
 }
 
@@ -51,6 +52,7 @@ async function hasSnippet({ guest, storages, get }: TieContext, volume: string, 
   const onTarget = await listOn(target);
   if (onTarget === undefined) return undefined;
   if (onTarget.length > 0) return onTarget.some(({ volid }) => volid === volume);
-  // An empty list proves that the file is missing only if this user can list snippets at all.
+  // The target's list may be empty only because this user cannot see snippets. So report the file as missing
+  // only if the guest's current node does list snippets.
   return (await listOn(guest.node))?.length ? false : undefined;
 }

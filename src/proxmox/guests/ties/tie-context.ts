@@ -4,7 +4,10 @@ import type { GuestConfig, GuestOnNode } from '../../responses/guest-responses.t
 import type { Query } from '../../responses/reader.ts';
 import type { CachedResponse } from '../response-cache.ts';
 
-/** The inputs for finding a guest's ties, which are dependencies on its node that Proxmox does not check. */
+/**
+ * The inputs for finding a guest's ties. A tie is something that the guest needs from its node and that
+ * Proxmox does not check before a migration.
+ */
 export interface TieContext {
   readonly guest: GuestOnNode & { readonly pool: string | undefined };
   readonly config: GuestConfig;
@@ -18,7 +21,7 @@ export interface TieContext {
 /** The problem that a check found on one target. */
 export type Finding = Pick<NodeTie, 'detail' | 'harm'>;
 
-/** Checks each target, and joins those with the same finding into one tie. */
+/** Checks each target node. Returns one tie per distinct finding, with all the nodes that it affects. */
 export async function tiesByTarget(
   kind: NodeTie['kind'],
   targets: readonly string[],
