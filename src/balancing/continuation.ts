@@ -1,11 +1,15 @@
 import type { Plan } from './model/plan.ts';
 
 /**
- * Whether the next plan keeps balancing below the tolerance (`BalanceSettings.continues`). Continuation
- * starts when a partial plan is executed. It ends when a complete plan is executed or no plan gains enough.
- * It does not wait for the measured spread to reach the target, because loads keep changing.
+ * Whether the next plan should keep balancing even if the imbalance is within the tolerance
+ * (`BalanceSettings.continues`).
  *
- * `acts` is true if the plan is executed, and `isInCooldown` if cooldowns are holding back movable guests.
+ * The flag is set when an executed plan balances the load only partly. It is cleared when an executed plan
+ * balances the load fully, or when no plan improves the balance enough. Clearing it does not require the
+ * measured imbalance to reach `targetSpread`, because loads keep changing.
+ *
+ * `acts` is true if the plan is executed. `isInCooldown` is true if guests that could otherwise move are in
+ * cooldown.
  */
 export function continuesAfter(
   { balanced, evensOut }: Pick<Plan, 'balanced' | 'evensOut'>,
@@ -18,7 +22,7 @@ export function continuesAfter(
     case 'Wholly':
       return before && !acts;
     case 'No':
-      // An inconclusive evaluation does not end the continuation.
+      // Keep the previous value if guests are in cooldown or the balance is unknown.
       return before && (isInCooldown || balanced === undefined);
   }
 }

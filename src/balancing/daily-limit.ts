@@ -2,8 +2,9 @@ import type { Cluster } from './model/cluster.ts';
 import { type BalanceSettings, type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
 
 /**
- * Plans within `remainingDailyMigrations`. Rules, drains and relief are exempt, so they get a plan of their
- * own, and a later plan evens out the load.
+ * Makes a plan that respects `remainingDailyMigrations`. Migrations that repair a rule, drain a node or
+ * relieve a full node are exempt from the limit. If any are needed, the plan contains only those, and load
+ * balancing is left to a later plan.
  */
 export function planWithinDailyLimit(
   cluster: Cluster,
@@ -27,7 +28,7 @@ export function planWithinDailyLimit(
   return { ...withPostponed(limited, plan), countsTowardsDailyLimit: true };
 }
 
-/** Sets `postponed` to the guests that only the unlimited plan would migrate. */
+/** Sets `postponed` to the guests that would migrate if there were no daily limit. */
 function withPostponed(limited: Plan, unlimited: Plan): Plan {
   const moved = targetsOf(limited.migrations);
   const postponed = [...targetsOf(unlimited.migrations).keys()].filter((vmid) => !moved.has(vmid));

@@ -2,14 +2,14 @@ import { countOf, present } from '../lib/text/listing.ts';
 import type { Imbalance, Plan } from './model/plan.ts';
 import { SPEC_TERMS } from './model/setting-terms.ts';
 
-/** Whether Cslb plans no migration although the load is uneven or a requirement is not met. */
+/** Whether the Cslb strategy plans no migration despite uneven load, a broken rule or an unfinished drain. */
 export function isCslbStuck({ strategy, migrations, undecided, exhausted, violations = [] }: Plan): boolean {
   if (strategy !== 'Cslb' || undecided !== undefined || migrations.length > 0) return false;
   return exhausted !== undefined || violations.length > 0;
 }
 
 /**
- * Describes what switching to Optimize would achieve, or what blocks Optimize too.
+ * Describes what switching to the Optimize strategy would achieve, or why it would not help either.
  *
  * @param plan Optimize's plan for the same cluster and policy.
  */

@@ -15,8 +15,8 @@ import type { TimeCheck } from './optimize/state/search-context.ts';
 /** The fraction of the planning timeout that the failover check may use. */
 const NODE_LOSS_TIME_FRACTION = 0.1;
 /**
- * The extra time for checking a plan's failover capacity, as a fraction of the planning timeout. An unchecked
- * plan would have to be dropped.
+ * The extra time for checking that a finished plan preserves failover capacity, as a fraction of the planning
+ * timeout. Without it, a plan that used the whole timeout could not be checked and would be dropped.
  */
 const RECHECK_TIME_FRACTION = 0.25;
 

@@ -44,7 +44,9 @@ export interface VisibleObjects extends Pick<ClusterFacts, 'unreadableKinds' | '
   readonly statusChanges?: ReadonlyMap<string, number>;
 }
 
-/** Returns the facts for each policy, and then for each cluster without a policy. */
+/**
+ * Groups the objects into one entry per BalancePolicy, followed by one entry per cluster that has no policy.
+ */
 export function groupByCluster(objects: VisibleObjects): readonly StoredClusterFacts[] {
   const { policies, clusters, maintenances } = objects;
   const others = new Set([...clusters.map(objectKey), ...maintenances.map(clusterKeyOf)]);

@@ -7,7 +7,10 @@ import { readyMessage, readyOf } from './readiness.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
 
-/** The problems that hide the policy's activity, which would be outdated or would repeat the problem. */
+/**
+ * If a cluster has one of these problems, the policy's activity is not shown. The activity would be outdated,
+ * or would only repeat the problem.
+ */
 const HIDES_ACTIVITY: readonly Problem['kind'][] = [
   'Stale',
   'NoOperator',

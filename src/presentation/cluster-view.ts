@@ -15,13 +15,13 @@ export interface ClusterView extends NodesView {
   readonly headline: string;
   /** Everything that is wrong, worst first. The headline names the first problem. */
   readonly problems: readonly Problem[];
-  /** What the policy or a maintenance is doing, and why. Empty if a problem makes that unknown. */
+  /** What the policy or a maintenance is doing, and why. Empty if that is unknown, as with a stale status. */
   readonly why: string;
   /** When the next evaluation is due. */
   readonly next?: string | undefined;
   /** Notes on what limits the plan. */
   readonly notes?: readonly string[];
-  /** The failover verdict. Undefined unless the policy has `placement.failures`. */
+  /** Whether the cluster survives a node failure. Undefined unless the policy sets `placement.failures`. */
   readonly failover?: FailoverView | undefined;
   /** The policy that balances the cluster, if any. */
   readonly policy?: PolicyView;
@@ -32,7 +32,9 @@ export interface ClusterView extends NodesView {
   readonly plan?: PlanView | undefined;
   /** The plan's ID and the approval deadline. Undefined unless the plan awaits approval. */
   readonly approvable?: { readonly id: string; readonly expires: string } | undefined;
-  /** The version of the guest reports. The browser fetches them again when it changes. */
+  /**
+   * A version string for the cluster's GuestReports. When it changes, the browser fetches the reports again.
+   */
   readonly reportsVersion: string;
   /** Why guests may not migrate, the most frequent reason first. */
   readonly blocked?: readonly BlockedEntry[];
@@ -51,7 +53,10 @@ export interface ClusterView extends NodesView {
  */
 export type Indicator = 'Good' | 'Working' | 'Paused' | 'Asking' | 'Warning' | 'Wrong' | 'Unknown';
 
-/** `Critical`: something is down or has stopped. `Warning`: the cluster is at risk or not as specified. */
+/**
+ * `Critical` means that something is down or has stopped. `Warning` means that the cluster is at risk, or
+ * does not match the policy's spec.
+ */
 export type Severity = 'Critical' | 'Warning';
 
 export const SEVERITY_INDICATORS: Readonly<Record<Severity, Indicator>> = {
@@ -126,8 +131,8 @@ export interface HistoryView {
 
 export interface PastMigration extends HistoryEntry {
   /**
-   * The command that migrates the guest back, to run as root on the target. Set only on the guest's last
-   * migration.
+   * The command that migrates the guest back. It must be run as root on this migration's target node. Set
+   * only on the guest's most recent successful migration.
    */
   readonly undo?: string;
   /** The name of the maintenance that requested the migration. Undefined if the policy did. */

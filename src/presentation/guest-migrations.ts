@@ -5,11 +5,12 @@ import type { ClusterView, StepView } from './cluster-view.ts';
 
 /** Returns a label such as `web-1 (104)`. */
 export function guestLabel({ vmid, name }: { readonly vmid: number; readonly name?: string }): string {
-  // A guest whose node has been offline for a while has its VMID as its name.
+  // Ignore a name that is just the VMID. That placeholder is used if the guest's node has been offline for a
+  // while.
   return name && name !== String(vmid) ? `${name} (${vmid})` : `guest ${vmid}`;
 }
 
-/** Whether a migration moves the guest, either directly or as an HA companion. */
+/** Whether a migration moves the guest, either directly or because Proxmox HA moves it along with another. */
 export function movesGuest(
   vmid: number,
   { vmid: moved, companions = [] }: Pick<HistoryEntry, 'vmid' | 'companions'>,
@@ -19,8 +20,8 @@ export function movesGuest(
 
 /**
  * Returns the command that migrates a guest back. It must run as root on the guest's current node, because
- * `qm` and `pct` only find local guests. Both tools delegate an HA guest to Proxmox HA, which also moves its
- * companions.
+ * `qm` and `pct` only find local guests. For an HA guest, both tools hand the migration to Proxmox HA, which
+ * also moves the rest of the guest's affinity group.
  */
 export function undoCommand(
   { type, vmid, source }: HistoryEntry,
@@ -31,7 +32,10 @@ export function undoCommand(
   return `qm migrate ${vmid} ${source} --online${localDisks || replicatedDisks ? ' --with-local-disks' : ''}`;
 }
 
-/** Describes a migration of the guest since the last evaluation, which its report does not reflect yet. */
+/**
+ * Describes the guest's migration if it is in flight or ended after the last evaluation. The GuestReport does
+ * not reflect such a migration yet.
+ */
 export function migrationSinceReport(
   guest: ExplainedGuest,
   { plan, history, evaluated = '' }: Pick<ClusterView, 'plan' | 'history' | 'evaluated'>,

@@ -10,12 +10,14 @@ const OPTIMIZE = /^(.+?): ((?:CPU|memory) \S+ \d+\.\d%.*)$/;
 const CSLB = /^(.*\. )?((\S+) (weighs \d|is overloaded \().*)$/;
 
 /**
- * Splits a reason. A warning in front of it stays in the summary, and text of any other form is kept whole.
+ * Splits a migration's reason into a summary and details. If the reason starts with a warning, the warning
+ * becomes part of the summary. A reason in an unrecognised format is returned whole as the summary.
  */
 export function splitReason(reason: string): MigrationReason {
   const [, purpose, effect] = OPTIMIZE.exec(reason) ?? [];
   if (purpose && effect) {
-    // A purpose may start with a node's name, whose case must not change.
+    // Capitalise only known first words. The text may also start with a node name, whose case must not
+    // change.
     const summary = purpose.replace(
       /(?<=^|\. )(?:evens|relieves|resolves|makes|helps|rule) /,
       (word) => word.charAt(0).toUpperCase() + word.slice(1),

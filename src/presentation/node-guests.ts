@@ -2,7 +2,10 @@ import type { BlockReason } from '../api/block-reasons.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { type ExplainedGuest, type ExplainedGuests, explainGuest } from './guest-reasons.ts';
 
-/** Whether a guest can leave its node. `Held` means that the block is temporary or only affects balancing. */
+/**
+ * Whether a guest can leave its node. `Held` means that the guest is blocked only temporarily, or only from
+ * load-balancing migrations.
+ */
 export type Mobility = 'Blocked' | 'Held' | 'Unknown' | 'Planned' | 'Movable' | 'Stopped';
 
 export interface NodeGuest extends ExplainedGuest {
@@ -11,7 +14,7 @@ export interface NodeGuest extends ExplainedGuest {
   readonly bytes: number;
 }
 
-/** The mobility for each reason. Any other reason means `Blocked`. */
+/** Maps the reason codes of a GuestReport to a `Mobility`. Any unlisted reason means `Blocked`. */
 const MOBILITIES = new Map<string, Mobility>(
   Object.entries({
     Planned: 'Planned',

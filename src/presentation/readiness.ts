@@ -22,7 +22,10 @@ export function notReconciledMessage(subject: string): string {
   return `No operator has looked at ${subject} yet. Check that one is running and watches this namespace.`;
 }
 
-/** Returns the Ready message without its trailing kubectl command. Callers offer an easier way to approve. */
+/**
+ * Returns the Ready message without the trailing kubectl command that approves a plan. The web UI and the
+ * kubectl plugin offer their own ways to approve.
+ */
 export function readyMessage(policy: PolicyFacts): string {
   return readyOf(policy).message.split(` ${APPROVE_ADVICE} `)[0] ?? '';
 }

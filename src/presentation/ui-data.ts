@@ -9,8 +9,9 @@ export interface PageState {
   /** Why the data cannot be refreshed. An update clears it with null, because JSON has no undefined. */
   readonly trouble: ConnectionProblem | null | undefined;
   /**
-   * For each `permissionKey`, why the user may not change those objects, or null if they may. Undefined if the
-   * UI is read-only.
+   * The user's write permissions, keyed by `permissionKey` (kind and namespace). A value is null if the user
+   * may change those objects, and otherwise explains the denial. The field is undefined if the UI is
+   * read-only.
    */
   readonly rights: Readonly<Record<string, string | null>> | undefined;
 }
@@ -45,7 +46,7 @@ export type PageAction =
   | { readonly kind: 'StopEverything' };
 
 export interface ActionResult {
-  /** The output of the equivalent command. */
+  /** The output of the `kubectl cslb` command that corresponds to the action. */
   readonly lines: readonly string[];
   readonly isDone: boolean;
 }
@@ -57,7 +58,9 @@ export interface SavedPage {
   readonly guests: Readonly<Record<string, readonly ReportContents[]>>;
 }
 
-/** The request header that carries the secret. Other websites cannot set it. */
+/**
+ * The request header with the secret that authenticates the browser. Other websites cannot set this header.
+ */
 export const SECRET_HEADER = 'x-cslb-secret';
 
 /** How often the update stream sends an empty line, so that the browser notices a hung connection. */

@@ -37,7 +37,7 @@ function viewStoredCluster(facts: StoredClusterFacts, now: number): ClusterView 
   };
 }
 
-/** Builds the part of a view that is the same with and without Kubernetes. */
+/** Builds the fields of a cluster view that do not require Kubernetes, so that snapshots can be shown too. */
 export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView, 'id' | 'reportsVersion'> {
   const { name, policy, maintenances } = facts;
   const view = {
@@ -61,7 +61,9 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
   };
 }
 
-/** Returns the time of the next evaluation, or undefined while a run postpones it. */
+/**
+ * Returns the time of the next evaluation. Returns undefined during migrations, which postpone evaluations.
+ */
 function dueEvaluation({ status }: PolicyFacts): string | undefined {
   return status?.activity === 'Migrating' ? undefined : status?.nextEvaluationTime;
 }

@@ -8,7 +8,7 @@ import { nodesInMaintenance } from './view-maintenance.ts';
 
 const ANSWERS = { True: 'Yes', False: 'No', Unknown: 'Unknown' } as const;
 
-/** How late an evaluation may be before the last verdict no longer counts. */
+/** How long an evaluation may be overdue before the last failover verdict is treated as unknown. */
 const MAX_DELAY_MS = 900_000;
 
 /**
@@ -38,12 +38,15 @@ export function failoverHeadline({ answer, message }: FailoverView): string {
   return `${answer}: ${message.replace(/^(?:If|The|Only|An?|You)\b/, (word) => word.toLowerCase())}`;
 }
 
-/** A policy, and the objects that may have newer information than its last evaluation. */
+/** A policy and its related objects, which may have newer information than the policy's last evaluation. */
 export interface FailoverSources extends Partial<ClusterFacts> {
   readonly policy: PolicyFacts;
 }
 
-/** Returns the verdict on losing one node. It is unknown unless the latest evaluation produced it. */
+/**
+ * Returns whether the cluster survives the loss of one node. The answer is `Unknown` if the stored verdict is
+ * not from the latest evaluation.
+ */
 export function viewNodeFailover(
   sources: FailoverSources,
   { role, failover }: NodeEntry,
@@ -69,7 +72,8 @@ function hasCurrentVerdicts({ metadata, status }: PolicyFacts, now: number): boo
   const condition = findCondition(status?.conditions, 'SurvivesNodeLoss');
   if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata?.generation ?? 0))
     return false;
-  // A failed evaluation keeps the previous `status.nodes`, but removes `nextEvaluationTime`.
+  // A missing `nextEvaluationTime` means that the last evaluation failed. The verdicts in `status.nodes` are
+  // then left over from an earlier evaluation.
   const due = status?.nextEvaluationTime;
   return due !== undefined && now - Date.parse(due) <= MAX_DELAY_MS;
 }
@@ -88,7 +92,8 @@ function whyUnreliable(sources: FailoverSources, now: number): string | undefine
     return 'The PveCluster is not ready.';
   if (hasLostNodeSince(sources))
     return 'A node has gone down or started to reboot since the last evaluation.';
-  // The verdict already allows for a node that the evaluation found offline.
+  // Ignore a node in maintenance if the evaluation found it offline, because the verdict already accounts for
+  // it.
   const offline = offlineNodes(sources.policy);
   const maintained = nodesInMaintenance(maintenances).find((node) => !offline.includes(node));
   if (maintained !== undefined) return `${maintained} is in maintenance.`;

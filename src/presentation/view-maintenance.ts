@@ -41,7 +41,10 @@ function indicatorOf(maintenance: StoredMaintenance): Indicator {
   return findCondition(status.conditions, 'Complete')?.status === 'True' ? 'Good' : 'Paused';
 }
 
-/** Each state's label, and how many steps precede it. The steps are drain, reboot, settle and return. */
+/**
+ * The label of each node state, and the number of steps completed in that state. The four steps are: drain
+ * the node, reboot it, wait for it to settle, and move its guests back.
+ */
 const STATES: Readonly<Record<MaintainedNode['state'], { readonly label: string; readonly done: number }>> = {
   Waiting: { label: 'is waiting', done: 0 },
   Draining: { label: 'is draining', done: 0 },

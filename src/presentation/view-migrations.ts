@@ -24,8 +24,8 @@ export function clusterHistory({ policy, maintenances }: Owners): readonly PastM
 }
 
 /**
- * Returns the current plan with the state of each migration, or undefined if there is none. A maintenance's
- * plan replaces the policy's, which cannot run meanwhile.
+ * Returns the current plan with the state of each migration, or undefined if there is no plan. During a
+ * NodeMaintenance, the maintenance's migrations are shown instead, because the policy's plan cannot run.
  */
 export function viewPlan({ policy, maintenances }: Owners): PlanView | undefined {
   const { status = {} } = policy ?? {};
@@ -39,7 +39,8 @@ export function viewPlan({ policy, maintenances }: Owners): PlanView | undefined
 function policyPlan({ plan, migrations = [], history = [], imbalance }: BalancePolicyStatus): PlanView {
   const planned = plan?.migrations ?? [];
   const ended = plan === undefined ? [] : history.filter((entry) => belongsToPlan(entry, plan.id));
-  // A migration in flight may belong to an earlier plan, or may have been adopted after its record was lost.
+  // Also list the in-flight migrations that are not in the plan. They may belong to an earlier plan, or the
+  // operator may have rediscovered them after their status entries were lost.
   const unplanned = migrations.filter((entry) => !planned.some(({ vmid }) => vmid === entry.vmid));
   const steps = [
     ...unplanned,
@@ -61,8 +62,8 @@ function policyPlan({ plan, migrations = [], history = [], imbalance }: BalanceP
 }
 
 /**
- * Builds a plan view for a maintenance, which stores no plan. The view lists the current node's started
- * migrations and counts the remaining guests.
+ * Builds a plan view for a NodeMaintenance, which stores no plan. The view lists the migrations started so
+ * far for the node in maintenance, and counts the guests that still have to move.
  */
 function maintenancePlan({ metadata, status = {} }: StoredMaintenance): PlanView {
   const { migrations = [], history = [], nodes = [] } = status;

@@ -6,7 +6,9 @@ import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './cha
 import { type FailoverSources, viewNodeFailover } from './view-failover.ts';
 import { nodesInMaintenance } from './view-maintenance.ts';
 
-/** The title of each scale, and the status fields with a node's measured and planned load. */
+/**
+ * For each load metric, its chart title and the `status.nodes` fields with the measured and planned values.
+ */
 const LOADS = {
   weight: { title: 'Load score', now: 'weight', after: 'plannedWeight' },
   memory: { title: 'Memory', now: 'memory', after: 'plannedMemory' },
@@ -28,7 +30,8 @@ export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
     ...planProgress(node.name, status),
     state: stateOf(node, spec.placement.drainNodes, maintained),
   }));
-  // Only Cslb computes weights, and only Cslb compares draining nodes with the others.
+  // Node weights (load scores) indicate the Cslb strategy. Unlike Optimize, Cslb includes draining nodes when
+  // it compares loads.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
   const names: readonly ScaleName[] = hasWeights ? ['weight', 'memory', 'cpu'] : ['memory', 'cpu'];
   const compared = nodes.filter(
@@ -83,8 +86,8 @@ function scaleOf(name: ScaleName, compared: readonly NodeInPlan[], status: Balan
 }
 
 /**
- * Returns the largest spread of node loads that is certain to count as balanced. Optimize limits the spread
- * directly. Cslb limits the standard deviation, which is at most half the spread.
+ * Returns the largest spread (highest minus lowest node load) that is certain to count as balanced. Optimize
+ * limits the spread directly. Cslb limits the standard deviation, which is at most half the spread.
  */
 function toleratedWidth(name: ScaleName, { imbalance }: BalancePolicyStatus): number | undefined {
   const tolerance = parseLoad(imbalance?.tolerance);
@@ -96,8 +99,8 @@ function toleratedWidth(name: ScaleName, { imbalance }: BalancePolicyStatus): nu
 }
 
 /**
- * Centres a band on the largest group of loads that fits. The lowest group wins a tie, so hot nodes stand
- * out.
+ * Returns a load range of the given width that contains as many of the loads as possible. If several ranges
+ * contain equally many, the lowest range is chosen, so that busy nodes appear as the outliers.
  */
 function majorityBand(loads: readonly number[], width: number, end: number): readonly [number, number] {
   const majority = loads
@@ -114,7 +117,9 @@ function isOutside(load: number, { band }: Scale): boolean {
 }
 
 /**
- * Returns a node's load at the last evaluation, its estimated load now, and the forecast if that still holds.
+ * Returns a node's load at the last evaluation (`measured`), its estimated current load (`now`), and its
+ * predicted load after the plan (`after`). `after` is undefined once the node's migrations are done or one of
+ * them has failed.
  */
 function loadOf(node: NodeInPlan, name: ScaleName) {
   const measured = parseLoad(node[LOADS[name].now]);
@@ -124,7 +129,7 @@ function loadOf(node: NodeInPlan, name: ScaleName) {
   return { measured, now, after: node.done === 1 || node.hasFailure ? undefined : after };
 }
 
-/** Parses `34.5%` into 0.345. A weight is returned unchanged. */
+/** Parses `34.5%` into 0.345. A number, such as a Cslb weight, is returned unchanged. */
 function parseLoad(load: string | number | undefined): number | undefined {
   const number = typeof load === 'number' ? load : Number.parseFloat(load ?? '') / 100;
   return Number.isFinite(number) ? number : undefined;

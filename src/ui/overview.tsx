@@ -4,7 +4,10 @@ import { ProblemMessage } from './sections/problems.tsx';
 
 const URGENCY: readonly Indicator[] = ['Wrong', 'Warning', 'Asking', 'Unknown', 'Working', 'Paused', 'Good'];
 
-/** Counts the clusters that need the user. It gives the all-clear only if every cluster's state is known. */
+/**
+ * Returns a headline with the number of clusters that need attention. It reports that none do only if every
+ * cluster's state is known.
+ */
 export function overviewHeadline(clusters: readonly ClusterView[]): string {
   const total = `of ${clusters.length} clusters`;
   const urgent = clusters.filter(

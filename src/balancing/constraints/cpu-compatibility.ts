@@ -30,7 +30,8 @@ export function cpuIncompatibility(
   const isNamed = cpu.kind === 'Named' || (cpu.kind === 'Default' && !isArm);
   if (!isNamed) {
     if (source.cpuModel !== target.cpuModel) return `${what}, and it is another model than that of its node`;
-    // ARM nodes report no flags. On ARM, QEMU rejects a different CPU and the VM keeps running on its source.
+    // ARM nodes report no CPU flags. Trying the migration is safe: on ARM, QEMU rejects an incompatible CPU,
+    // and the VM keeps running on the source node.
     if (isArm && target.architecture === 'aarch64') return undefined;
     if (source.cpuModel === '' || source.cpuFlags.length === 0)
       return `${what}, and the CPU of its node is not known`;

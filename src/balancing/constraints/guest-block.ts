@@ -12,8 +12,9 @@ import { keptTogether } from './placement-block.ts';
 import { isLocal, localDisks } from './volumes.ts';
 
 /**
- * The maximum number of companions in a migration record. Larger groups never migrate, because every guest's
- * move must be recorded.
+ * The maximum number of companions (guests that Proxmox HA moves along with a migrating guest) that a
+ * migration record can list. A guest with more companions never migrates, because every move must be
+ * recorded.
  */
 export const MAX_COMPANIONS = 16;
 
@@ -26,7 +27,7 @@ export function guestBlock(
   return ownBlock(guest, index, settings) ?? companionBlock(guest, index, settings);
 }
 
-/** Returns the guest's own block, ignoring the guests that HA would move with it. */
+/** Returns why the guest itself may not migrate, ignoring the guests that HA would move along with it. */
 function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
   const { status, lock, activeTask: task, kubernetesNode, cooldownUntil, ha, examination } = guest;
   if (guest.template) return { kind: 'Template' };
@@ -60,13 +61,16 @@ function haBlock(ha: HaService, status: string, index: ClusterIndex): GuestBlock
   if (hold !== undefined) return { kind: 'HaHeld', why: hold };
   if (nativeRebalancing) return { kind: 'HaRebalancing', takesPart: ha.autoRebalance };
   if (ha.fault !== undefined) return { kind: 'HaUnclear', fault: ha.fault };
-  // HA moves a stopped guest as well, and leaves it stopped.
+  // Stopped guests are accepted too: HA can move a stopped guest without starting it.
   if (ha.state !== (status === 'stopped' ? 'stopped' : 'started'))
     return { kind: 'HaState', state: ha.state };
   return undefined;
 }
 
-/** Returns the block, if any, that the guest's examination reveals for all targets. */
+/**
+ * Returns why the guest cannot migrate to any node, according to its examination (its configuration and
+ * Proxmox's migration precondition check). Returns undefined if the examination shows no such reason.
+ */
 export function examinationBlock(
   examination: GuestExamination,
   { replicationTargets }: Guest,
@@ -91,13 +95,13 @@ export function examinationBlock(
 }
 
 /**
- * Returns the block, if any, caused by guests that Proxmox HA would move with or after this guest. HA moves
- * all guests of a positive affinity in one migration.
+ * Returns why the guest must stay because of other guests that Proxmox HA would also move. HA moves all
+ * guests of a positive affinity rule as a group, in one migration.
  *
- * - CSLB never moves such a group.
- * - Optimize moves the members that share a node, if all of them may leave it.
- * - If the group is split across nodes, one part may only move to join the other.
- * - If Proxmox has reported which guests would move along, its list must match the group.
+ * - The Cslb strategy never moves such a group.
+ * - The Optimize strategy moves the members that share a node, if all of them may leave that node.
+ * - If the group is split across two nodes, the members on one node may only move to the other node.
+ * - If Proxmox has reported which guests would move along, that list must match the group.
  */
 function companionBlock(
   guest: Guest,
@@ -133,9 +137,9 @@ function guestsOf(vmids: readonly number[], index: ClusterIndex): readonly Guest
 }
 
 /**
- * Whether this part of a split group is the one that should move. The part on a drained node moves, and
- * otherwise the smaller part. A group on three or more nodes stays, because HA would also move guests from
- * nodes that the plan has not checked.
+ * Whether `part`, the members of an HA affinity group on one node, should move to join the other members. The
+ * part on a drained node moves. If neither node is drained, the smaller part moves. A group on three or more
+ * nodes stays, because HA would also move guests from nodes that the plan has not checked.
  */
 function isPartToMove(
   part: readonly Guest[],
@@ -150,7 +154,10 @@ function isPartToMove(
   return part.length === others.length && there < here;
 }
 
-/** Whether Proxmox would move exactly the rest of the group with the guest. True if Proxmox was not asked. */
+/**
+ * Whether the guests that Proxmox reports as moving along with `guest` are exactly the other members of
+ * `group`. Also true if Proxmox has reported no such list.
+ */
 function takesAlong(guest: Guest, group: readonly Guest[]): boolean {
   const dependents = examined(guest)?.dependents;
   if (dependents === undefined) return true;

@@ -39,7 +39,8 @@ export function partitionGuests(
 }
 
 /**
- * Returns a block if the guest or one of its HA companions is hard to migrate. A drain overrides this block.
+ * Blocks the guest if it is marked as hard to migrate, or if HA would move such a guest along with it. A
+ * guest on a drained node is not blocked.
  */
 function lastResortBlock(
   guest: Guest,

@@ -7,9 +7,11 @@ import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
 
 /**
- * Returns a block if a tie forbids the guest's migration to the target. Balancing respects every tie that the
- * policy does not ignore. A drain or a Pin overrides ties that cause no outage
- * (docs/development/decisions/node-ties.md).
+ * Returns why a node tie forbids the guest's migration to the target, if one does. A node tie is a dependency
+ * of a guest on its node, such as a local network or a backup job.
+ *
+ * Load balancing respects all ties except those in `migration.ignoreTies`. A drain or a Pin rule may break a
+ * tie, unless that would cause an outage (docs/development/decisions/node-ties.md).
  */
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   const { ignoredTies, terms = SPEC_TERMS } = index.settings;
@@ -29,7 +31,7 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   );
 }
 
-/** Returns the first block if the guest's ties rule out every other online node. */
+/** If the guest's node ties rule out every other online node, returns the reason for the first such node. */
 export function tieBlockEverywhere(guest: Guest, index: ClusterIndex) {
   if (examined(guest)?.ties === undefined) return undefined;
   const blocks = onlineNodes(index)
@@ -38,7 +40,10 @@ export function tieBlockEverywhere(guest: Guest, index: ClusterIndex) {
   return blocks.includes(undefined) ? undefined : blocks[0];
 }
 
-/** Returns the ties that matter if a guest restarts after a node failure. No drain or Pin overrides them. */
+/**
+ * Returns the node ties that matter if a guest restarts elsewhere after a node failure. They are all marked
+ * as `Outage`, so that a drain or a Pin rule cannot override them.
+ */
 export function tiesAtRestart(ties: readonly NodeTie[] = []): readonly NodeTie[] {
   return ties
     .filter(({ kind }) => kind !== 'BackupJob')
@@ -59,7 +64,8 @@ function tiesAgainst(
 }
 
 /**
- * Whether a drain or a Pin demands this move. Maintenances also use a Pin to return guests after a reboot.
+ * Whether a drain or a Pin rule requires this move. This includes moving guests back after a reboot, because
+ * a NodeMaintenance uses a Pin rule for that.
  */
 function isMandated({ vmid, node }: Guest, target: string, index: ClusterIndex): boolean {
   return (
@@ -70,7 +76,7 @@ function isMandated({ vmid, node }: Guest, target: string, index: ClusterIndex):
   );
 }
 
-/** Returns a warning for each guest that the migration moves despite ties. */
+/** Returns a warning for each guest whose node ties the migration breaks. */
 export function tieWarnings(
   { vmid, companions, target }: PlannedMigration,
   { guests }: Pick<Cluster, 'guests'>,
@@ -89,7 +95,8 @@ export function tieWarnings(
 }
 
 /**
- * Adds the tie warnings to the reasons of a plan's migrations, so that users see them before they approve.
+ * Prepends the node tie warnings to each migration's `reason`, so that users see the warnings before they
+ * approve the plan.
  */
 export function withTieWarnings(plan: Plan, cluster: Cluster, settings: BalanceSettings): Plan {
   const guests = cluster.guests.filter((guest) => examined(guest)?.ties !== undefined);

@@ -16,7 +16,7 @@ export interface Overcommitment {
   nodeCommittedBytes(node: string): number;
   /** Whether the strict mode of `measureOvercommitment` makes a difference in this cluster. */
   readonly isStrict: boolean;
-  /** Returns the node's limit of committed memory for balancing migrations, or Infinity. */
+  /** Returns the maximum memory that balancing may commit on the node, or Infinity if there is no limit. */
   limitBytes(node: OnlineNode): number;
   /** Returns the guest's configured CPUs, or 0 if it is stopped. */
   guestCommittedCpus(guest: Guest): number;
@@ -33,9 +33,9 @@ const WARM_UP_SECONDS = 86_400;
 /**
  * Measures the committed resources of each node.
  *
- * @param isStrictMode Selects the strict mode: guests count with their configured memory even in an
- *   overcommitted cluster, and the currently highest ratio is the limit. Configured memory predicts peak
- *   usage, so strict plans stay valid for longer.
+ * @param isStrictMode If true, every running guest counts with its configured memory, even if a node already
+ *   exceeds the overcommit limit. The limit is then raised to the highest overcommit ratio of any node. Plans
+ *   made in strict mode stay valid for longer, because configured memory predicts peak usage.
  */
 export function measureOvercommitment(
   cluster: Cluster,
@@ -46,8 +46,9 @@ export function measureOvercommitment(
   const { memoryOvercommitRatio: wanted = Number.POSITIVE_INFINITY } = settings.placement;
   const configured = measureMemory(cluster, index, settings, configuredMemoryBytes);
   const isExceeded = configured.share > wanted;
-  // In a cluster that is already overcommitted, the limit may be unreachable. Long-running guests are
-  // unlikely to grow suddenly, so only recently started guests count with their full size.
+  // If a node is already overcommitted, the limit may be unreachable. In that case, count only recently
+  // started guests with their configured memory. Count long-running guests with their current usage, because
+  // they are unlikely to grow suddenly.
   const { share, ...claims } =
     isExceeded && !isStrictMode ? measureMemory(cluster, index, settings, expectedMemoryBytes) : configured;
   return {
@@ -58,7 +59,10 @@ export function measureOvercommitment(
   };
 }
 
-/** Measures committed CPUs. A node that already exceeds the limit may keep its count, but not raise it. */
+/**
+ * Measures committed CPUs. If a node already exceeds the limit, its current number of committed CPUs becomes
+ * its limit.
+ */
 function measureCpus(
   { guests, incoming }: Cluster,
   index: Pick<ClusterIndex, 'guest'>,
@@ -71,7 +75,8 @@ function measureCpus(
     counts.set(node, (counts.get(node) ?? 0) + cpus);
   for (const guest of guests) {
     add(claimed, guest.node, guestCommittedCpus(guest));
-    // Only a hypothetical new guest has `architecture` set. Such a guest must not raise the limit.
+    // Leave out a guest that has not been created yet, so that it does not raise the node's limit. Only such
+    // guests have `architecture` set.
     if (guest.architecture === undefined) add(present, guest.node, guestCommittedCpus(guest));
   }
   for (const { node, vmid } of incoming) {
@@ -85,7 +90,10 @@ function measureCpus(
   return { guestCommittedCpus, remainingCpus };
 }
 
-/** Measures committed memory, and the highest ratio of committed to total memory on any open node. */
+/**
+ * Measures committed memory. Also returns the highest ratio of committed to total memory among the nodes that
+ * are neither excluded nor drained.
+ */
 function measureMemory(
   cluster: Cluster,
   index: Pick<ClusterIndex, 'guest'>,
@@ -115,7 +123,7 @@ function expectedMemoryBytes(guest: Guest): number {
   return guest.uptimeSeconds < WARM_UP_SECONDS ? bytes : Math.min(bytes, memoryDemandBytes(guest));
 }
 
-/** Returns a block if moving these guests to the target for balance would exceed an overcommit limit. */
+/** Rejects a load-balancing move of these guests if the target would exceed an overcommit limit. */
 export function overcommitmentBlock(
   moved: readonly Guest[],
   target: OnlineNode,

@@ -6,8 +6,8 @@ import { haNodeBlock } from '../rules/ha-placement.ts';
 import { dependsOnOtherGuests, forbidsNode, keepsTogether, RULE_TYPES } from '../rules/rule-types.ts';
 
 /**
- * Returns a block if the guest belongs to a required `Affinity` that is satisfied. Guests migrate one by one,
- * so moving the group would break the rule for a while.
+ * Blocks the guest if it belongs to a required `Affinity` rule that is currently satisfied. Guests migrate
+ * one by one, so moving the group would break the rule for a while.
  */
 export function keptTogether(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const isBeside = (vmid: number) => index.isOnOrMigratingTo(vmid, guest.node);
@@ -52,8 +52,9 @@ export function ruleAgainstNode(vmid: number, node: string, index: ClusterIndex)
 }
 
 /**
- * Returns a block if a move might break the rule because of an unreadable guest: the move would join a
- * possible member that must stay apart, or leave one that must stay together.
+ * Blocks a move that might break the rule because of an unreadable guest that may belong to the rule. If the
+ * rule keeps guests apart, a move to that guest's node or failure domain is blocked. If the rule keeps guests
+ * together, a move away from that guest is blocked.
  */
 export function possibleMemberBlock(
   rule: BoundRule,

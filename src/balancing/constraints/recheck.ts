@@ -48,8 +48,9 @@ function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
 }
 
 /**
- * Whether a plan is still valid after the given guests were examined. Planning assumed that they have no
- * obstacles, no disks to copy and no hidden hugepages. Only obstacles on the planned targets matter.
+ * Whether a plan is still valid now that the configurations of the `examined` guests have been read. Planning
+ * assumed that these guests can migrate, have no local disks to copy and use no undetected hugepages. Only
+ * the planned targets are checked.
  */
 export function isConfirmed(
   { migrations }: Plan,

@@ -139,7 +139,8 @@ function examinedBlock(
     if (volume.storage === undefined) continue;
     const storage = index.storage(volume.storage);
     if (storage?.nodes.includes(name)) continue;
-    // When PVE lists the allowed nodes of a VM, it has already checked storages that the user cannot see.
+    // Accept a storage that the Proxmox user cannot see if PVE has listed the VM's allowed nodes. That list
+    // already takes all storages into account.
     if (storage === undefined && guest.type === 'qemu' && allowedNodes !== undefined) continue;
     return { kind: 'StorageUnavailable', volume, visible: storage !== undefined };
   }
@@ -161,7 +162,10 @@ function examinedBlock(
 /** The CPU flags of all online nodes, cached because every target needs them. */
 const clusterCpuFlags = new WeakMap<ClusterIndex, readonly string[]>();
 
-/** Returns a stand-in source CPU for a new guest, with every feature that any online node has. */
+/**
+ * Returns a substitute for the source node's CPU, because a guest that does not exist yet has no source node.
+ * The substitute has every feature that any online node has.
+ */
 function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | undefined {
   if (architecture === undefined) return undefined;
   const cpuFlags = clusterCpuFlags.get(index) ?? [
@@ -172,9 +176,9 @@ function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | unde
 }
 
 /**
- * Returns why the guest could not start on the target, or could outgrow it. Proxmox checks none of this
- * before a migration (docs/development/proxmox-api.md §6.6). If the start fails, a VM keeps running on its
- * source, but a container stays down.
+ * Returns why the guest could not start on the target, or could later need more memory than the target has.
+ * Proxmox checks none of this before a migration (docs/development/proxmox-api.md §6.6). If the start fails,
+ * a VM keeps running on the source node, but a container stays down.
  *
  * @param source The stats of the guest's current node, or undefined if they are unknown.
  */
@@ -188,12 +192,14 @@ function startBlock(
   const vcpus = Math.max(guest.cpuCount, examined?.needs?.vcpus ?? 0);
   // A container can start on a node with fewer CPUs than it is configured with.
   if (guest.type === 'qemu' && vcpus > stats.cpuThreads) return { kind: 'TooFewCpus' };
-  // If a guest is configured with more memory than even its current node has, only its usage is checked.
+  // Skip the check of configured memory if the guest is too large even for its current node. The guest's
+  // actual usage is still checked by `hasFreeMemory`.
   const fitsNow = source === undefined || guest.memoryMaxBytes <= source.memoryTotalBytes;
   if (fitsNow && guest.memoryMaxBytes > stats.memoryTotalBytes) return { kind: 'TooLittleMemory' };
   const missing = examined?.needs && missingHardware(examined.needs, source, stats);
   if (missing !== undefined) return { kind: 'HardwareMissing', what: missing };
-  // No API reports which nodes reserved 1 GiB pages at boot. A Pin counts as the user's confirmation.
+  // No API reports which nodes reserved 1 GiB pages at boot. So require a Pin rule that names the target, as
+  // the user's confirmation that the target has such pages.
   const isPinned = () =>
     index.placementRules.some((rule) => vouchesForNode(rule, name) && rule.vmids.includes(guest.vmid));
   if (needsGigabytePages(examined?.needs, source, stats) && source !== undefined && !isPinned()) {
@@ -213,7 +219,8 @@ function missingHardware(
 ): string | undefined {
   const { cpus, numaNodes } = needs;
   if (cpus > target.cpuThreads) return `CPU ${cpus - 1}`;
-  // PVE does not report NUMA nodes. Each socket has at least one, and identical hardware has the same number.
+  // PVE does not report NUMA nodes. Assume that the target has one NUMA node per socket, or as many as the
+  // source if both have the same hardware.
   if (numaNodes > target.cpuSockets && !isSameHardware(source, target)) return `NUMA node ${numaNodes - 1}`;
   return needsGigabytePages(needs, source, target) && lacksGigabytePages(target) ? GIGABYTE_PAGES : undefined;
 }

@@ -4,16 +4,17 @@ import type { ExaminedGuest } from '../model/guest-examination.ts';
 const profiles = new WeakMap<ExaminedGuest, string>();
 
 /**
- * Returns a cache key for the parts of a guest's examination that decide its targets. Guests with the same
- * key, node and size get the same result from `ownTargetBlock`, so a large cluster need not check a million
- * pairs.
+ * Returns a cache key for the parts of a guest's configuration that determine which nodes it can migrate to.
+ * Guests with the same key, node and size get the same result from `ownTargetBlock`. In a large cluster, this
+ * avoids checking a million guest-node pairs.
  */
 export function targetProfile(guest: Guest): string {
   const examination = examined(guest);
   if (examination === undefined) return '';
   const profile = profiles.get(examination) ?? profileOf(examination);
   profiles.set(examination, profile);
-  // The targets of these guests depend on their own Pins, so they cannot share a key.
+  // A guest with 1 GiB hugepages or with dependencies on its node (`ties`) gets a unique key, because its
+  // allowed targets depend on the Pin rules that select it.
   const isIndividual = examination.needs?.hugepages === 'Gigabyte' || examination.ties !== undefined;
   return `${isIndividual ? guest.vmid : guest.type} ${guest.status} ${profile}`;
 }

@@ -50,8 +50,8 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     targets.length === 0 ? lighter : targets,
     blockOf,
   );
-  // Ignoring stranded guests makes CSLB pick the next lightest guest. If there is no target, stranded guests
-  // are reported but not ignored.
+  // A guest is stranded if every target rejects it. Ignore stranded guests, so that CSLB picks the next
+  // lightest guest. If there are no targets at all, only report the stranded guests.
   const ignored = new Set(targets.length === 0 ? [] : stranded.map(({ vmid }) => vmid));
   const participants = all.map((node) =>
     heavy.includes(node) ? { ...node, movable: node.movable.filter(({ vmid }) => !ignored.has(vmid)) } : node,
@@ -102,8 +102,9 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
 }
 
 /**
- * Returns the index of the cluster after the given moves. Rules that relate several guests need it, because
- * two moves that are each allowed may break such a rule together.
+ * Returns the cluster index as it would be after the given moves. This is needed to check rules between
+ * guests, such as anti-affinity: two moves that are allowed individually may break such a rule in
+ * combination.
  */
 function indexAfter(
   moves: readonly CslbMove[],

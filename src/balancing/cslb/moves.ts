@@ -30,8 +30,8 @@ export interface CslbContext {
   /** The nodes below the mean weight that accept guests, lightest first. */
   readonly targets: readonly Participant[];
   /**
-   * Returns why a guest may not go to a target after the given moves. CSLB checks its own conditions
-   * separately.
+   * Returns why a guest may not go to a target after the given moves. CSLB's own capacity check
+   * (`hasCapacity`) is not included.
    */
   readonly blockOf: (
     guest: Guest,
@@ -41,9 +41,10 @@ export interface CslbContext {
 }
 
 /**
- * Whether guests should leave a node, because it weighs more than mean + deviation or is overloaded. Overload
- * is checked separately because several overloaded nodes can raise the limit above their own weights. With
- * only two nodes, CSLB never moves a guest.
+ * Whether guests should leave a node. They should if the node is overloaded, or if its weight (CSLB's load
+ * score) exceeds the mean plus the standard deviation of all weights. Overload is checked separately because
+ * several overloaded nodes can raise that limit above their own weights. With only two nodes, CSLB never
+ * moves a guest.
  */
 export function isAboveLimit(node: Participant, imbalance: WeightImbalance, participants: number): boolean {
   return node.weight > limitOf(imbalance) || (node.overloaded && participants > 2);
@@ -57,9 +58,9 @@ export function limitOf(imbalance: WeightImbalance): number {
  * Returns the source nodes, heaviest first. CSLB takes guests only from nodes with at least two movable
  * guests.
  *
- * @param heldOn Returns a node's guests that are blocked only by their examination. Such a guest counts
- *   towards the minimum of two if it is heavier than the movable guest. This keeps the operator's plan equal
- *   to the CLI's, which examines only the lightest guest.
+ * @param heldOn Returns a node's guests that looked movable until their configuration was read. If a node has
+ *   only one movable guest, a heavier guest from this list counts as the second. The CLI reads only the
+ *   lightest guest's configuration, so the operator would otherwise plan differently from the CLI.
  */
 export function findSources(
   participants: readonly Participant[],
@@ -118,7 +119,8 @@ export function chooseMoves({
 }
 
 /**
- * Returns the guests that every target rejects regardless of its capacity, with the first target's reason.
+ * Returns the guests that every target rejects for a reason other than capacity. Each guest is reported with
+ * the reason of the first target.
  */
 export function findStranded(
   guests: readonly Guest[],

@@ -4,7 +4,7 @@ import { isExcludedNode } from '../model/exclusions.ts';
 import { compareNames } from '../model/order.ts';
 import type { BalanceSettings, Resource } from '../model/plan.ts';
 
-/** How much CPU and memory count in a weight. The two add up to 1. */
+/** How much CPU and memory each contribute to a weight, which is CSLB's load score. The two add up to 1. */
 export type ResourceWeights = Readonly<Record<Resource, number>>;
 
 /** A node's load as CSLB measures it: CPU in megahertz, and memory in bytes before KSM deduplication. */
@@ -28,7 +28,10 @@ export function normalizeWeights(weights: BalanceSettings['weights']): ResourceW
   return { cpu: weights.cpu / sum, memory: weights.memory / sum };
 }
 
-/** Returns the clock speed, or 1 MHz if unknown, as in CSLB. Nodes without a speed still compare by cores. */
+/**
+ * Returns the node's clock speed. As in pve-cslb, an unknown speed counts as 1 MHz, so that such nodes can
+ * still be compared by their core counts.
+ */
 export function cpuMhz(stats: NodeStats): number {
   return stats.cpuMhz > 0 ? stats.cpuMhz : 1;
 }
@@ -44,8 +47,9 @@ export function nodeLoad(stats: NodeStats): NodeLoad {
 }
 
 /**
- * Whether PVE's core count is plausible. PVE counts cores by `physical id`, which ARM lacks. On ARM it
- * reports 1 core and no flags, or fewer cores than sockets.
+ * Whether PVE's core count is plausible. PVE counts cores by the `physical id` in `/proc/cpuinfo`, which ARM
+ * lacks. For an ARM node, PVE therefore reports either one core without CPU flags, or fewer cores than
+ * sockets.
  */
 function hasCountedCores({ cpuCores, cpuSockets, cpuFlags }: NodeStats): boolean {
   return cpuCores >= Math.max(1, cpuSockets) && (cpuCores > 1 || cpuFlags.length > 0);
@@ -56,9 +60,9 @@ export function freeOf({ total, used }: NodeLoad[Resource]): number {
 }
 
 /**
- * Computes each node's weight. A node is overloaded if a weighted resource is exhausted, for which CSLB's
- * formula would give a negative weight. Such a node is weighed as if 1 % were free, and is at least as heavy
- * as every node that is not overloaded.
+ * Computes each node's weight. A node is overloaded if it has run out of a resource that contributes to the
+ * weight. CSLB's formula would give such a node a negative weight, so the node is weighed as if 1 % were
+ * free. Its weight is at least that of the heaviest node that is not overloaded.
  */
 export function weighNodes<Node extends { readonly load: NodeLoad }>(
   nodes: readonly Node[],
@@ -66,8 +70,8 @@ export function weighNodes<Node extends { readonly load: NodeLoad }>(
 ): (Node & NodeWeight)[] {
   const weighed = nodes.map((node) => {
     const weight = nodeWeight(node.load, shares, Number.POSITIVE_INFINITY);
-    // A larger weight means that nothing is free within the precision of the stats. NaN also fails this
-    // comparison.
+    // A weight above `MAX_SAFE_INTEGER` means that practically no capacity is free. The comparison is negated
+    // so that NaN also counts as overloaded.
     return { ...node, weight, overloaded: !(weight <= Number.MAX_SAFE_INTEGER) };
   });
   const heaviest = weighed.reduce(

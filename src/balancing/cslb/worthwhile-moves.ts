@@ -9,15 +9,18 @@ import { cpuMhz, guestCpuMhz, type NodeLoad, type Participant, weighNodes } from
 
 /** The moves that CSLB makes. If there are none, the other fields describe the rejected moves. */
 export interface CslbChoice extends Prediction {
-  /** The imbalance after the best moves that gained less than `minimumGain`, if there were any. */
+  /**
+   * The lowest predicted imbalance among the moves that were rejected for gaining less than `minimumGain`.
+   */
   readonly slight?: WeightImbalance | undefined;
   /** The initially chosen moves, which would only shift the load to another node. */
   readonly setbacks: readonly CslbMove[];
 }
 
 /**
- * Chooses CSLB's moves. If they gain too little or only shift the load, it retries without their guests, so
- * that a tiny guest does not prevent heavier ones from moving.
+ * Chooses CSLB's moves. If the chosen moves gain too little or only shift the load to another node, their
+ * guests are excluded and the choice is repeated. Otherwise a tiny guest would prevent heavier guests from
+ * moving.
  */
 export function chooseWorthwhileMoves(context: CslbContext): CslbChoice {
   const { imbalance, settings } = context;
@@ -27,8 +30,8 @@ export function chooseWorthwhileMoves(context: CslbContext): CslbChoice {
   for (let chosen = first; chosen.length > 0; chosen = chooseMoves({ ...context, sources })) {
     const prediction = withoutLoadShifts(chosen, context);
     const { moves, predicted } = prediction;
-    // Relief is exempt from `minimumGain`, because a node's weight does not drop while it is overloaded
-    // (docs/development/decisions/overloaded-nodes.md).
+    // Moves off an overloaded node are exempt from `minimumGain`, because the node's weight does not drop
+    // while it is overloaded (docs/development/decisions/overloaded-nodes.md).
     const relieves = moves.some(({ source }) => source.overloaded);
     if (relieves || (moves.length > 0 && !isBelowMinimumGain(imbalance, predicted, settings.minimumGain))) {
       return { ...prediction, setbacks: [] };
@@ -52,15 +55,15 @@ interface Prediction {
 }
 
 /**
- * The maximum ratio of a target's new weight to its source's old weight. It applies only if the move makes
- * the target a source in the next plan. Loads vary between evaluations, so a larger ratio would let a guest
- * bounce between equal nodes forever.
+ * Limits moves that would make the target so heavy that the next plan takes guests from it. Such a move is
+ * only allowed if the target's new weight is below this fraction of the source's old weight. Loads vary
+ * between evaluations, so a larger fraction would let a guest bounce between equal nodes forever.
  */
 const RELIEF_FRACTION = 0.5;
 
 /**
- * Removes moves that only shift the load to another node, or all moves if they would not lower the imbalance.
- * This prevents the next plan from reverting them.
+ * Removes the moves that only shift the load to another node, because the next plan would revert them.
+ * Returns no moves if the remaining ones would not lower the imbalance.
  */
 function withoutLoadShifts(moves: readonly CslbMove[], context: CslbContext): Prediction {
   const { imbalance } = context;
@@ -103,9 +106,9 @@ export function plannedLoads(
 }
 
 /**
- * Predicts the nodes after the moves. Each move shifts the guest's memory and all its busy CPUs, at the
- * source's clock speed, although CSLB's own formula counts every guest as one CPU. The KSM stats stay
- * unchanged, because it is unknown which pages the guest shares.
+ * Predicts the node loads after the moves. Each move transfers the guest's memory and all of its busy CPUs,
+ * measured at the source's clock speed. (CSLB's own formula counts every guest as one CPU.) The KSM stats
+ * stay unchanged, because it is unknown which pages the guest shares.
  */
 function predictNodes(
   moves: readonly CslbMove[],

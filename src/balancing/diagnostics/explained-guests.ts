@@ -46,11 +46,12 @@ export interface ExplainedGuest {
   /** The name of the Kubernetes node that runs in the guest. */
   readonly kubernetesNode?: string;
   /**
-   * A `BlockKind` (possibly one from a newer operator version), or one of these:
+   * The reason code for what happens to the guest. It is a `BlockKind` (possibly from a newer operator
+   * version), or one of these:
    *
-   * - `NotNeeded`: the guest can move, but the plan does not need that or would gain nothing;
+   * - `NotNeeded`: the guest can migrate, but that is unnecessary or would not improve the balance;
    * - `DailyLimitReached`: the guest would migrate if `maxMigrationsPerDay` allowed it;
-   * - `Stopped`: only a drain migrates stopped guests;
+   * - `Stopped`: the guest is stopped, so only a drain would migrate it;
    * - `Planned`: the plan migrates the guest.
    */
   readonly reason: string;
@@ -70,7 +71,7 @@ export interface ExplainedGuest {
 
 /** A reason why a guest may not go to certain nodes. */
 export interface Obstacle {
-  /** A phrase that refers to each of the nodes as "this node". */
+  /** The reason as a phrase. It says "this node" instead of a node name, so that it fits all of `nodes`. */
   readonly detail: string;
   readonly nodes: readonly string[];
 }
@@ -154,7 +155,7 @@ export function* explainOneByOne(
   }
 }
 
-/** Returns why a running guest stays, according to an examination that arrived after the plan was made. */
+/** Returns why a running guest cannot migrate, in case its configuration was read only after planning. */
 function lateSkip(guest: Guest, index: ClusterIndex, settings: BalanceSettings) {
   const examination = examined(guest);
   if (examination === undefined || guest.status === 'stopped') return undefined;
@@ -169,7 +170,8 @@ function reasonOf(
   isPostponed: boolean,
 ): Pick<ExplainedGuest, 'reason' | 'detail' | 'target'> {
   if (target !== undefined) return { reason: 'Planned', target };
-  // `NoGain` is not reported, because the guests that have it change constantly with the load.
+  // Report `NoGain` like a guest that was not skipped, because the set of `NoGain` guests changes with every
+  // load fluctuation.
   if (skip === undefined || skip.block === 'NoGain') {
     if (isPostponed)
       return {
@@ -178,15 +180,16 @@ function reasonOf(
       };
     return { reason: status === 'stopped' ? 'Stopped' : 'NotNeeded' };
   }
-  // A target block names the currently best target, which changes often. The obstacles are more complete and
-  // stable.
+  // Omit the detail if it is about one target, because the best target changes often. `obstacles` covers all
+  // targets and is more stable.
   return { reason: skip.block, ...(!isAboutTarget(skip.block) && { detail: skip.reason }) };
 }
 
 const NONE: readonly Obstacle[] = [];
 
 /**
- * Describes a block that applies to all targets. It names no volume, so that guests can share the obstacle.
+ * Describes why a guest cannot migrate to any node. The text names no volume, so that several guests can
+ * share one `Obstacle`.
  */
 function describeGlobalBlock({ kind }: GuestBlock): string {
   return kind === 'Passthrough'

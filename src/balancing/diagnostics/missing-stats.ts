@@ -5,9 +5,8 @@ import { compareNames } from '../model/order.ts';
 import type { Exclusions } from '../model/plan.ts';
 
 /**
- * Returns why there are too few node stats to evaluate the cluster, or undefined if there are enough. Stats
- * are needed either for all online nodes, or for at least two and at least half of them. Excluded nodes do
- * not count.
+ * Returns a message if too few nodes have stats to evaluate the cluster. If some online nodes lack stats, at
+ * least half of the online nodes must have stats, with a minimum of two. Excluded nodes do not count.
  */
 export function describeMissingStats(cluster: Cluster, exclusions: Exclusions): string | undefined {
   const nodes = cluster.nodes.filter((node) => !isExcludedNode(node.name, exclusions));

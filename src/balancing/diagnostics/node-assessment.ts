@@ -38,8 +38,8 @@ export function assessNodes(
 }
 
 /**
- * Returns the node's utilisation as the strategy sees it. If that is an average, `present` holds the current
- * values. The values are undefined for a node without stats.
+ * Returns the node's average utilisation if it is known, with the current utilisation in `present`. Otherwise
+ * returns the current utilisation. The values are undefined for a node without stats.
  */
 export function nodeUtilization(
   node: ClusterNode,

@@ -11,7 +11,10 @@ export function findNodeProblems(cluster: Cluster, settings: PlacementSettings):
   return [...findDomainProblems(names, settings), ...findDrainProblems(names, cluster, settings)];
 }
 
-/** Finds unknown, shared and unassigned nodes in `domains`. They undermine rules across domains. */
+/**
+ * Finds mistakes in the failure domains: nodes that do not exist, nodes in several domains, and nodes in no
+ * domain. These mistakes undermine rules that spread guests across domains.
+ */
 function findDomainProblems(
   names: readonly string[],
   { exclusions, placement: { domains = [], rules } }: PlacementSettings,
@@ -41,8 +44,8 @@ function findDomainProblems(
 }
 
 /**
- * Finds problems in `drainNodes`. An unknown node name is a conflict, because a user might power off the node
- * that they meant to drain. A pattern that matches nothing is only a warning.
+ * Finds problems in `drainNodes`. An unknown node name is reported as a `Conflict`: after a typo, the user
+ * might power off a node that was never drained. A pattern that matches nothing is only a warning.
  */
 function findDrainProblems(
   names: readonly string[],
@@ -69,7 +72,10 @@ function findDrainProblems(
   ];
 }
 
-/** Returns the conflict in `drainNodes` that prevents a drain from completing, without a final period. */
+/**
+ * Returns a message if a conflict in `drainNodes` prevents the drain from completing. The message has no
+ * final period.
+ */
 export function whyDrainImpossible(problems: readonly PlacementProblem[]): string | undefined {
   const found = problems.find(({ subject, kind }) => subject === 'drainNodes' && kind === 'Conflict');
   return found && `${found.subject} ${found.reason}`;

@@ -39,7 +39,8 @@ export function findPlacementProblems(
     const subject = `rule '${rule.name}'`;
     if (rule.vmids.length + rule.possibleMembers.length === 0)
       return [{ subject, kind: 'NoGuests', reason: 'matches no guest of the cluster now' }];
-    // One misspelled node is already a conflict, because the rule would evict guests from the intended node.
+    // Report a conflict even if only one node name of a Pin rule is unknown. If the name is a typo, the rule
+    // would evict guests from the node that the user meant.
     const missing = dependsOnOtherGuests(rule) ? [] : missingNodes(globsOf.get(rule.name) ?? [], names);
     if (missing.length > 0) return listProblem(subject, 'has nodes that are not in the cluster', missing);
     // A preferred rule cannot conflict, because it yields to everything else.
@@ -62,8 +63,9 @@ function tooManyTags(cluster: Cluster, rules: readonly PlacementRule[]): readonl
 }
 
 /**
- * Maps each guest that must share a node with others to the name of its group. Placement rules and HA rules
- * with a common guest form one group, which is named after one of the rules.
+ * Returns the group name by VMID, for all guests that rules keep together on one node. Affinity rules (from
+ * the policy or from HA) that have a guest in common form one group. The group is named after one of those
+ * rules.
  */
 function groupsTogether(index: ClusterIndex): ReadonlyMap<number, string> {
   const ofPolicy = index.placementRules.filter(

@@ -79,7 +79,10 @@ export function unmatched(globs: readonly string[], names: readonly string[]): r
   return findUnmatched(globs, names).map(describeUnmatched);
 }
 
-/** Returns the node globs that match nothing. If any glob matches a node, only literal names are reported. */
+/**
+ * Returns the entries of a node list that match no node. Wildcard patterns are returned only if the whole
+ * list matches no node.
+ */
 export function missingNodes(globs: readonly string[], names: readonly string[]): readonly string[] {
   const isEmpty = !names.some((name) => matchesAnyGlob(globs, name));
   return unmatched(isEmpty ? globs : globs.filter(isLiteralGlob), names);

@@ -5,9 +5,11 @@ import type { BalanceSettings } from '../model/plan.ts';
 import { comparedLoad, currentLoad, currentNodeLoad, sumOfLoads } from './load.ts';
 import { averageLoads, type LoadSample, type Loads, packLoads, splitLoads } from './load-history.ts';
 
-/** How long a sudden imbalance must last before it causes migrations, as a fraction of the window. */
+/**
+ * How long a sudden imbalance must last before it causes migrations, as a fraction of the averaging window.
+ */
 export const LASTING_FRACTION = 1 / 3;
-/** The minimum length of the load history before guests migrate for balance. */
+/** How much load history must exist before load balancing migrates any guest. */
 const MIN_HISTORY_MS = 300_000;
 
 /**

@@ -1,8 +1,8 @@
 import type { Load } from '../model/cluster.ts';
 
 /**
- * The VMID of a guest, or the name of a node. A node's entry is its overhead: its load minus the load of its
- * guests. The overhead can be negative if guests share memory.
+ * The VMID of a guest, or the name of a node. The load stored under a node's name is the node's overhead: its
+ * total load minus the load of its guests. The overhead can be negative if guests share memory.
  */
 export type LoadKey = number | string;
 
@@ -63,8 +63,8 @@ export interface GuestWithLoad {
 }
 
 /**
- * Splits each node's load into the loads of its guests and its own overhead. It omits values that are stale:
- * the loads of settling guests, and the overhead of their nodes.
+ * Splits each node's load into the loads of its guests and its own overhead. If a guest is `settling`, both
+ * its load and its node's overhead are omitted, because they are stale.
  */
 export function splitLoads(
   nodes: ReadonlyMap<string, Load>,

@@ -10,7 +10,10 @@ import type { BalanceSettings, PlacementProblem, Resource } from '../model/plan.
 
 const DEFAULT_WINDOW_MS = 900_000;
 const MINUTE_MS = 60_000;
-/** How many one-minute samples a window may lack. A node that has just booted lacks more. */
+/**
+ * How many one-minute samples may be missing from the averaging window. A node that has just booted exceeds
+ * this number, so it has no average yet.
+ */
 const MAX_MISSING_MINUTES = 2;
 
 type WindowSettings = Pick<BalanceSettings, 'pressureWindowMs'>;
@@ -37,8 +40,8 @@ export interface ExcessPressure {
   readonly share: number;
   readonly limit: number;
   /**
-   * Whether guests should leave now. This is false if a guest left within the window, because the average
-   * does not show the effect yet.
+   * Whether guests should leave the node now. This is false if a guest left during the averaging window,
+   * because the average does not fully reflect that migration yet.
    */
   readonly needsRelief: boolean;
 }
@@ -61,8 +64,8 @@ export function excessPressure(
 }
 
 /**
- * Whether the average exceeded the limit within the last hour. This keeps guests off a node that was recently
- * relieved.
+ * Whether the node's average pressure exceeded the limit within the last hour. This prevents refilling a node
+ * right after guests were moved off it.
  */
 function wasAbove(limit: number, node: OnlineNode, resource: Resource, settings: WindowSettings): boolean {
   const { pressures = [] } = node;

@@ -4,9 +4,9 @@ export function mean(values: readonly number[]): number {
 }
 
 /**
- * Returns the correctly rounded sample standard deviation (divided by n − 1) of integers, or 0 for fewer than
- * two. It must be as exact as Python's `statistics.stdev`, or results at the tolerance could differ from
- * pve-cslb's.
+ * Returns the sample standard deviation (divided by n − 1) of integers, or 0 for fewer than two values. The
+ * result is correctly rounded, like Python's `statistics.stdev`. Otherwise an imbalance exactly at the
+ * tolerance could be classified differently than in pve-cslb.
  */
 export function sampleDeviation(values: readonly number[]): number {
   if (values.length < 2) return 0;
@@ -35,7 +35,7 @@ function squareRootOfFraction(numerator: bigint, denominator: bigint): number {
 
 function integerSquareRoot(value: bigint): bigint {
   if (value < 2n) return value;
-  // Newton's method starts above the root and decreases until it reaches it.
+  // Newton's method: start with an estimate above the root, and stop when the estimate no longer decreases.
   let root = 1n << BigInt(Math.ceil(value.toString(2).length / 2));
   for (;;) {
     const next = (root + value / root) >> 1n;

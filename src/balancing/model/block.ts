@@ -35,7 +35,7 @@ const GUEST_MESSAGES = messageTable({
   HaUnclear: ({ fault }: { fault: string }) => `managed by Proxmox HA, but ${fault}`,
   HaState: ({ state }: { state: string | undefined }) =>
     state === undefined ? 'managed by Proxmox HA, which does not know it yet' : `its HA state is '${state}'`,
-  /** `most` is the companion limit of a migration. It is set only if the guest exceeds that limit. */
+  /** `most` is the maximum number of guests that may move along. It is set only if there are too many. */
   MovesWithOthers: ({ others, most }: { others: readonly string[]; most?: number }) =>
     `Proxmox HA would move ${abbreviateList(others)} along with it${most === undefined ? '' : `, and a migration has ${most} companions at most`}`,
   /** Proxmox HA would move the `others` to the node that the guest leaves. */
@@ -78,13 +78,15 @@ const TARGET_MESSAGES = messageTable({
     `its HA rule '${rule}' keeps it apart from guest ${partner} on ${target}`,
   PinnedElsewhere: ({ rule }: { rule: string }, target) =>
     `rule '${rule}' of the policy does not allow ${target}`,
-  /** `domain` is the partner's failure domain. It is absent if the rule counts by node. */
+  /**
+   * `domain` is the failure domain of the guest `partner`. It is absent if the rule separates guests by node.
+   */
   KeptApart: ({ rule, partner, domain }: { rule: string; partner: number; domain?: string }, target) =>
     `rule '${rule}' of the policy keeps it apart from guest ${partner} ${domain === undefined ? `on ${target}` : `in ${domain}`}`,
   /** `there` is the node or domain that would have too many of the rule's guests. */
   LessEven: ({ rule, there }: { rule: string; there: string }) =>
     `rule '${rule}' of the policy spreads guests evenly, and ${there} has enough of them`,
-  /** The rule counts guests by domain, and the target belongs to no domain. */
+  /** The rule spreads guests across failure domains, and the target belongs to no domain. */
   InNoDomain: ({ rule }: { rule: string }, target) =>
     `rule '${rule}' of the policy is across domains, and ${target} is in none`,
   FurtherApart: ({ rule }: { rule: string }, target) =>

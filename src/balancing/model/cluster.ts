@@ -21,9 +21,12 @@ interface NodeBase {
 export interface OnlineNode extends NodeBase {
   readonly availability: 'Online';
   readonly stats: NodeStats;
-  /** The average load, which Optimize compares. If it is absent, Optimize uses the current stats. */
+  /** The average load, which the Optimize strategy balances. If it is absent, the current stats are used. */
   readonly average?: Load;
-  /** The average load of a few minutes ago, computed from the node's current guests. */
+  /**
+   * The average load as of a few minutes ago. It is computed as if the node had hosted its current guests at
+   * that time.
+   */
   readonly earlier?: Load;
   /**
    * The pressure samples of the last hour, oldest first. The list is empty if the node reports none, and
@@ -65,7 +68,7 @@ export interface UnavailableNode extends NodeBase {
   readonly detail: string;
   /** Whether the stats of an `Unknown` node are unreadable or stale. */
   readonly statsProblem?: 'Unread' | 'Stale';
-  /** Whether an admin requested the `Maintenance` state from HA, in which case it survives a reboot. */
+  /** Whether an admin enabled HA maintenance mode for the node. If so, the mode survives a reboot. */
   readonly byRequest?: boolean;
 }
 
@@ -116,7 +119,10 @@ export interface Guest {
   readonly vmid: number;
   readonly type: GuestType;
   readonly name: string;
-  /** Whether `name` is a placeholder. Proxmox omits names five minutes after their node goes offline. */
+  /**
+   * Whether `name` is a placeholder. Proxmox stops reporting a guest's name five minutes after the guest's
+   * node goes offline.
+   */
   readonly isNameUnknown?: boolean;
   readonly node: string;
   /** The status as PVE reports it: `running`, `stopped`, `paused`, `unknown`, ... */
@@ -129,7 +135,7 @@ export interface Guest {
   readonly ha: HaService | undefined;
   /** The target nodes of the guest's replication jobs, or undefined if it has no such jobs. */
   readonly replicationTargets: readonly string[] | undefined;
-  /** The UPID type of a running task on the guest, such as a backup or a migration. */
+  /** The type of the Proxmox task that is running on the guest, such as a backup or a migration. */
   readonly activeTask: string | undefined;
   /** The utilisation of the guest's own CPUs. It may slightly exceed 1. */
   readonly cpuUsedShare: number;
@@ -152,10 +158,14 @@ export interface Guest {
   /** The end of the guest's cooldown after a successful or failed migration, in RFC 3339 format. */
   readonly cooldownUntil?: string;
   /**
-   * The nodes that the guest left recently. Only a rule, a drain or a full node makes Optimize move it back.
+   * The nodes that the guest left recently. Optimize moves the guest back to one of them only to satisfy a
+   * rule, drain a node or relieve a full node.
    */
   readonly leftNodes?: readonly string[];
-  /** The time until which the VM moves only as a last resort (`last-resort.ts`), formatted for messages. */
+  /**
+   * Until this time, the VM migrates only as a last resort (see `last-resort.ts`). The time is formatted for
+   * use in messages.
+   */
   readonly hardToMigrateUntil?: string;
   /** The Kubernetes node that runs in this guest, if the operator knows of one. */
   readonly kubernetesNode?: KubernetesNodeRole;
@@ -163,7 +173,10 @@ export interface Guest {
    * The CPU architecture of a guest that does not exist yet. An existing guest has its node's architecture.
    */
   readonly architecture?: string;
-  /** The result of the guest's examination. Planning assumes that an unexamined guest has no obstacles. */
+  /**
+   * The guest's examination: its configuration and Proxmox's migration precondition check. If it is
+   * undefined, planning assumes that the configuration does not prevent a migration.
+   */
   readonly examination: GuestExamination | undefined;
 }
 
@@ -173,9 +186,12 @@ export interface KubernetesNodeRole {
   /** The name of the Kubernetes cluster, or '' for the cluster in which the operator runs. */
   readonly cluster: string;
   readonly isControlPlane: boolean;
-  /** The node's redundancy groups, whose members must not fail together: API servers, etcd, a worker pool. */
+  /**
+   * The redundancy groups that the Kubernetes node belongs to, such as the API servers, etcd or a worker
+   * pool. The members of a group must not fail together.
+   */
   readonly groups: readonly string[];
-  /** Why the node must not migrate now, as a phrase that follows its name. */
+  /** Why the Kubernetes node's VM must not migrate now, as a phrase that follows the Node's name. */
   readonly unfit?: string | undefined;
 }
 
@@ -204,13 +220,19 @@ export interface Cluster {
    * Guests that exist but could not be read. They never move, and the condition `DataComplete` names them.
    */
   readonly unreadable: readonly UnreadableGuest[];
-  /** The memory of all in-flight migrations, including untracked ones. It counts as used on the target. */
+  /**
+   * The memory of all in-flight migrations, including those that the operator did not start. This memory
+   * counts as used on the target node.
+   */
   readonly incoming: readonly IncomingMemory[];
   readonly ha: ClusterHa;
   readonly storages: readonly ClusterStorage[];
   /** Whether Proxmox treats tags as case-sensitive. By default it does not. */
   readonly caseSensitiveTags: boolean;
-  /** Why load balancing has to wait, as a message without a final period. Full nodes are still relieved. */
+  /**
+   * Why load balancing has to wait, as a message without a final period. Guests are still moved off full
+   * nodes in the meantime.
+   */
   readonly unsettledLoad?: string;
   /** The CPU usage of the last day. If it is absent, Optimize treats the given loads as steady. */
   readonly cpuHistory?: CpuHistory;
@@ -260,8 +282,9 @@ export function requiredMemoryBytes(guest: Guest): number {
 }
 
 /**
- * Whether a VM allocates all of its configured memory as hugepages. Proxmox omits hugepages from a VM's host
- * memory, so an unexamined VM is assumed to have them if its own usage far exceeds its host memory.
+ * Whether a VM allocates all of its configured memory as hugepages. If the VM's configuration has not been
+ * read, this is a guess. Proxmox omits hugepages from `memoryHostBytes`, so a much larger `memoryBytes`
+ * indicates hugepages.
  */
 export function hasHugepages(guest: Guest): boolean {
   const { type, memoryBytes, memoryHostBytes, memoryMaxBytes, examination } = guest;
@@ -272,12 +295,14 @@ export function hasHugepages(guest: Guest): boolean {
 
 /** Even an idle system uses more than this fraction of its memory. */
 const MIN_USED_FRACTION = 0.04;
-/** The minimum VM size for suspecting hugepages. In a smaller VM, QEMU's overhead distorts the usage. */
+/**
+ * The minimum VM size that `mayHideHugepages` considers. In a smaller VM, QEMU's overhead distorts the usage.
+ */
 const LARGE_BYTES = 8 * 2 ** 30;
 
 /**
- * Whether a VM might have hugepages that only an examination can reveal. Without a balloon driver, Proxmox
- * does not know the VM's own memory usage.
+ * Whether a large VM reports so little memory usage that it might use hugepages. Only its configuration can
+ * confirm that, because Proxmox does not know the usage inside a VM without a balloon driver.
  */
 export function mayHideHugepages(guest: Guest): boolean {
   const { type, status, memoryBytes, memoryHostBytes, memoryMaxBytes, examination } = guest;

@@ -14,20 +14,20 @@ export type CpuSeries = Float32Array;
 
 /** The CPU use of the last day, by which Optimize distinguishes bursts from lasting load. */
 export interface CpuHistory {
-  /** One series for each guest, keyed by VMID, and one for each node's own usage, keyed by node name. */
+  /** The CPU series of each guest, keyed by VMID, and of each node without its guests, keyed by node name. */
   readonly series: ReadonlyMap<number | string, CpuSeries>;
   /** The guests whose history has not been read from Proxmox yet, so that their bursts are unknown. */
   readonly unread: ReadonlySet<number>;
 }
 
-/** Returns the number of intervals back to the oldest known one. */
+/** Returns the length of the series in intervals, up to and including its oldest known value. */
 export function knownIntervals(series: CpuSeries): number {
   return series.findLastIndex((value) => !Number.isNaN(value)) + 1;
 }
 
 /**
- * Adds `series * factor` to `sum`. Gaps are filled with the preceding value, and the intervals before the
- * oldest value with `initial`.
+ * Adds `series * factor` to `sum`. An unknown interval takes the last known value before it, or `initial` if
+ * there is no earlier value.
  */
 export function addSeries(sum: Float64Array, series: CpuSeries, factor: number, initial: number): void {
   let value = series.subarray(sum.length).find((each) => !Number.isNaN(each)) ?? initial;
@@ -45,7 +45,10 @@ export interface SeriesSummary {
    * The size of the largest burst in CPUs: a rise with a matching fall. A permanent change is not a burst.
    */
   readonly burst: number;
-  /** How far the load has stayed above its minimum during the last `LASTING_INTERVALS`, in CPUs. */
+  /**
+   * The sustained recent rise, in CPUs: the minimum of the last `LASTING_INTERVALS` minus the minimum of the
+   * whole series.
+   */
   readonly surge: number;
 }
 

@@ -19,7 +19,7 @@ export function isDrained(name: string, { drainNodes }: Placement): boolean {
   return matchesAnyGlob(drainNodes, name);
 }
 
-/** Whether the policy may send guests to the node. HA ignores this. */
+/** Whether the policy may migrate guests to the node. Proxmox HA can place guests there in either case. */
 export function isOpen(name: string, { exclusions, placement }: PlacementSettings): boolean {
   return !isExcludedNode(name, exclusions) && !isDrained(name, placement);
 }

@@ -1,6 +1,6 @@
 import type { OutageFinding, OutageSubject } from '../outage/outage.ts';
 
-/** Whether the cluster survives a loss. The answer is `Unknown` unless `Yes` or `No` is proven. */
+/** Whether the cluster survives a node failure. The answer is `Unknown` unless `Yes` or `No` is proven. */
 export type FailoverAnswer = 'Yes' | 'No' | 'Unknown';
 
 /** One reason why an answer is not `Yes`. */

@@ -13,7 +13,8 @@ export type GuestExamination =
 export interface ExaminedGuest {
   readonly kind: 'Examined';
   /**
-   * The targets that PVE allows. Undefined before PVE 8.4 for running VMs, and before PVE 9 for containers.
+   * The target nodes that PVE allows, or undefined if PVE does not report them. They are reported for running
+   * VMs since PVE 8.4, and for containers since PVE 9.
    */
   readonly allowedNodes: readonly string[] | undefined;
   readonly refusals: readonly NodeRejection[];
@@ -36,7 +37,7 @@ export interface ExaminedGuest {
   readonly cpu: GuestCpu | undefined;
   /** The VM's hardware requirements. Undefined for a container. */
   readonly needs: HardwareRequirements | undefined;
-  /** The start requirements of the guest that individual nodes do not meet. */
+  /** What individual nodes lack in order to start the guest, such as a network bridge. */
   readonly lacks: readonly UnmetRequirement[];
   /** The guest's dependencies on its node. Absent if there are none. */
   readonly ties?: readonly NodeTie[];
@@ -64,7 +65,7 @@ export interface NodeTie {
   readonly isUncertain?: boolean;
   /** What would happen to the guest and why, as part of a sentence. */
   readonly detail: string;
-  /** The targets to which the tie applies. */
+  /** The target nodes on which the dependency would not, or might not, be met. */
   readonly nodes: readonly string[];
 }
 
@@ -72,7 +73,7 @@ export interface NodeTie {
 export interface HardwareRequirements {
   /** The maximum number of vCPUs, including hot-pluggable ones. */
   readonly vcpus: number;
-  /** How many logical CPUs the node must have for the VM's CPU affinity; 0 when it has none. */
+  /** How many logical CPUs the node needs for the VM's CPU affinity, or 0 if no affinity is configured. */
   readonly cpus: number;
   /** How many NUMA nodes the node must have; 0 when it does not matter. */
   readonly numaNodes: number;
@@ -84,7 +85,7 @@ export interface HardwareRequirements {
   readonly acceptsSmallPages?: boolean;
 }
 
-/** A start requirement that a node does not meet. `Network` means that it lacks a bridge or VNet. */
+/** Something that a node lacks in order to start the guest. `Network` means a missing bridge or VNet. */
 export type UnmetRequirement = { readonly node: string } & (
   | { readonly kind: 'Network'; readonly network: string }
   /** The VM's machine version, such as `10.1` or `9.2+pve1`, is newer than the node's QEMU supports. */

@@ -14,7 +14,8 @@ export interface HaService {
   /** How many other nodes HA tries if the guest does not start; 1 if absent. */
   readonly maxRelocate?: number;
   /**
-   * A phrase that names the unreadable part of the HA configuration. If set, the allowed nodes are unknown.
+   * A phrase that names the part of the HA configuration that could not be read. If it is set, it is unknown
+   * which nodes HA allows for the guest.
    */
   readonly fault: string | undefined;
 }
@@ -38,7 +39,9 @@ export const HA_IDLE_STATES: readonly (string | undefined)[] = [
 export interface ClusterHa {
   /** Why no HA guest may move now, as part of a sentence. Normally undefined. */
   readonly hold: string | undefined;
-  /** The guests that HA would restart if it were not disarmed. Absent while it is armed. */
+  /**
+   * If HA is disarmed (temporarily switched off), the guests that it would normally restart after a failure.
+   */
   readonly disarmedVmids?: readonly number[];
   /** Whether PVE rebalances HA guests itself, which is possible since PVE 9.2. */
   readonly nativeRebalancing: boolean;

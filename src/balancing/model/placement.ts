@@ -2,13 +2,19 @@ import type { Guest } from './cluster.ts';
 /** A policy's placement constraints. */
 export interface Placement {
   readonly rules: readonly PlacementRule[];
-  /** The failure domains for rules across domains. A node belongs to the first domain that matches it. */
+  /** The failure domains that rules with `acrossDomains` use. A node belongs to the first matching domain. */
   readonly domains?: readonly PlacementDomain[] | undefined;
-  /** Whether each group of Kubernetes nodes is spread evenly, unless another rule covers the group. */
+  /**
+   * Whether the VMs of each group of Kubernetes nodes (such as a worker pool) are spread evenly over the
+   * Proxmox nodes. This does not apply to a group that another rule already covers.
+   */
   readonly spreadsKubernetesNodes?: boolean;
   /** Whether ProxLB's tags count as rules and exclusions. If this is absent, plans warn about such tags. */
   readonly proxlbTags?: boolean;
-  /** Whether the guests of a ProxLB affinity group may be apart while they migrate, even without a drain. */
+  /**
+   * Whether a ProxLB affinity group may be split temporarily so that its guests can migrate one by one. By
+   * default, only a drain may split the group.
+   */
   readonly movesProxlbGroups?: boolean;
   /** Globs of the nodes that all guests should leave. */
   readonly drainNodes: readonly string[];
@@ -41,11 +47,11 @@ export interface PlacementRule {
   readonly name: string;
   readonly type: RuleType;
   readonly guests: RuleGuests;
-  /** A tag glob that replaces `guests`. The rule applies separately to the guests of each matching tag. */
+  /** A tag glob that is used instead of `guests`. Each matching tag gets its own copy of the rule. */
   readonly perTag?: string | undefined;
   /** Whether an `AntiAffinity` or a `Spread` counts guests by failure domain instead of by node. */
   readonly acrossDomains?: boolean | undefined;
-  /** The maximum difference between the guest counts of two nodes or domains of a `Spread`; 1 by default. */
+  /** For a `Spread`, the maximum difference in guest count between any two nodes or domains; 1 by default. */
   readonly maxSkew?: number | undefined;
   /** Globs for the nodes of a `Pin`. */
   readonly nodes: readonly string[];
@@ -73,8 +79,9 @@ export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {
   /** The selected guests in any state, in ascending order. */
   readonly vmids: readonly number[];
   /**
-   * The guests that may belong to the rule, because an attribute that it selects by is unknown.
-   * They can block a migration, but never cause one, and never count as a conflict or a violation.
+   * The guests for which it is unknown whether the rule selects them, because their name, tags or pool could
+   * not be read. They can block a migration, but never cause one, and never count as a conflict or a
+   * violation.
    */
   readonly possibleMembers: readonly Pick<Guest, 'vmid' | 'node'>[];
   /** The existing nodes that the rule's `nodes` match, sorted by name. */
@@ -83,12 +90,12 @@ export interface BoundRule extends Pick<PlacementRule, 'type' | 'enforcement'> {
   readonly acrossDomains: boolean;
   /** The domain in which each node's guests are counted. */
   readonly domainOf: DomainOfNode;
-  /** The maximum difference between the guest counts of two domains of a `Spread`. */
+  /** For a `Spread`, the maximum difference in guest count between any two domains. */
   readonly maxSkew: number;
 }
 
 /**
- * Maps node names to domains. Each node is its own domain, unless the rule is across the policy's failure
- * domains. Nodes that belong to no domain have no entry.
+ * Maps node names to domains. For a rule with `acrossDomains`, these are the policy's failure domains, and a
+ * node outside all of them has no entry. For any other rule, each node is its own domain.
  */
 export type DomainOfNode = ReadonlyMap<string, string>;

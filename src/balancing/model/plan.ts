@@ -19,36 +19,49 @@ export interface BalanceSettings {
   readonly containers: 'Never' | 'Restart';
   /** Whether a migration may copy disks that are on local storage. */
   readonly localDisks: boolean;
-  /** Whether a guest may migrate without `localDisks` if all its local disks are replicated to the target. */
+  /**
+   * Whether a guest may migrate to a node that has replicas of all its local disks, even if `localDisks` is
+   * false.
+   */
   readonly replicatedDisks?: boolean | undefined;
-  /** The kinds of ties that neither keep a guest on its node nor cause a warning. */
+  /**
+   * The kinds of node dependencies (`NodeTie`) to ignore. They neither block a migration nor cause a warning.
+   */
   readonly ignoredTies?: readonly NodeTie['kind'][] | undefined;
   readonly placement: Placement;
   /** A plan must lower the imbalance by at least this much, 0.05 for `5%`. 0 accepts every plan. */
   readonly minimumGain: number;
   /**
-   * The spread that Optimize aims for. It is well below the tolerance, so that a small rise in load does not
-   * trigger another plan.
+   * The spread (highest minus lowest node utilisation) that Optimize aims for. It is well below the
+   * tolerance, so that a small rise in load does not trigger another plan.
    */
   readonly targetSpread: number;
   /**
-   * Whether earlier plans have started to balance the load. If so, Optimize continues below the tolerance.
+   * Whether an earlier plan balanced the load only partly. If so, Optimize keeps balancing even if the
+   * imbalance is already within the tolerance.
    */
   readonly continues: boolean;
   /**
-   * The utilisation of each resource above which Optimize relieves a node, even in a balanced cluster. A
-   * value of 1 disables relief.
+   * The utilisation threshold of each resource. Optimize moves guests off a node above the threshold
+   * ("relieves" it), even in a balanced cluster. A value of 1 disables the threshold.
    */
   readonly relieveAbove: Readonly<Record<Resource, number>>;
-  /** The resources for which `relieveAbove` only restricts targets and triggers no relief. */
+  /**
+   * The resources for which `relieveAbove` only limits how full a target may get, and never evicts guests.
+   */
   readonly relievesNone?: readonly Resource[];
-  /** The CPU load of the last five minutes above which a node is relieved, if a migration pays off. */
+  /**
+   * The threshold for a node's CPU load over the last five minutes. Above it, guests are moved off the node
+   * if the benefit outweighs the cost of migrating.
+   */
   readonly contentionThreshold?: number;
-  /** How many migrations may still even out the load today. There is no limit if this is absent. */
+  /** How many more load-balancing migrations are allowed today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
-  /** The maximum fraction of time that a node may wait for each resource before Optimize relieves it. */
+  /**
+   * The pressure (Linux PSI) threshold of each resource. Optimize moves guests off a node that exceeds it.
+   */
   readonly pressureAbove?: Partial<Pressure>;
-  /** Whether `pressureAbove` only restricts targets and triggers no relief. */
+  /** Whether `pressureAbove` only rules out migration targets, and never evicts guests. */
   readonly relievesNoPressure?: boolean;
   /** The averaging window for pressure; 15 minutes by default. */
   readonly pressureWindowMs?: number;
@@ -104,11 +117,11 @@ export interface NodeAssessment extends Utilization {
   readonly name: string;
   readonly role: NodeRole;
   /**
-   * Cslb's weight of the node, always finite. Undefined for nodes that take no part, and under other
-   * strategies.
+   * The node's load score under the Cslb strategy, always finite. Undefined under Optimize, and for nodes
+   * that take no part in balancing.
    */
   readonly weight: number | undefined;
-  /** The current utilisation. It is set only if the main values are averages. */
+  /** The current utilisation. It is set only if `cpuUsedShare` and `memoryUsedShare` are averages. */
   readonly present?: Utilization;
   /** The average pressure, or undefined if the node does not report it. */
   readonly pressure?: Pressure;
@@ -147,21 +160,24 @@ export interface SkippedGuest {
   readonly name: string;
   readonly node: string;
   readonly block: BlockKind;
-  /** A phrase that describes the block. */
+  /** A phrase that explains why the guest may not move. */
   readonly reason: string;
 }
 
 export interface Imbalance {
   /**
    * The value that is compared with the tolerance. Under Cslb it is deviation / mean of the node weights.
-   * Under Optimize it is the largest spread of any weighted resource. Undefined with fewer than two nodes.
+   * Under Optimize it is the largest spread in `resources`. Undefined with fewer than two nodes.
    */
   readonly value: number | undefined;
   readonly tolerance: number;
   /** Mean and deviation of the nodes' weights; undefined when the strategy has no weights. */
   readonly mean: number | undefined;
   readonly deviation: number | undefined;
-  /** The spread of each weighted resource. Empty if the strategy does not evaluate resources separately. */
+  /**
+   * The spread of each resource that the policy balances. Empty if the strategy does not evaluate resources
+   * separately.
+   */
   readonly resources: readonly ResourceSpread[];
 }
 
@@ -181,11 +197,11 @@ export interface FullNode {
   /** The utilisation to which the node should be brought down. */
   readonly relieveAbove: number;
   /**
-   * Whether the node has CPU contention. If so, the utilisation covers the last five minutes, and
-   * `relieveAbove` is the `contentionThreshold`.
+   * Whether the node has CPU contention. If so, `usedShare` covers the last five minutes, and `relieveAbove`
+   * holds the value of `contentionThreshold`.
    */
   readonly isContended?: boolean;
-  /** The measured pressure and its limit, if pressure is the reason for the relief. */
+  /** The measured pressure and its limit. Set only if the node counts as full because of its pressure. */
   readonly pressure?: { readonly share: number; readonly limit: number };
 }
 
@@ -239,15 +255,21 @@ export interface Plan {
   readonly imbalance: Imbalance;
   /** All nodes, sorted by name. */
   readonly nodes: readonly NodeAssessment[];
-  /** How far Optimize balances the load with this plan. After `InPart`, the next plan `continues`. */
+  /**
+   * How completely this plan balances the load. After an `InPart` plan has run, the next plan is made with
+   * `BalanceSettings.continues` set.
+   */
   readonly evensOut: 'No' | 'InPart' | 'Wholly';
   /** Whether the load was well within the tolerance a few minutes ago, so the imbalance may be transient. */
   readonly imbalanceIsNew: boolean;
-  /** Why a CPU spread above the tolerance is left alone: it is a burst, or its history is not known yet. */
+  /**
+   * Why the plan ignores a CPU imbalance above the tolerance. `Burst` means that the imbalance is
+   * short-lived. `Unknown` means that there is not enough CPU history yet.
+   */
   readonly cpuSpread?: 'Burst' | 'Unknown';
-  /** The nodes above `contentionThreshold`, if the plan has no migration for them. */
+  /** The nodes above `contentionThreshold` from which the plan moves no guest. */
   readonly unrelievedNodes?: readonly string[];
-  /** Whether the migrations count towards `remainingDailyMigrations`. This is absent without that limit. */
+  /** Whether the migrations count towards `remainingDailyMigrations`. Absent if there is no daily limit. */
   readonly countsTowardsDailyLimit?: boolean;
   /** The VMIDs of the guests that would migrate if `remainingDailyMigrations` allowed it. */
   readonly postponed?: readonly number[];
@@ -263,7 +285,9 @@ export interface Plan {
   readonly cutShort: boolean;
   /** Why the cluster cannot be evaluated, such as too few nodes with stats. If set, nothing moves. */
   readonly undecided: string | undefined;
-  /** The configuration problems. Those of exclusions come first, and the others are sorted by subject. */
+  /**
+   * The configuration problems. Problems with exclusions come first, and the others are sorted by subject.
+   */
   readonly problems: readonly PlacementProblem[];
   /** The full nodes, sorted by name. Any entry makes the cluster unbalanced. Always empty under Cslb. */
   readonly fullNodes: readonly FullNode[];
@@ -278,7 +302,7 @@ export interface Plan {
   readonly undrained?: number;
   /** The required rules that are broken now and the drained nodes that have guests. Only Cslb lists them. */
   readonly violations?: readonly Violation[];
-  /** What Optimize would do if Cslb is stuck, in whole sentences (`optimize-advice.ts`). */
+  /** A message that describes what Optimize would do. Set if Cslb is stuck (see `optimize-advice.ts`). */
   readonly advice?: string | undefined;
   /** The result of the failover check before any migration. It is set only with `Placement.failures`. */
   readonly nodeLoss?: NodeLoss;

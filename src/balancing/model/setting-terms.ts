@@ -5,21 +5,24 @@
 export interface SettingTerms {
   /** An instruction to select the Optimize strategy. */
   readonly chooseOptimize: string;
-  /** How to turn a dry run into real migrations; follows "To migrate guests,". */
+  /** How to turn a dry run into real migrations. The phrase completes "To migrate guests, ...". */
   readonly enableMigrations: string;
   /** How to switch `placement.proxlbTags` on. */
   readonly honourProxlbTags: string;
   /** The setting that forbids migrating running containers. */
   readonly containersNever: string;
-  /** The setting that lets guests move despite a tie. `KIND` is a placeholder for the kind of tie. */
+  /**
+   * The setting that lets a guest migrate despite a dependency on its node (`NodeTie`). `KIND` is a
+   * placeholder for the kind of dependency.
+   */
   readonly ignoreTie: string;
-  /** Where exclusions are configured; follows "In". */
+  /** Where exclusions are configured. Messages use the phrase as in "In spec.exclusions, ...". */
   readonly exclusions: string;
   /** Where the outcomes of earlier migrations are listed. */
   readonly history: string;
   /** Where the guests in cooldown are listed. */
   readonly cooldowns: string;
-  /** How to mark failing nodes as working again; follows "you can also". */
+  /** How to mark failing nodes as working again. The phrase completes "you can also ...". */
   readonly retryNodes: string;
 }
 

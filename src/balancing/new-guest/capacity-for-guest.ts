@@ -19,7 +19,7 @@ import type { ExpectedGuest } from './new-guest.ts';
 
 /** The migrations that free enough capacity on a node for a new guest. */
 export interface CapacityForGuest extends Utilization {
-  /** The chosen node. The utilisation fields describe this node with the new guest. */
+  /** The chosen node. The utilisation fields give this node's load after the new guest has been added. */
   readonly node: string;
   /** The migrations in execution order. No step leaves a node short of memory. */
   readonly migrations: readonly CapacityMigration[];
@@ -34,9 +34,10 @@ export interface CapacityMigration extends Unit {
 const PLACEHOLDER_NODE = 'new guest';
 
 /**
- * Finds migrations that free capacity for a guest that currently fits nowhere, by draining a placeholder node
- * that holds the guest. Returns undefined if no solution is found that keeps every node below `relieveAbove`.
- * The result exceeds `placement.overcommit` only if there is no other way.
+ * Finds migrations that free capacity for a new guest that currently fits on no node. To do so, it puts the
+ * guest on a placeholder node and plans a drain of that node. Returns undefined if no solution is found that
+ * keeps every node below `relieveAbove`. The result exceeds `placement.overcommit` only if there is no other
+ * way.
  */
 export function findCapacityForGuest(
   { cluster, guest }: ExpectedGuest,
@@ -90,8 +91,8 @@ function buildPlacementProblem(
     stats,
   });
   const all = { ...cluster, guests: [...cluster.guests, guest] };
-  // The index omits the placeholder node, so that rules do not count it and its CPU does not restrict the
-  // targets.
+  // Leave the placeholder node out of the index. Otherwise placement rules would count it as a real node, and
+  // targets would have to be compatible with its CPU.
   const index = indexCluster(all, settings);
   const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
   const units = [...formUnits(movable, index), { guest, companions: [] }];
@@ -100,7 +101,10 @@ function buildPlacementProblem(
   return withoutRepairs(withoutAffinities({ ...problem, misplaced }));
 }
 
-/** Holds the guests of broken Affinities in place, unless the new guest belongs to an Affinity. */
+/**
+ * Stops the search from repairing broken Affinity rules: removes these rules, and keeps their guests where
+ * they are. Does nothing if the new guest itself belongs to an Affinity rule.
+ */
 function withoutAffinities(problem: Problem): Problem {
   const { ofUnit } = problem.rules.affinities;
   if (ofUnit.some((rules, unit) => rules.length > 0 && at(problem.misplaced, unit) > 0)) return problem;

@@ -28,9 +28,12 @@ export interface NodeChoice {
    * full cluster.
    */
   readonly stays: boolean;
-  /** The resources of the best node that the guest would fill above `relieveAbove`. */
+  /** The resources whose utilisation on the chosen node would exceed `relieveAbove` with the new guest. */
   readonly overfilled: readonly Resource[];
-  /** The best node's load with its stopped guests running, if they would push it above `relieveAbove`. */
+  /**
+   * The load that the chosen node would have if its stopped guests were started. Set only if starting them
+   * would push the node above `relieveAbove`.
+   */
   readonly crowded: ConsideredNode | undefined;
   /** The other nodes: the eligible ones from best to worst, then the blocked ones by name. */
   readonly others: readonly RejectedNode[];
@@ -45,9 +48,9 @@ export interface RejectedNode extends ConsideredNode {
 }
 
 /**
- * Chooses a node by Optimize's objective: required rules, then balance, then preferred rules. Ties go to the
- * node with the lowest resulting utilisation. Nodes from which Optimize would move the guest again are
- * avoided.
+ * Chooses a node by the priorities of the Optimize strategy: required rules, then balance, then preferred
+ * rules. Among equally good nodes, the one with the lowest resulting utilisation wins. A node is avoided if
+ * Optimize would migrate the new guest away from it.
  *
  * @param shouldStop Polled during the search. Once it returns true, the best node so far is chosen.
  */
@@ -155,7 +158,7 @@ function withoutCapacity(node: ClusterNode): TargetBlock | undefined {
 
 interface RankedNode {
   readonly node: OnlineNode;
-  /** The score of the assignment with the guest on this node. */
+  /** Optimize's score for the whole cluster if the guest is placed on this node. */
   readonly score: Score;
   /** The node's highest utilisation of any resource, including the guest. */
   readonly fullness: number;
@@ -177,7 +180,7 @@ function rank(
     movable.filter(({ vmid }) => vmid !== guest.vmid),
     index,
   );
-  // The new guest is a unit even if it cannot migrate, because it still needs its initial placement.
+  // Add the new guest to the movable guests even if it cannot migrate, because it must be tried on each node.
   const problem = buildProblem(cluster, [...others, { guest, companions: [] }], index, settings);
   const assignment = currentAssignment(problem);
   const unit = problem.units.findIndex((each) => each.guest.vmid === guest.vmid);

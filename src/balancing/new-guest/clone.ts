@@ -16,7 +16,7 @@ export function cloneRejections(
 ): readonly NodeRejection[] {
   const { node, type, vmid } = source;
   const isShared = (name: string | undefined) => storages.some((each) => each.name === name && each.shared);
-  // A clone uses the physical CD drive of whichever node it is on.
+  // Ignore a physical CD drive, because a clone uses the drive of whichever node it is on.
   const volumes = (examined(source)?.volumes ?? []).filter(
     (each) => isInUse(each) && each.volume !== 'cdrom',
   );

@@ -16,7 +16,10 @@ export interface GuestRequest {
   readonly tags: readonly string[] | undefined;
   readonly name?: string | undefined;
   readonly pool: string | undefined;
-  /** An existing guest to use as a model, examined if possible. The new guest inherits its HA rules. */
+  /**
+   * An existing guest to use as a model, preferably with its `examination` set. The new guest inherits the HA
+   * rules of this guest.
+   */
   readonly like: Guest | undefined;
   /** Whether the new guest is a clone of the `like` guest. Proxmox VE cannot clone to every node. */
   readonly isClone?: boolean;
@@ -69,7 +72,7 @@ export function expectGuest(
   return { cluster: like === undefined ? cluster : withHaRulesOf(like.vmid, vmid, cluster), guest };
 }
 
-/** Places the expected guest on the named node, and returns an identical guest to place next. */
+/** Places the new guest on the named node, and returns an identical guest to place next. */
 export function expectAnother(expected: ExpectedGuest, name: string): ExpectedGuest {
   const { guest } = expected;
   const vmid = guest.vmid + 1;
@@ -108,12 +111,15 @@ export function withGuestOn({ cluster, guest }: ExpectedGuest, name: string): Cl
 
 /** Returns the cluster with one copy of the guest on each named node. The copies have consecutive VMIDs. */
 export function withGuestsOn({ cluster, guest }: ExpectedGuest, names: readonly string[]): Cluster {
-  // The existing guests are added last, because each step copies the guest list.
+  // For speed, start with an empty guest list and add the existing guests last. Each step copies the list.
   const added = names.reduce(expectAnother, { cluster: { ...cluster, guests: [] }, guest }).cluster;
   return { ...added, guests: [...cluster.guests, ...added.guests] };
 }
 
-/** Adds the load of all stopped guests to their nodes, since recently created guests will probably start. */
+/**
+ * Adds the load that stopped guests would cause if they ran. A stopped guest may have just been created, and
+ * will then probably start soon.
+ */
 export function withStoppedRunning(expected: ExpectedGuest): ExpectedGuest {
   const { cluster } = expected;
   const cpuUsedShare = averageCpuUse(cluster);
@@ -137,7 +143,10 @@ function unusedVmid(
   return known.reduce((most, vmid) => Math.max(most, vmid), 99) + 1;
 }
 
-/** Returns the architecture of the `like` guest, or else the most common one among guests; '' if unknown. */
+/**
+ * Returns the CPU architecture of the `like` guest. Without a `like` guest, returns the architecture that
+ * most guests have. Returns '' if the architecture is unknown.
+ */
 function architectureFor(cluster: Cluster, like: Guest | undefined): string {
   const known = new Map(onlineNodes(cluster).map(({ name, stats }) => [name, stats.architecture]));
   const [most] = [

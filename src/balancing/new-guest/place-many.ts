@@ -7,12 +7,15 @@ import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { chooseNodes, type NodeChoice } from './choose-node.ts';
 import type { ExpectedGuest } from './new-guest.ts';
 
-/** The limit on (new guests × existing guests) for the exact method, which makes one plan per new guest. */
+/**
+ * The largest product (new guests × existing guests) for which a full plan is computed for each new guest.
+ */
 const MAX_EXACT_WORK = 50_000;
 
 /**
- * Chooses nodes like `chooseNodes`. For many guests in a large cluster it keeps the same rules and limits,
- * but does not check whether Optimize would migrate a guest again.
+ * Chooses nodes like `chooseNodes`, but takes a shortcut for many guests in a large cluster. The shortcut
+ * respects the same rules and limits, but does not check whether the Optimize strategy would later migrate a
+ * new guest away.
  */
 export function placeMany(
   expected: ExpectedGuest,
@@ -26,8 +29,8 @@ export function placeMany(
 }
 
 /**
- * Merges unrelated guests by node, type and status. If guests share no rule with the new guest, only their
- * total load matters.
+ * Shrinks the cluster model by merging guests that have the same node, type and status. Only guests that
+ * share no rule with the new guest are merged, because only their total load matters.
  */
 function condense({ cluster, guest }: ExpectedGuest, settings: BalanceSettings): ExpectedGuest {
   const index = indexCluster({ ...cluster, guests: [...cluster.guests, guest] }, settings);

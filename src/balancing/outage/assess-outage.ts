@@ -13,13 +13,18 @@ export interface ClusterServices {
 
 /** The input of an outage assessment. */
 export interface OutageFacts extends ClusterServices {
-  /** The Kubernetes clusters among the guests. Absent if the caller does not ask about Kubernetes. */
+  /**
+   * The Kubernetes clusters whose nodes run as Proxmox guests. If this is absent, Kubernetes is not checked.
+   */
   readonly kubernetes?: Reading<readonly KubernetesCluster[]> | undefined;
 }
 
 export interface OutageAssessment {
   readonly verdict: OutageVerdict;
-  /** The reasons for the verdict, `Unsafe` before `Unknown`. Empty if it is `Safe`. */
+  /**
+   * The reasons for the verdict, with `Unsafe` findings before `Unknown` ones. Empty if the verdict is
+   * `Safe`.
+   */
   readonly objections: readonly OutageFinding[];
   /** Findings that are worth reporting but do not affect the verdict. */
   readonly notes: readonly OutageFinding[];

@@ -6,8 +6,8 @@ interface Replicas {
 }
 
 /**
- * Returns the fewest replicas that any object of the pool would have left. Any placement that the CRUSH rule
- * allows is assumed to exist. Undefined if the rule is unknown or selects no known OSD.
+ * Returns how many replicas an object of the pool would have left in the worst case, over all placements that
+ * the CRUSH rule allows. Returns undefined if the rule is unknown or selects no known OSD.
  */
 export function replicasLeft(
   { size, rule }: CephPool,

@@ -8,9 +8,15 @@ export interface CephState {
   readonly osds: readonly Osd[];
   readonly pools: readonly CephPool[];
   readonly health: readonly CephHealthIssue[];
-  /** Ceph's ok-to-stop, by daemon name. Only read for the daemons of a planned outage. */
+  /**
+   * The results of Ceph's `ok-to-stop` check, by daemon name. They are read only for the daemons that a
+   * planned outage would stop.
+   */
   readonly stopChecks: Readonly<Record<string, Reading<StopCheck>>>;
-  /** Running tasks on any node that stop or restart Ceph daemons. Only read for a planned outage. */
+  /**
+   * The running Proxmox tasks that stop or restart Ceph daemons, from all nodes. They are read only for a
+   * planned outage.
+   */
   readonly restartTasks: readonly string[];
 }
 
@@ -55,9 +61,11 @@ export interface CrushSelection {
 
 export interface CephHealthIssue {
   /**
-   * - `Unsafe`: copies of the data are missing;
-   * - `Doubtful`: unsafe unless a user accepts it;
-   * - `Harmless`: no reason to wait.
+   * How the issue affects a node shutdown:
+   *
+   * - `Unsafe`: the shutdown must wait, because replicas are missing;
+   * - `Doubtful`: the shutdown must wait, unless the check is listed in `ignoredCephWarnings`;
+   * - `Harmless`: the shutdown may proceed.
    */
   readonly weight: 'Unsafe' | 'Doubtful' | 'Harmless';
   /** The health check, such as `SLOW_OPS`. */
@@ -72,7 +80,7 @@ export interface StopCheck {
   readonly detail: string;
 }
 
-/** The names of the running daemons that stop with these nodes. */
+/** Returns the names of the running daemons that would stop if these nodes went down. */
 export function daemonsOn(ceph: CephState, nodes: readonly string[]): readonly string[] {
   const daemons = [...ceph.monitors, ...ceph.osds, ...ceph.metadataServers];
   const stopping = daemons.filter(({ host, isUp }) => isUp && host !== undefined && nodes.includes(host));

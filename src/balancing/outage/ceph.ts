@@ -8,7 +8,7 @@ type IsDown = (daemon: CephDaemon) => boolean;
 
 /** The health check that Ceph raises while a file system has no metadata server. */
 const NO_MDS_CHECK = 'MDS_ALL_DOWN';
-/** The manager's own pools, which no guest depends on. */
+/** The internal pools of the Ceph manager. No guest depends on them. */
 const MANAGER_POOLS = ['.mgr', 'device_health_metrics'];
 
 /** Checks that Ceph keeps serving I/O. A node that is only a Ceph client may shut down in any Ceph state. */
@@ -27,8 +27,8 @@ export function assessCeph(
 }
 
 /**
- * Whether the nodes may hold Ceph data. This is assumed if an OSD's host is not a known Proxmox node, because
- * that host may be a node's alias or a guest.
+ * Whether the nodes may hold Ceph data. Also true if an OSD's host name matches no Proxmox node: the name
+ * could be an alias of one of these nodes, or belong to a VM that runs on one of them.
  */
 function mayHoldData({ osds }: CephState, nodes: readonly string[]): boolean {
   return osds.some(({ host = '', isOnNode, isIn, isUp }) => (isOnNode ? nodes.includes(host) : isIn || isUp));
@@ -71,8 +71,8 @@ function assessFailure({ nodes }: Outage, ceph: CephState): readonly Finding[] {
 }
 
 /**
- * Reports Ceph's ok-to-stop results. They cover one daemon at a time, so they supplement the replica count
- * and do not replace it.
+ * Reports the results of Ceph's `ok-to-stop` checks. Each check covers only one daemon, so `assessRedundancy`
+ * is still needed for the loss of a whole node.
  */
 function stopCheckFindings(ceph: CephState, nodes: readonly string[]): readonly Finding[] {
   return daemonsOn(ceph, nodes).flatMap((name): readonly Finding[] => {
@@ -89,8 +89,8 @@ function stopCheckFindings(ceph: CephState, nodes: readonly string[]): readonly 
 }
 
 /**
- * Counts the remaining monitors, replicas and metadata servers. A result that depends on daemons with an
- * unknown host is `Unknown`.
+ * Checks that enough monitors, replicas and metadata servers remain. The verdict is `Unknown` if it depends
+ * on a daemon whose host is unknown.
  */
 function assessRedundancy(ceph: CephState, nodes: readonly string[]): readonly Finding[] {
   const stops: IsDown = ({ host }) => host !== undefined && nodes.includes(host);

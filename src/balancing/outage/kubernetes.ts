@@ -1,7 +1,7 @@
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';
 
-/** A Kubernetes cluster that has nodes among the guests. */
+/** A Kubernetes cluster with nodes that run as Proxmox guests. */
 export interface KubernetesCluster {
   /** The cluster's name; '' for the cluster in which the operator runs. */
   readonly name: string;
@@ -10,15 +10,19 @@ export interface KubernetesCluster {
   /** The operator's pod. Undefined unless it runs on a node that may go down. */
   readonly operator: OperatorPod | undefined;
   /**
-   * Whether the only affected kubelet runs directly on the Proxmox host. That kubelet restarts with the host,
-   * so unavoidable downtime is reported as a note and does not block the outage.
+   * Whether the only affected kubelet runs directly on the Proxmox host, not in a guest. That kubelet comes
+   * back with the host. Downtime that waiting cannot avoid is then only reported, and does not block the
+   * shutdown.
    */
   readonly isHostOnly?: boolean;
 }
 
 export interface KubernetesMember {
   readonly name: string;
-  /** The Proxmox node whose outage stops this member. Undefined if it runs elsewhere or migrates first. */
+  /**
+   * The Proxmox node whose outage would stop this member. Undefined if the member runs elsewhere, or if its
+   * VM is migrated away before the outage.
+   */
   readonly shutsDownWith: string | undefined;
   /** Why the member is unavailable, as a phrase that follows its name: "is not Ready". */
   readonly unavailable: string | undefined;
@@ -27,7 +31,8 @@ export interface KubernetesMember {
 export interface OperatorPod {
   readonly node: KubernetesMember;
   /**
-   * The nodes that stay up. `obstacle` says why the pod cannot run there, as a phrase after the node's name.
+   * The Kubernetes nodes that stay up. `obstacle` says why the pod cannot run on a node, as a phrase that
+   * follows the node's name.
    */
   readonly alternatives: readonly {
     readonly name: string;
@@ -36,7 +41,10 @@ export interface OperatorPod {
   }[];
 }
 
-/** Checks that each cluster keeps an etcd majority and an API server, and that the operator keeps a node. */
+/**
+ * Checks that each Kubernetes cluster keeps an etcd majority and an API server, and that the operator's pod
+ * still has a node to run on.
+ */
 export function assessKubernetes(
   outage: Outage,
   clusters: Reading<readonly KubernetesCluster[]>,

@@ -9,7 +9,7 @@ export interface Outage {
    * - `Failure`: a crash, for which the only question is whether the rest keeps working.
    */
   readonly kind: 'Planned' | 'Failure';
-  /** Ceph health checks that a user accepts. */
+  /** The Ceph health checks that the user has chosen to ignore. */
   readonly ignoredCephWarnings?: readonly string[];
 }
 
@@ -20,7 +20,7 @@ export type Reading<T> =
 
 export type OutageVerdict = 'Safe' | 'Unsafe' | 'Unknown';
 
-/** What an outage can break, apart from the guests of its nodes. */
+/** The cluster-wide services that a node outage can break. */
 export type OutageSubject = 'Quorum' | 'Ceph' | 'Kubernetes';
 
 /** One result of an assessment. A `Safe` finding is only a note. */
@@ -35,7 +35,7 @@ export interface OutageFinding {
   readonly isPermanent?: boolean;
   /** The only part of Ceph that stops, such as `pool rbd`. Absent if all of Ceph stops. */
   readonly affectedPart?: string;
-  /** The name by which a user can accept the finding in `ignoredCephWarnings`. */
+  /** The name of the Ceph health check. Listing it in `ignoredCephWarnings` makes the finding `Safe`. */
   readonly check?: string;
 }
 

@@ -5,7 +5,10 @@ import { type Outage, type OutageFinding, type Reading, unreadableFinding } from
 export interface Quorum {
   readonly members: readonly QuorumMember[];
   readonly qdevice: QDevice | undefined;
-  /** The online nodes that lack the QDevice's vote. Absent unless the endpoint's QDevice is connected. */
+  /**
+   * The online nodes that do not get the QDevice's vote. This is read only if the node that serves the API
+   * request is connected to the QDevice.
+   */
   readonly disconnectedNodes?: Reading<readonly string[]>;
 }
 
@@ -34,7 +37,7 @@ export function assessQuorum({ nodes }: Outage, reading: Reading<Quorum>): reado
   return [{ subject: 'Quorum', verdict: 'Unsafe', message, ...findRemedy(quorum, nodes) }];
 }
 
-/** If the quorum depends on the QDevice, checks that every remaining node gets its vote. */
+/** If the quorum depends on the QDevice, checks that the QDevice votes for every remaining node. */
 function assessQDeviceVote(quorum: Quorum, down: readonly string[]): readonly OutageFinding[] {
   const { qdevice, disconnectedNodes } = quorum;
   if (!qdevice || !disconnectedNodes) return [];

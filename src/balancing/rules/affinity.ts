@@ -14,7 +14,7 @@ export const affinity: TogetherBehavior = {
   brokenChange: (counts, _maxSkew, move) => scatteredChange(counts, move),
 };
 
-/** Whether the largest group of the rule's guests on one node is at least as large after the move. */
+/** Whether the rule's largest group of co-located guests is at least as large after the move as before. */
 function bringsTogether(
   rule: BoundRule,
   { guest: { node: source }, target, moved }: ProposedMove,
@@ -46,7 +46,7 @@ function noCommonNode({ vmids }: BoundRule, { usable, ruleAgainst }: ConflictCon
     : 'keeps guests together for which other rules leave no common node';
 }
 
-/** Counts the guests outside of the largest group on one node. */
+/** Counts the rule's guests that are not in its largest co-located group. */
 function countScattered(counts: Int16Array): number {
   let [sum, most] = [0, 0];
   for (const count of counts) {

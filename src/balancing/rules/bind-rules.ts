@@ -10,7 +10,10 @@ import { comparesDomains, dependsOnOtherGuests, forbidsNode } from './rule-types
 /** The maximum number of rules that one `perTag` expands to. */
 export const MAX_TAGS = 64;
 
-/** Resolves the policy's rules against a cluster, sorted by name. Rules never select templates. */
+/**
+ * Resolves the selectors of the policy's rules to the cluster's guests and nodes. The rules are sorted by
+ * name, and never select templates.
+ */
 export function bindRules(cluster: Cluster, settings: PlacementSettings): readonly BoundRule[] {
   const { guests, nodes } = cluster;
   const rules = [...settings.placement.rules, ...proxlbRules(cluster, settings)];
@@ -39,8 +42,8 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
   if (spreadsKubernetesNodes)
     bound.push(...kubernetesRules(guests, bound, domains.length > 0 ? [byNode, byDomain] : [byNode]));
   if (!bound.some(comparesDomains)) return bound;
-  // A node that is only temporarily closed to guests, such as after a reboot, still counts. Otherwise guests
-  // would leave it and come back later.
+  // Spread rules also count a node that temporarily accepts no guests, for example just after a reboot.
+  // Otherwise guests would leave that node and come back later.
   const open = nodes
     .filter(({ availability }) => availability === 'Online' || availability === 'Unknown')
     .filter(({ name }) => isOpen(name, settings))
@@ -52,8 +55,8 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
 }
 
 /**
- * Returns preferred rules that spread each group of Kubernetes nodes. A group gets none if a user's rule
- * already relates two of its guests.
+ * Returns a preferred Spread rule for each group of Kubernetes nodes, such as a worker pool. A group is
+ * skipped if a user's rule already keeps two of the group's VMs together or apart.
  *
  * @param places The topologies to spread over: nodes first, then failure domains if there are any.
  */
@@ -86,8 +89,8 @@ function expandPerTag(rule: PlacementRule, cluster: Cluster): readonly Placement
   if (rule.perTag === undefined) return [rule];
   const ofTag = (tag: string) => ({ ...rule, guests: { vmids: [], tags: [tag], pools: [] } });
   const tags = matchingTags(rule.perTag, cluster).slice(0, MAX_TAGS);
-  // A rule that treats each guest separately needs no expansion. A rule without matching tags is kept, so
-  // that it can be reported.
+  // A Pin rule applies to each guest separately, so it needs no expansion. A rule without matching tags is
+  // kept, so that the user can be warned that it matches nothing.
   if (!dependsOnOtherGuests(rule) || tags.length === 0) return [ofTag(rule.perTag)];
   return tags.map((tag) => ({ ...ofTag(tag), name: `${rule.name}/${tag}` }));
 }
@@ -102,8 +105,8 @@ export function matchingTags(glob: string, cluster: Cluster): readonly string[] 
 }
 
 /**
- * Returns the domains that can host at least one of the rule's guests: those with an open node that the
- * guest's Pins allow.
+ * Returns the domains that can host at least one of the rule's guests. A domain can host a guest if it
+ * contains one of `nodes` and the guest's Pin rules allow that node.
  */
 function openDomains(
   { vmids, domainOf }: BoundRule,

@@ -25,7 +25,7 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
     byVmid ??= new Map(cluster.guests.map((guest) => [guest.vmid, guest]));
     return byVmid.get(vmid);
   };
-  // PVE lists the rules in no particular order.
+  // Sort the HA rules, because PVE lists them in no particular order.
   const statedRules = [...cluster.ha.rules].sort((left, right) => compareNames(left.name, right.name));
   const partners = partnersByRules(statedRules);
   const haRules = withImpliedRules(statedRules, partners);
@@ -39,7 +39,7 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
   /** Returns the guests that HA keeps together with this guest, directly or transitively, sorted by VMID. */
   const partnersOf = (vmid: number): readonly number[] =>
     partners(vmid)
-      // A guest that cannot be read may still be an HA resource.
+      // Keep guests that cannot be read, because they may still be HA resources.
       .filter((partner) => places.has(partner) && (guestOf(partner) === undefined || guestOf(partner)?.ha))
       .sort((left, right) => left - right);
   return {
@@ -74,7 +74,10 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
       return online.filter(({ priority }) => priority === highest).map(({ name }) => name);
     }),
     partnersOf,
-    /** Returns the partners that move along with the guest: all that are not known to be on another node. */
+    /**
+     * Returns the guests that HA migrates along with this guest. These are the guests from `partnersOf`,
+     * except those that are known to be on another node.
+     */
     movesWith: (vmid: number) => {
       const node = guestOf(vmid)?.node;
       return partnersOf(vmid).filter((partner) => (guestOf(partner)?.node ?? node) === node);
@@ -125,8 +128,8 @@ function byGuest<Rule extends GuestRule>(rules: readonly Rule[]): ReadonlyMap<nu
 }
 
 /**
- * Returns the nodes of each wanted guest. A migrating guest has two: its source and its target. HA may report
- * a guest's new node before the statistics do.
+ * Returns the nodes of each guest in `wanted`. A migrating guest has two: its source and its target. The HA
+ * status is included because it may show a guest's new node before the guest list does.
  */
 function placesOf(
   { guests, unreadable, incoming, ha }: Cluster,

@@ -3,8 +3,9 @@ import type { BoundRule } from '../model/placement.ts';
 import type { PlacedGuest, ProposedMove } from './rule-behavior.ts';
 
 /**
- * Checks a move against a rule that counts guests by domain. A target outside of all domains is blocked, a
- * move within one domain is allowed, and `blockIn` decides about a move into another domain.
+ * Checks a move against a rule that limits the guests per domain (a node or a failure domain). A move to a
+ * node outside all domains is blocked. A move within one domain is allowed. For a move into another domain,
+ * `blockIn` decides.
  */
 export function domainBlock(
   { name, domainOf }: BoundRule,
@@ -16,7 +17,7 @@ export function domainBlock(
   return domainOf.get(guest.node) === domain ? undefined : blockIn(domain);
 }
 
-/** Returns one group for each domain of the rule, including empty domains. */
+/** Groups the rule's guests by domain. A domain without guests gets an empty group. */
 export function groupByDomain({ domainOf }: BoundRule, members: readonly PlacedGuest[]) {
   const groups = Map.groupBy(members, ({ node }) => domainOf.get(node));
   return [...new Set(domainOf.values())].map((domain) => groups.get(domain) ?? []);

@@ -24,7 +24,10 @@ export function haTargetBlock(guest: Guest, target: string, index: ClusterIndex)
   return undefined;
 }
 
-/** Returns a block if HA would also move the guest's partners from other nodes to the target. */
+/**
+ * Blocks the move if HA would also pull guests from other nodes to the target, because they have a positive
+ * affinity with this guest.
+ */
 export function haGroupBlock(guest: Guest, target: string, index: ClusterIndex): TargetBlock | undefined {
   if (!guest.ha) return undefined;
   const beside = index.movesWith(guest.vmid);
@@ -45,8 +48,8 @@ export function haNodeBlock(guest: Guest, target: string, index: ClusterIndex): 
 }
 
 /**
- * Returns a block if HA would move other guests onto the source node after a migration. This happens if a
- * guest prefers that node, and only a negative affinity with a migrating guest keeps it away.
+ * Blocks a migration after which HA would move other guests onto the source node. For example, guest B
+ * prefers node 1, but a negative affinity with guest A keeps B away. Once A leaves node 1, HA moves B there.
  *
  * @param moved All guests of one migration.
  */
@@ -66,7 +69,10 @@ export function followerBlock(moved: readonly Guest[], index: ClusterIndex): Gue
   return followers.length === 0 ? undefined : { kind: 'OthersFollow', others: followers };
 }
 
-/** Whether HA would move the guest to its partners on the node once the `leaving` guests are gone. */
+/**
+ * Whether HA would move the guest to `node` once the `leaving` guests are gone, in order to satisfy a
+ * positive affinity with guests on that node.
+ */
 function joinsPartners(
   { vmid, node: current }: Guest,
   node: string | undefined,
@@ -105,8 +111,8 @@ function wouldStayOn(
   // HA picks a node only when it starts the guest, so a stopped guest may leave its preferred node.
   const choice =
     ha?.state === 'stopped' ? { ...rule, nodes: rule.nodes.filter(({ name }) => name !== current) } : rule;
-  // HA wants the guest on an online node of the highest priority. If negative affinities rule out all of
-  // those, any node will do.
+  // HA wants the guest on an online node of the highest priority. If negative affinities rule out all such
+  // nodes, HA accepts any node.
   const preferred = index.preferredNodesOf(choice);
   const isFree = (name: string) => !isKeptOff(vmid, name, index, leaving);
   return (preferred.includes(node) && isFree(node)) || !preferred.some(isFree);

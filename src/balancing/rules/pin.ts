@@ -11,7 +11,8 @@ export const pin: NodesBehavior = {
     allowsNode(rule, target) ? undefined : { kind: 'PinnedElsewhere', rule: rule.name },
   findConflict: noAllowedNode,
   findOffenders: (rule, members) => members.filter(({ node }) => !allowsNode(rule, node)),
-  // All forbidden nodes form a single domain, so every guest in domain 0 breaks the rule.
+  // The search counts guests per group of nodes ("domain"). Put all forbidden nodes into one domain, so that
+  // `counts[0]` is the number of guests that break the rule.
   searchDomains: (rule, byNode) =>
     new Map([...byNode.keys()].filter((node) => !allowsNode(rule, node)).map((node) => [node, 'elsewhere'])),
   countBroken: (counts) => counts[0] ?? 0,

@@ -62,7 +62,9 @@ export function findTagGroups(
     .sort((left, right) => compareNames(left.tag, right.tag));
 }
 
-/** Returns the rules that the tags ask for; none unless the policy honours them. */
+/**
+ * Returns the placement rules for the ProxLB tags. Returns no rules unless `placement.proxlbTags` is true.
+ */
 export function proxlbRules(cluster: Cluster, settings: PlacementSettings): readonly PlacementRule[] {
   const { placement, exclusions, strategy } = settings;
   if (!placement.proxlbTags) return [];
@@ -73,13 +75,15 @@ export function proxlbRules(cluster: Cluster, settings: PlacementSettings): read
     if (meaning === 'Ignore' || meaning === 'Pin' || guests.length < 2) return [];
     if (meaning === 'AntiAffinity')
       return [ruleFor(tag, guests.length > nodeCount ? 'Spread' : meaning, guests)];
-    // The guests leave a drained node one by one, which a required Affinity would forbid.
+    // Make the Affinity `Preferred` during a drain. The guests leave the node one by one, which a required
+    // Affinity would forbid.
     const isLeaving = strategy === 'Optimize' && guests.some(({ node }) => isDrained(node, placement));
     const enforcement = isLeaving || placement.movesProxlbGroups ? 'Preferred' : 'Required';
     return [{ ...ruleFor(tag, meaning, guests), enforcement }];
   });
   const pinned = new Set(groups.flatMap(({ meaning, guests }) => (meaning === 'Pin' ? guests : [])));
-  // Several pin tags allow any of their nodes, so there is one Pin for each set of nodes.
+  // A guest with several pin tags may run on any of the named nodes. Create one Pin rule for each distinct
+  // set of nodes.
   const pins = [...Map.groupBy(pinned, ({ tags = [] }) => pinnedNodes(tags, names).join('+'))]
     .filter(([nodes]) => nodes !== '')
     .map(([nodes, guests]) => ({ ...ruleFor(PIN_PREFIX + nodes, 'Pin', guests), nodes: nodes.split('+') }));

@@ -15,18 +15,29 @@ export interface TogetherBehavior extends CommonBehavior {
   readonly relation: 'Together';
 }
 
-/** A rule type that limits how many of its guests share a node or a failure domain. */
+/**
+ * A rule type that limits how many of its guests share a domain. A domain is a single node or a failure
+ * domain, depending on the rule.
+ */
 export interface ApartBehavior extends CommonBehavior {
   readonly relation: 'Apart';
-  /** Whether a domain may have only one of the guests. Such guests never migrate concurrently. */
+  /**
+   * Whether a domain may have only one of the rule's guests. If so, these guests never migrate concurrently.
+   */
   readonly isExclusive: boolean;
-  /** Whether the limit depends on other domains. If so, only domains that can host a guest are counted. */
+  /**
+   * Whether a domain's limit depends on the guest counts of the other domains, as in a Spread. If so, domains
+   * that cannot host any of the rule's guests are ignored.
+   */
   readonly comparesDomains: boolean;
   /** Returns the highest guest count that a domain may have. */
   maxPerDomain(counts: Int16Array, maxSkew: number): number;
   /** Whether the search may move guests between two domains. This must agree with `targetBlock`. */
   allowsMove(counts: Int16Array, maxSkew: number, move: CountMove): boolean;
-  /** Explains why a guest leaves `place`, such as `on pve1`, as a phrase that follows the rule's name. */
+  /**
+   * Explains why a guest has to move, as a phrase that follows the rule's name. `place` is the guest's
+   * current location, such as `on pve1`.
+   */
   describeExcess(place: string): string;
 }
 
@@ -34,8 +45,8 @@ export interface ApartBehavior extends CommonBehavior {
 export interface NodesBehavior extends CommonBehavior {
   readonly relation: 'Nodes';
   /**
-   * Whether the rule counts as the user's confirmation that its guests can run on the allowed nodes. This
-   * overrides checks for which Proxmox has no data.
+   * Whether the rule counts as the user's confirmation that its guests can run on the allowed nodes. If so,
+   * requirements that Proxmox cannot verify, such as 1 GiB hugepages, are assumed to be met.
    */
   readonly vouchesForNodes: boolean;
   allowsNode(rule: BoundRule, node: string): boolean;
@@ -48,11 +59,20 @@ interface CommonBehavior {
   findConflict(rule: BoundRule, context: ConflictContext): string | undefined;
   /** Returns the members whose current placement breaks the rule. */
   findOffenders(rule: BoundRule, members: readonly PlacedGuest[]): readonly PlacedGuest[];
-  /** Returns the domains in which Optimize counts the guests. `byNode` makes each node its own domain. */
+  /**
+   * Returns how the Optimize search groups nodes into domains when it counts the rule's guests. `byNode` is
+   * the mapping in which each node is its own domain.
+   */
   searchDomains(rule: BoundRule, byNode: DomainOfNode): DomainOfNode;
-  /** Returns how many guests must move to satisfy the rule, given the count in each search domain. */
+  /**
+   * Returns how many guests must move to satisfy the rule. `counts` has the number of guests in each domain
+   * of `searchDomains`.
+   */
   countBroken(counts: Int16Array, maxSkew: number): number;
-  /** Returns how a move between two domains changes `countBroken`. A search makes millions of calls. */
+  /**
+   * Returns how a move between two domains changes `countBroken`. This must be fast, because a search calls
+   * it millions of times.
+   */
   brokenChange(counts: Int16Array, maxSkew: number, move: CountMove): number;
 }
 
@@ -67,7 +87,7 @@ export interface ProposedMove {
 
 export interface ConflictContext {
   readonly index: RuleIndex;
-  /** The name of the rule that keeps a guest on one node with others, by VMID. */
+  /** Maps a VMID to the name of the affinity rule that keeps the guest together with other guests. */
   readonly groupOf: ReadonlyMap<number, string>;
   /** The nodes that are neither excluded nor drained. */
   readonly usable: readonly string[];
@@ -75,7 +95,7 @@ export interface ConflictContext {
   readonly ruleAgainst: (vmid: number, node: string) => string | undefined;
 }
 
-/** The part of `ClusterIndex` that rule types use. It is declared here because the index depends on them. */
+/** The part of `ClusterIndex` that rule types use. It is declared here to avoid an import cycle. */
 export interface RuleIndex extends Pick<Cluster, 'nodes' | 'ha'> {
   rulesOf(vmid: number): readonly HaRule[];
   requiredRulesOf(vmid: number): readonly BoundRule[];

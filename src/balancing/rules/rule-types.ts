@@ -15,7 +15,7 @@ export const RULE_TYPES: Readonly<Record<RuleType, RuleBehavior>> = {
 
 type TypedRule = Pick<PlacementRule, 'type'>;
 
-/** Whether the nodes that the rule allows for one guest depend on where its other guests are. */
+/** Whether the rule relates guests to each other (Affinity, AntiAffinity, Spread), and not to nodes (Pin). */
 export function dependsOnOtherGuests({ type }: TypedRule): boolean {
   return RULE_TYPES[type].relation !== 'Nodes';
 }
@@ -25,13 +25,15 @@ export function keepsTogether({ type }: TypedRule): boolean {
   return RULE_TYPES[type].relation === 'Together';
 }
 
-/** Whether the rule allows at most one of its guests in each domain. */
+/** Whether the rule allows at most one of its guests per node or failure domain. */
 export function isExclusive({ type }: TypedRule): boolean {
   const behavior = RULE_TYPES[type];
   return behavior.relation === 'Apart' && behavior.isExclusive;
 }
 
-/** Whether the rule's limit for one domain depends on the guest counts of the others. */
+/**
+ * Whether the rule's guest limit for one node or failure domain depends on how many guests the others have.
+ */
 export function comparesDomains({ type }: TypedRule): boolean {
   const behavior = RULE_TYPES[type];
   return behavior.relation === 'Apart' && behavior.comparesDomains;

@@ -1,4 +1,7 @@
-/** A move of some guests between two domains, given by index. The index -1 means outside of all domains. */
+/**
+ * A move of some guests between two domains (nodes or failure domains). `source` and `target` are domain
+ * indexes, or -1 for a node that is in no domain.
+ */
 export interface CountMove {
   readonly guests: number;
   readonly source: number;
@@ -15,7 +18,8 @@ export function countUneven(counts: Int16Array, maxSkew: number): number {
   let total = 0;
   for (const count of counts) total += count;
   let least = total;
-  // Try each range [lowest, lowest + maxSkew] that the counts could end in, starting with the highest.
+  // In the end, all counts must lie in a range [lowest, lowest + maxSkew]. Try each value of `lowest` in
+  // descending order.
   for (let lowest = Math.floor(total / Math.max(1, counts.length)); lowest >= 0; lowest -= 1) {
     let [above, below] = [0, 0];
     for (const count of counts) {
@@ -23,7 +27,7 @@ export function countUneven(counts: Int16Array, maxSkew: number): number {
       else if (count < lowest) below += lowest - count;
     }
     least = Math.min(least, Math.max(above, below));
-    // Lower ranges only leave more guests above them.
+    // Stop here: a lower range would only increase `above`, so it cannot need fewer moves.
     if (above >= below) break;
   }
   return least;
@@ -44,9 +48,9 @@ export function unevenChange(counts: Int16Array, maxSkew: number, move: CountMov
 }
 
 /**
- * Whether the move satisfies a `Spread`, or at least does not make it worse. A move is no worse if the target
- * ends up with at most as many guests as the source had. If the source is in no domain, the fullest domain is
- * the limit.
+ * Whether the move satisfies a `Spread` rule, or at least does not make it worse. A move is no worse if the
+ * target ends up with at most as many guests as the source had. If the source is in no domain, the target is
+ * compared with the fullest domain instead.
  */
 export function staysEven(counts: Int16Array, maxSkew: number, move: CountMove): boolean {
   const most = counts[move.source] ?? Math.max(...counts);

@@ -73,14 +73,16 @@ function mayBeEven({ vmids, domainOf, maxSkew }: BoundRule, confinement: Confine
   return most - least <= maxSkew;
 }
 
-/** Groups the confined guests by the set of domains that other rules allow them. */
+/**
+ * Finds the guests that other rules restrict to certain domains, and groups them by their allowed domains.
+ */
 function confinements(
   { vmids, domainOf }: BoundRule,
   { index, ruleAgainst }: ConflictContext,
 ): readonly Confinement[] {
   const found = new Map<string, Confinement>();
   for (const vmid of vmids) {
-    // Skip guests without other rules early, because there may be thousands.
+    // For speed, skip guests to which no other rule applies. A rule may have thousands of guests.
     if (index.rulesOf(vmid).length + index.requiredRulesOf(vmid).length < 2) continue;
     const against = [...domainOf.keys()].map((node) => ({ node, by: ruleAgainst(vmid, node) }));
     const by = against.find((each) => each.by !== undefined)?.by;

@@ -6,18 +6,21 @@ export type { LoadSample } from '../../policy/status/load-series.ts';
 export interface LoadSeriesView {
   /** The samples, the oldest first. */
   readonly samples: readonly LoadSample[];
-  /** How old the last sample may be before the time since then counts as a gap. */
+  /** The maximum age of the last sample. If the sample is older, the chart shows a gap after it. */
   readonly maxAgeMs: number;
   /**
-   * The counts of migrations that the history has dropped. Each has the time of the first sample that
-   * included those migrations.
+   * The migrations that are too old to be in `status.history`, as counts. `timeMs` is the time of the first
+   * sample that was taken after those migrations.
    */
   readonly unlisted: readonly { readonly timeMs: number; readonly count: number }[];
-  /** When the policy's successful migrations ended on the samples' clock, by history ID. */
+  /**
+   * The end time of each successful migration of the policy, keyed by the ID of its history entry. The times
+   * are adjusted to the clock that timestamps the samples.
+   */
   readonly endTimesMs: Readonly<Record<string, number>>;
 }
 
-/** A time range of the chart in which the data is complete, partial or missing throughout. */
+/** A time range of the chart with uniform data quality: complete, partial or missing. */
 export interface Period {
   readonly kind: 'Measured' | 'Partial' | 'Gap';
   readonly fromMs: number;
@@ -49,9 +52,9 @@ export function periodsOf({ samples, maxAgeMs }: LoadSeriesView, nowMs: number):
 }
 
 /**
- * Picks a before and an after sample to show whether balancing helped. "Before" is the last sample before the
- * first migration, or the oldest if nothing migrated. "After" is the newest. Partial samples are ignored.
- * Returns undefined if fewer than two remain.
+ * Picks two samples that show whether balancing helped. The first is the last sample before any migration, or
+ * the oldest sample if nothing migrated. The second is the newest sample. Samples with `isPartial` are
+ * ignored. Returns undefined if there are fewer than two complete samples.
  */
 export function samplesToCompare(
   samples: readonly LoadSample[],

@@ -3,19 +3,19 @@ import type { NodeView, Scale } from './node-view.ts';
 
 const MAX_NAMED = 3;
 
-/** Formats a load for an axis or a label: `258` for a weight, and `62%` otherwise. */
+/** Formats a load for an axis or a label: `258` for a Cslb load score (`weight`), `62%` for CPU or memory. */
 export function formatLoad({ name }: Scale, load: number): string {
   return name === 'weight' ? String(Math.round(load)) : `${Math.round(load * 100)}%`;
 }
 
-/** Returns the nodes that have a load on the scale, the busiest first. */
+/** Sorts the nodes by the scale's metric, the busiest first. Nodes without a value are omitted. */
 export function rankNodes(scale: Scale, nodes: readonly NodeView[]) {
   return nodes
     .flatMap(({ name, loads: { [scale.name]: load } }) => (load ? { name, ...load } : []))
     .toSorted((a, b) => b.now - a.now);
 }
 
-/** Describes a scale in one sentence, which names the outliers if there are any. */
+/** Summarizes the node loads for one metric, and names the outliers if there are any. */
 export function summarizeScale(scale: Scale, nodes: readonly NodeView[]): string {
   const ranked = rankNodes(scale, nodes);
   const [highest, lowest] = [ranked[0], ranked.at(-1)];
@@ -58,7 +58,7 @@ export function summarizeNodeFailover(nodes: readonly NodeView[]): string | unde
  * @param migrating The names of the nodes that a guest is leaving or arriving at.
  */
 export function notableNodes(nodes: readonly NodeView[], migrating: readonly string[]): readonly NodeView[] {
-  // A verdict makes a node notable only if some nodes have a different one.
+  // Ignore the failover verdicts if all nodes have the same verdict.
   const verdictsDiffer = new Set(nodes.flatMap(({ failover }) => failover?.answer ?? [])).size > 1;
   const criteria: readonly ((node: NodeView) => boolean)[] = [
     ({ state }) => state !== 'Active' && state !== 'Excluded',

@@ -13,8 +13,8 @@ export interface Scale {
   /** The maximum of the axis. Memory and CPU are fractions, so their axes end at 1. */
   readonly end: number;
   /**
-   * The tolerated range, positioned to contain as many nodes as possible. Undefined if the policy does not
-   * balance this measure.
+   * The load range that the chart shades as balanced. Its width follows from the tolerance, and it is
+   * positioned to contain as many nodes as possible. Undefined if the policy does not balance this measure.
    */
   readonly band: readonly [number, number] | undefined;
 }
@@ -27,7 +27,10 @@ export interface NodeView {
   readonly loads: Readonly<Partial<Record<ScaleName, NodeLoadView>>>;
   /** Whether the loads include an estimate for migrations that ended after the last evaluation. */
   readonly isEstimated: boolean;
-  /** The verdict on losing this node. Undefined if failover is not checked, or if the node is offline. */
+  /**
+   * Whether the cluster survives losing this node. Undefined if failover is not checked or the node is
+   * offline.
+   */
   readonly failover: NodeFailoverView | undefined;
 }
 
@@ -52,6 +55,8 @@ export interface NodeLoadView {
 export interface NodeFailoverView {
   readonly answer: 'Yes' | 'No' | 'Unknown';
   readonly message: string;
-  /** The number of guests that stay down although the answer is yes, because they cannot start elsewhere. */
+  /**
+   * The number of guests that cannot start on any other node. They would stay down even if `answer` is `Yes`.
+   */
   readonly guestsDown?: number;
 }

@@ -2,7 +2,9 @@ import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts'
 import { maxSampleDistanceMs, parseLoadSeries } from '../../policy/status/load-series.ts';
 import type { LoadSample, LoadSeriesView } from './load-chart.ts';
 
-/** Returns the load series of a status, given the usual time between its samples. */
+/**
+ * Builds the load chart's data from a policy's status. `intervalMs` is the usual time between two samples.
+ */
 export function viewLoadSeries(
   { loadSeries = [], history = [], totals }: BalancePolicyStatus,
   intervalMs: number,
@@ -28,9 +30,9 @@ export function viewLoadSeries(
 }
 
 /**
- * Returns when the policy's nth successful migration ended, on the samples' clock. `endMs` is in Proxmox
- * time, which may differ. If necessary, the time is moved to before the first sample that counts the
- * migration, and after the previous sample.
+ * Returns the chart time for the end of the policy's nth successful migration. `endMs` comes from the Proxmox
+ * clock, which may differ from the clock that timestamps the samples. If necessary, the time is shifted so
+ * that it lies between the samples taken just before and just after the migration ended.
  */
 function alignEndTime(endMs: number, nth: number, samples: readonly LoadSample[]): number {
   const beforeMs = samples.findLast(({ migrated }) => migrated < nth)?.timeMs;

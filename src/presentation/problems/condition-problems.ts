@@ -25,7 +25,8 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
     'The cluster is not usable',
   );
   const cause = findCondition(cluster?.status?.conditions, 'Ready')?.reason;
-  // An unusable cluster makes its policies and maintenances fail too, which is not worth repeating.
+  // If the PveCluster is not ready, its policies and maintenances fail too. Report only the cluster's
+  // problem.
   const isConsequence = ({ status }: PolicyFacts | StoredMaintenance) =>
     clusterProblems.length > 0 &&
     ['ClusterNotReady', cause].includes(findCondition(status?.conditions, 'Ready')?.reason);
@@ -59,7 +60,8 @@ export function maintenanceProblems({ metadata, status }: StoredMaintenance): re
 function policyProblems(policy: PolicyFacts): readonly Problem[] {
   const conditions = policy.status?.conditions;
   const ready = findCondition(conditions, 'Ready');
-  // A failed evaluation copies its reason to every other condition.
+  // Skip the Unknown conditions that only repeat the reason of `Ready`. A failed evaluation copies that
+  // reason to every other condition.
   const findings = conditions?.filter(
     ({ status, reason }) => status !== 'Unknown' || reason !== ready?.reason,
   );
@@ -89,7 +91,8 @@ function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFact
   const title = (state: string) => `The drain of ${abbreviateList(drainNodes, 3)} is ${state}`;
   if (drained?.status !== 'False') return fromCondition(drained, 'DrainStuck', title('unconfirmed'));
   if (isPlanned && isRunning(status)) return [];
-  // During a run the condition has the run's reason, even if the run moves no guest off these nodes.
+  // Default to a warning. While a plan is being executed, `Drained` has a harmless reason such as
+  // `Migrating`, even if the plan moves no guest off the drained nodes.
   const severity = severityOf(drained) ?? 'Warning';
   const message = status?.evaluation?.notDrained ?? drained.message;
   return [{ kind: 'DrainStuck', severity, title: title(isPlanned ? 'waiting' : 'stuck'), message }];
@@ -122,11 +125,15 @@ function cslbViolations(message: string): string | undefined {
   return message.slice(start, end < 0 ? undefined : end + ending.length);
 }
 
-/** Counts Optimize's rule violations, without the guests on drained nodes, which `Drained` reports. */
+/**
+ * Counts the rule violations that the Optimize strategy found. Guests on drained nodes are not counted,
+ * because the `Drained` condition reports them.
+ */
 function countViolations({ imbalance, conditions }: NonNullable<PolicyFacts['status']>): number {
   const { unmet = 0, undrained } = imbalance ?? {};
   if (undrained !== undefined) return unmet - undrained;
-  // An older operator or CRD stores only the sum.
+  // An older operator or CRD does not store `undrained`. In that case, use `unmet` only if no drain is
+  // pending.
   const drained = findCondition(conditions, 'Drained');
   return drained === undefined || drained.status === 'True' ? unmet : 0;
 }
@@ -139,7 +146,7 @@ function notReady(
   const ready = findCondition(conditions, 'Ready');
   if (!ready) return [];
   const title = TITLES[ready.reason] ?? defaultTitle;
-  // A stalled object needs the user, whatever the reason.
+  // A Stalled object needs manual intervention, so the problem is critical regardless of its reason.
   if (isStalled(conditions)) return [{ kind, severity: 'Critical', title, message: ready.message }];
   return fromCondition(ready, kind, title);
 }

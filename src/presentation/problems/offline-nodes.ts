@@ -11,8 +11,9 @@ import { readReports } from '../guest-reasons.ts';
 const ADVICE = 'Run `pvecm status` on another node.';
 
 /**
- * Reports nodes that are offline, unless they were drained or rebooted on purpose. The policy's status has
- * their names. The PveCluster's status has only a count, but is usually updated first.
+ * Reports nodes that are offline, unless they were drained or rebooted on purpose. Two sources are used. The
+ * policy's status names the offline nodes. The PveCluster's status only counts them, but is usually updated
+ * first.
  */
 export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
   const offline = offlineAtEvaluation(facts);
@@ -28,13 +29,16 @@ export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
   return [{ kind: 'NodeDown', severity: 'Critical', title, message }, ...named];
 }
 
-/** Returns the nodes that the last evaluation found offline, without those known to be back. */
+/**
+ * Returns the nodes that the last evaluation found offline, except those that are known to be online again.
+ */
 function offlineAtEvaluation(facts: ClusterFacts): readonly string[] {
   const { policy, cluster } = facts;
   const { nodes = [], lastEvaluationTime = '' } = policy?.status ?? {};
   const isNewer = (time = '') => Date.parse(time) > Date.parse(lastEvaluationTime);
   const { nodes: counts, lastProbeTime, conditions } = cluster?.status ?? {};
-  // A failed probe keeps the old counts.
+  // Trust the PveCluster's node counts only if it is Ready, because a failed probe leaves the old counts in
+  // place.
   const isProbed = isNewer(lastProbeTime) && findCondition(conditions, 'Ready')?.status === 'True';
   if (isProbed && counts && counts.online === counts.total) return [];
   const rebooted = rebootedSince(lastEvaluationTime, facts);

@@ -11,12 +11,15 @@ const MAX_DELAY_MS = 180_000;
 const FIRST_STATUS_TIMEOUT_MS = 30_000;
 /** How long an operator may still write after its last Lease renewal. */
 const LEASE_GRACE_MS = 30_000;
-/** How long a maintenance may show no progress if nothing else shows that the operator runs. */
+/**
+ * How long a maintenance may make no progress before its status is reported as possibly stale. This applies
+ * only if there is no other evidence that the operator is running.
+ */
 const MAX_SILENCE_MS = 900_000;
 
 const ADVICE = "Check the operator's pod and its log.";
 
-/** Returns the signs that no operator keeps the cluster's status up to date. */
+/** Returns the problems that suggest that no operator is updating the cluster's status. */
 export function stalenessProblems(facts: ClusterFacts, now: number): readonly Problem[] {
   const problem = expiredLease(facts) ?? overdueEvaluation(facts, now) ?? silentMaintenance(facts, now);
   return problem ? [problem] : unreconciledObjects(facts, now);
@@ -25,7 +28,8 @@ export function stalenessProblems(facts: ClusterFacts, now: number): readonly Pr
 function expiredLease({ lease, policy, cluster }: ClusterFacts): Problem | undefined {
   if (lease?.kind !== 'Expired') return undefined;
   const writtenAt = latest([policy?.status?.lastEvaluationTime, cluster?.status?.lastProbeTime]);
-  // A later write shows that the Lease was left behind by another installation.
+  // Ignore the expired Lease if a status was written after it expired. An operator is then running, and the
+  // Lease is a leftover from another installation.
   if (writtenAt > Date.parse(lease.renewTime) + LEASE_GRACE_MS) return undefined;
   return {
     kind: 'Stale',
@@ -55,7 +59,8 @@ function overdueEvaluation(
       message: `An evaluation is overdue. ${ADVICE}`,
     };
   }
-  // Evaluations pause during a run, so only the Lease distinguishes a slow migration from a dead operator.
+  // The operator does not evaluate a policy while its migrations run. Only the Lease can then distinguish a
+  // slow migration from a dead operator.
   const timeoutMs = parseDuration(policy.spec.migration.timeout) ?? 0;
   const isTracked = delayMs <= timeoutMs || migrations.some(({ state }) => state === 'Overdue');
   if (lease?.kind === 'Live' && isTracked) return undefined;

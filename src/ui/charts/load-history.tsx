@@ -23,7 +23,7 @@ export function LoadHistory({ series, history }: LoadHistoryProps) {
       </p>
     );
   }
-  // The cluster's clock may be ahead of the browser's.
+  // Extend the axis to the last sample if the cluster's clock is ahead of the browser's.
   const toMs = Math.max(nowMs, last.timeMs);
   const marks: readonly MigrationMark[] = [
     ...unlisted.map((group) => ({

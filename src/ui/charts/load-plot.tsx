@@ -39,7 +39,7 @@ export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toM
     20;
   const points = (some: readonly LoadSample[], line: (typeof LINES)[number]) =>
     some.map((sample) => `${x(sample.timeMs) * 1_000},${end - sample[resource][line]}`).join(' ');
-  // A tick near the right edge would overlap the "now" label.
+  // Omit ticks near the right edge, where they would overlap the "now" label.
   const ticks = timeTicks(fromMs, toMs).filter((timeMs) => x(timeMs) < 0.87);
   const summary = describeChange(samples, resource);
   const hovered = pointerMs === undefined ? undefined : sampleAt(periods, pointerMs);
@@ -101,7 +101,10 @@ export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toM
   );
 }
 
-/** The minimum distance between marks, as a fraction of the axis. Closer marks share one badge. */
+/**
+ * The minimum distance between migration markers, as a fraction of the time axis. Markers that are closer
+ * together are merged into one badge.
+ */
 const MIN_MARK_DISTANCE = 0.05;
 
 function Migrations({ marks, x }: Pick<LoadPlotProps, 'marks'> & { readonly x: (timeMs: number) => number }) {

@@ -20,7 +20,8 @@ export function MigrationCell({ row, nodes, steps }: MigrationCellProps) {
     .map((step) => ({ step, from: rowOf(step.source), to: rowOf(step.target) }))
     .filter(({ from, to }) => from >= 0 && to >= 0)
     .toSorted((a, b) => Math.abs(a.to - a.from) - Math.abs(b.to - b.from));
-  // Above the limit, no arrows are drawn, because a subset would mislead. The labels still name the routes.
+  // With more than `MAX_ARROWS` routes, draw no arrows, because showing only some would mislead. The text
+  // labels then name the source nodes.
   const lanes = routes.length > MAX_ARROWS ? [] : routes;
   const arriving = steps.filter(({ target }) => target === nodes[row]?.name);
   const [first] = arriving;
@@ -45,7 +46,9 @@ export function MigrationCell({ row, nodes, steps }: MigrationCellProps) {
 }
 
 interface ArrowProps {
-  /** The source's row relative to the target's. Negative if the source is further up. */
+  /**
+   * The offset in table rows from the target node to the source node. Negative if the source is further up.
+   */
   readonly rows: number;
   readonly lane: number;
   readonly isPlanned: boolean;

@@ -45,7 +45,7 @@ export function NodeDetails({ node: { name, state, failover }, cluster, source, 
   );
 }
 
-/** The label of each mobility, in the order of the legend. */
+/** The labels that say whether a guest can migrate, in the order of the legend. */
 const LABELS: Readonly<Record<Mobility, string>> = {
   Blocked: 'cannot move',
   Held: 'held for now',
@@ -117,7 +117,9 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Ex
   );
 }
 
-/** The maximum length of a reason on a tile. A longer one appears only once the guest is selected. */
+/**
+ * The maximum length of the explanation on a guest's tile. Longer text is shown only for the selected guest.
+ */
 const MAX_DETAIL_LENGTH = 30;
 
 interface TileProps {

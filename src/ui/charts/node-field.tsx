@@ -12,8 +12,8 @@ interface NodeFieldProps {
 }
 
 /**
- * Draws the nodes of a large cluster side by side, the busiest first. Keyboard users select them in the
- * table.
+ * Draws the nodes of a large cluster side by side, the busiest first. The chart has no keyboard controls,
+ * because nodes can also be selected in the node table.
  */
 export function NodeField({ scale, nodes, selected, select }: NodeFieldProps) {
   const [hovered, setHovered] = useState<string>();

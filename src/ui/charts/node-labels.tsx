@@ -17,7 +17,10 @@ export function StateBadge({ state }: { readonly state: NodeState }) {
   return <span class={`node-badge ${tone}`}>{label}</span>;
 }
 
-/** A node's failover verdict. It is green only if every guest of the node can run again. */
+/**
+ * A badge that shows whether the cluster survives the loss of a node. It is green only if all of the node's
+ * guests can restart elsewhere.
+ */
 export function Verdict({ answer, guestsDown }: NodeFailoverView) {
   if (answer === 'Unknown') return <span class="node-badge">Unknown</span>;
   if (answer === 'No') return <span class="node-badge tone-bad">No</span>;

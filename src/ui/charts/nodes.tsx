@@ -15,8 +15,8 @@ import { NodeField } from './node-field.tsx';
 import { NodeRows } from './node-rows.tsx';
 
 /**
- * The maximum number of nodes that get a table row each. A larger cluster gets one chart per scale, and rows
- * only for its notable nodes.
+ * The maximum number of nodes that get a table row each. A larger cluster gets one chart per load metric, and
+ * table rows only for the nodes that need attention.
  */
 const MAX_ROWS = 16;
 const MAX_NOTABLE_ROWS = 10;

@@ -4,14 +4,16 @@ const REQUEST = 'request';
 /** This tab's copy of the secret that the server requires. */
 export interface Secret {
   value(): string;
-  /** Records whether the server accepts the secret. If it does not, the other tabs are asked for theirs. */
+  /**
+   * Records whether the server accepts the secret. After a rejection, asks the other tabs for their secret.
+   */
   setAccepted(isAccepted: boolean): void;
 }
 
 /**
- * Takes the secret from the URL fragment, also when a new address is pasted later, and removes it from the
- * address bar. Tabs of the same origin share the secret over a channel. Cookies would leak it to other ports,
- * and local storage would outlive the tabs.
+ * Reads the secret from the URL fragment and removes it from the address bar. This is repeated if the user
+ * pastes a new URL into the tab. Tabs of the same origin share the secret over a BroadcastChannel. A cookie
+ * would leak the secret to other ports, and local storage would keep it after the tabs are closed.
  */
 export function trackSecret(): Secret {
   const channel = new BroadcastChannel(STORAGE_KEY);

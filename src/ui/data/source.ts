@@ -26,7 +26,10 @@ export function savedSource({ state, guests }: SavedPage): Source {
   };
 }
 
-/** The delay before reconnecting, and the polling interval if the server has no stream to spare. */
+/**
+ * The delay before reconnecting. If the server has reached its limit of open streams, the UI polls at this
+ * interval instead.
+ */
 const RETRY_MS = 1_000;
 /** How long to wait for another tab to share its secret. */
 const HANDOVER_MS = 200;

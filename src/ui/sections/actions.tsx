@@ -3,7 +3,10 @@ import { type PageAction, type PageState, permissionKey } from '../../presentati
 import { shortTime } from '../components/times.tsx';
 import type { Source } from '../data/source.ts';
 
-/** Runs the buttons' actions. Their state lives here, because a button may be gone when its action ends. */
+/**
+ * Runs the actions that buttons trigger. An action's state is kept here and not in its button, because the
+ * button may be unmounted before the action ends.
+ */
 export interface Actions {
   /** The Kubernetes context and namespaces that the actions apply to. */
   readonly scope: string;
@@ -34,7 +37,10 @@ const LABELS: Readonly<Record<PageAction['kind'], string>> = {
 const CONNECTION_LOST =
   'The connection to `kubectl cslb ui` failed. Use `kubectl cslb` in a terminal to check the state and try again.';
 
-/** Returns the actions, which are undefined if the UI is read-only, and the notices that show their state. */
+/**
+ * A hook that returns `actions` for the buttons, and `notices` that show each action's progress and result.
+ * `actions` is undefined if the UI is read-only.
+ */
 export function useActions(source: Source, page: PageState | undefined) {
   const [notices, setNotices] = useState<readonly Notice[]>([]);
   const permissions = page?.rights;
@@ -82,7 +88,8 @@ function keyOf(action: PageAction): string {
 
 function denialOf(action: PageAction, permissions: NonNullable<PageState['rights']>): string | undefined {
   if (action.kind === 'StopEverything') {
-    // One permission is enough, because the stop applies to whatever the user may change.
+    // Allow "Stop everything" if the user has any write permission. The action suspends only the objects that
+    // the user may change.
     const denials = Object.values(permissions);
     return denials.includes(null) ? undefined : (denials[0] ?? undefined);
   }
@@ -96,7 +103,9 @@ function denialOf(action: PageAction, permissions: NonNullable<PageState['rights
 /** How long an action may be pending before the notice explains the delay. */
 const SLOW_ACTION_MS = 2_000;
 
-/** Matches the capitalised NOT with which a command warns that something is still running. */
+/**
+ * Matches the warnings in a command's output. Commands write "NOT" in capitals if something is still running.
+ */
 const WARNING = /\bNOT\b/;
 
 function NoticeBox({ action, state, lines, endedAt, close }: Notice & { readonly close: () => void }) {

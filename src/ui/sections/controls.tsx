@@ -18,7 +18,10 @@ interface ActionButtonProps extends WithActions {
   readonly children: string;
 }
 
-/** A button that runs an action. Without the permission it stays visible, and names the missing role. */
+/**
+ * A button that runs an action. If the user lacks the RBAC permission, the button is disabled and its tooltip
+ * names the missing role.
+ */
 function ActionButton({ actions, action, isMain, confirm, children }: ActionButtonProps) {
   const denial = actions.denial(action);
   const isDisabled = denial !== undefined || actions.isPending(action);
@@ -30,7 +33,7 @@ function ActionButton({ actions, action, isMain, confirm, children }: ActionButt
       title={denial}
       aria-description={denial}
       onClick={({ detail: clicks }) => {
-        // The second click of a double click on Suspend would hit Resume.
+        // Ignore the second click of a double click. By then, a Suspend button may have turned into Resume.
         if (clicks > 1) return;
         if (confirm && !isDisabled) confirm();
         else void actions.run(action);
@@ -44,7 +47,7 @@ function ActionButton({ actions, action, isMain, confirm, children }: ActionButt
 interface ConfirmationProps extends WithActions {
   readonly title: string;
   readonly label: string;
-  /** The action to confirm. Undefined once it can no longer be confirmed. */
+  /** The action to confirm. Undefined if it has become invalid, for example because the plan was replaced. */
   readonly action: PageAction | undefined;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
@@ -84,8 +87,8 @@ interface PolicyControlsProps extends WithActions, Pick<ClusterView, 'plan' | 'a
 const MAX_CONFIRMED_STEPS = 8;
 
 /**
- * The approve button and its dialog. The dialog keeps the plan that it was opened for, so that a newer plan
- * is never approved unseen.
+ * The approve button and its confirmation dialog. An open dialog keeps showing the same plan, so that the
+ * user cannot accidentally approve a newer plan without reviewing it.
  */
 function Approval({ policy: { namespace, name }, plan, approvable, actions }: PolicyControlsProps) {
   const [opened, setOpened] = useState<PlanView & NonNullable<ClusterView['approvable']>>();
