@@ -1,6 +1,9 @@
-/** The reasons in `status.plan.blocked`, with the meanings that commands, web UI and reference show. */
+/**
+ * The reasons why a guest cannot migrate, as listed in `status.plan.blocked`. The descriptions appear in the
+ * CLI, the web UI and the reference documentation.
+ */
 export const BLOCK_REASONS = {
-  // Required by the policy
+  // Blocked by the policy's settings
   Excluded: 'The policy excludes the guest, or it has the tag `pve-cslb-ignore` or `pve-cslb-stay`.',
   NodeExcluded: 'The policy excludes its node.',
   ContainerNeedsRestart: 'It is a container, and would have to restart.',
@@ -37,7 +40,7 @@ export const BLOCK_REASONS = {
   InNoDomain: 'A required rule counts by domain, and no target is in one.',
   FurtherApart: 'A required Affinity ties it to guests that are on no target.',
 
-  // What binds it to its node
+  // Dependencies on the guest's current node, and unsuitable target nodes
   Passthrough: 'It uses devices of its node.',
   TiedToNode: 'It could lose its backups, a snippet, its network or another host resource.',
   LocalImage: 'It uses a CD image, a directory or a device of its node, which Proxmox does not copy.',
@@ -65,7 +68,7 @@ export const BLOCK_REASONS = {
 
 export type BlockReason = keyof typeof BLOCK_REASONS;
 
-/** Returns the meaning of a reason, or the reason itself if only a newer operator knows it. */
+/** Returns a reason's description. An unknown reason, written by a newer operator, is returned unchanged. */
 export function meaningOf(reason: string): string {
   return new Map<string, string>(Object.entries(BLOCK_REASONS)).get(reason) ?? reason;
 }

@@ -14,8 +14,8 @@ export type ConditionUpdate =
       readonly message: string;
     }
   /**
-   * Removes a condition. `Reconciling` and `Stalled` exist only while True, and the others only while the
-   * spec enables them.
+   * Removes a condition. `Reconciling` and `Stalled` exist only while they are True. `Drained` and
+   * `SurvivesNodeLoss` exist only while the spec enables them.
    */
   | {
       readonly type: 'Reconciling' | 'Stalled' | 'Drained' | 'SurvivesNodeLoss';
@@ -26,11 +26,12 @@ export type ConditionUpdate =
 export const MAX_CONDITION_MESSAGE_LENGTH = 1024;
 
 /**
- * Applies the updates to the conditions. `lastTransitionTime` changes only if the status does. Other
- * conditions and the order are preserved.
+ * Applies the updates to the conditions. `lastTransitionTime` changes only if the condition's status changes.
+ * Conditions without an update are kept, and the order is preserved.
  *
- * Unknown types are omitted. Server-side apply then removes conditions written by a newer operator, which
- * would go stale, and keeps the conditions of other field managers.
+ * Condition types that this version does not know are omitted from the result. If a newer operator wrote such
+ * a condition, server-side apply removes it, so it cannot go stale. If another field manager owns the
+ * condition, server-side apply keeps it.
  */
 export function withConditions(
   conditions: readonly Condition[] | undefined,

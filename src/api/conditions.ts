@@ -1,7 +1,7 @@
 /**
  * The condition types of our kinds. Ready, Reconciling and Stalled follow kstatus, which GitOps tools use.
- * Reconciling and Stalled are present only while True. Drained is present only if a policy sets `drainNodes`,
- * and SurvivesNodeLoss only if it sets `failures`.
+ * Reconciling and Stalled are present only while True. Drained is present only if a policy sets
+ * `placement.drainNodes`. SurvivesNodeLoss is present only if a policy sets `placement.failures`.
  */
 export const CONDITION = {
   Ready: 'Ready',

@@ -4,7 +4,10 @@ import type { Reason } from './reasons.ts';
 export type MaintenanceAction = NodeMaintenanceSpec['action'];
 
 interface ActionTraits {
-  /** The step after the drain. `Reboot` also requires the power privileges and the `onboot` check. */
+  /**
+   * What happens to a node after it is drained. `Reboot` requires the Proxmox privilege to reboot nodes, and
+   * enables the check of the guests' `onboot` setting.
+   */
   readonly afterDrain: 'Reboot' | 'KeepEmpty';
   /** The state in which a node counts as done. */
   readonly finalState: MaintainedNode['state'];
@@ -12,7 +15,8 @@ interface ActionTraits {
   readonly completeReason: Reason;
   readonly movesStoppedGuests: boolean;
   /**
-   * Whether a drained node stays closed to policies while the maintenance is suspended or between windows.
+   * Whether BalancePolicies must keep guests off a drained node even while the NodeMaintenance is suspended
+   * or outside its windows.
    */
   readonly keepsNodeWhilePaused: boolean;
 }

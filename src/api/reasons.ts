@@ -1,4 +1,4 @@
-/** The reasons of conditions, with the meanings that the generated reference shows. */
+/** The condition reasons. Their descriptions appear in the generated reference documentation. */
 export const REASONS = {
   // Normal operation
   Succeeded: 'The last reconcile succeeded.',

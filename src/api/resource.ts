@@ -11,14 +11,17 @@ export const GUEST_REPORT = defineKind('GuestReport', 'guestreports');
 
 /** Setting this annotation to a new value requests an immediate evaluation. */
 export const REQUESTED_AT = `${GROUP}/requested-at`;
-/** Setting this annotation on a BalancePolicy to a plan ID approves exactly that plan for one run. */
+/**
+ * To approve a plan, a user sets this annotation on the BalancePolicy to the plan's ID. The approval is valid
+ * for one execution of that plan.
+ */
 export const APPROVE = `${GROUP}/approve`;
 /**
  * Setting this annotation to a new value marks failed nodes as repaired. A BalancePolicy uses them as
  * migration targets again, and a NodeMaintenance that stopped at a failed node continues.
  */
 export const RETRY_NODES = `${GROUP}/retry-nodes`;
-/** The finalizer of a NodeMaintenance while a node reboots. */
+/** The finalizer that is set on a NodeMaintenance while one of its nodes reboots. */
 export const REBOOT = `${GROUP}/reboot`;
 /** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */
 export const POLICY_LABEL = `${GROUP}/policy`;

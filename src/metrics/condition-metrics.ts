@@ -28,8 +28,11 @@ export const MAINTENANCE_GAUGES: StatusGauges<NodeMaintenanceStatus> = {
 };
 
 /**
- * Returns one sample per existing condition, so a status change updates a value and does not end a series.
- * `Detailed` adds three samples per type with a `status` label: 1 for the current status, 0 for the others.
+ * Returns one sample for each condition that the object has. The condition's status is encoded in the value
+ * rather than in a label, so the series continues when the status changes.
+ *
+ * With `Detailed`, each condition type also gets three samples with a `status` label (True, False, Unknown).
+ * The sample for the current status is 1, and the other two are 0.
  */
 export function conditionSamples(
   types: readonly ConditionType[],

@@ -9,7 +9,7 @@ import { countByState, isRuleConflict, POLICY_CONDITIONS } from './policy-metric
 import { registerProxmoxClientMetrics } from './proxmox-client-metrics.ts';
 import { registerStatusGauges, type StatusGauges } from './read-gauge.ts';
 
-/** Block reasons that are no longer produced, but that existing alerts may refer to. */
+/** Obsolete `reason` labels of `pve_cslb_blocked_guests`, kept because existing alerts may refer to them. */
 const RETIRED_REASONS = ['OlderVersion'];
 const STATES: readonly MigrationState[] = ['Pending', 'Running', 'Queued', 'Overdue'];
 

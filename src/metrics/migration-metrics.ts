@@ -13,9 +13,10 @@ const GUEST_TYPES = ['qemu', 'lxc'] as const;
 type PolicyLabels = Readonly<Record<'namespace' | 'policy', string>>;
 
 /**
- * Registers metrics for the migrations that ended since the process started. A policy's series start at 0 as
- * soon as the policy may migrate, so that its first failure shows as an increase. With `FromStart`, they
- * start as soon as the policy exists. They are removed when the policy is deleted.
+ * Registers metrics for the migrations that ended since the process started. A policy's series are
+ * initialized to 0 as soon as the policy may migrate guests, so that PromQL's `increase()` sees the first
+ * failure. If `start` is `FromStart`, the series are initialized as soon as the policy exists. The series are
+ * removed when the policy is deleted.
  */
 export function registerMigrationMetrics(
   registry: Registry,
@@ -26,8 +27,9 @@ export function registerMigrationMetrics(
   const timed = new Set<string>();
 
   /**
-   * Initializes the policy's missing series. Histograms have many series, so they are created only once a
-   * migration is in flight, which is still before their first observation.
+   * Initializes the policy's missing series to 0. To limit cardinality, the histograms are initialized only
+   * once a migration is in flight. That is early enough, because nothing is observed until the migration
+   * ends.
    */
   function initializeSeries({ namespace, name }: NamespacedName, isMigrating: boolean): PolicyLabels {
     const key = objectKey({ metadata: { namespace, name } });

@@ -19,11 +19,14 @@ export interface OperatorMetricsOptions {
   readonly clock: Clock;
   /** Returns the current event loop lag. */
   readonly eventLoopLagMs: () => number;
-  /** Name of the lease; undefined without leader election. */
+  /** The name of the leader election Lease. Undefined if leader election is disabled. */
   readonly lease: string | undefined;
   /** Host and port of the Kubernetes API server. */
   readonly apiServer: string;
-  /** Returns the policies that this replica reconciles. Empty on a standby, to avoid counting them twice. */
+  /**
+   * Returns the policies that this replica reconciles. A standby replica returns none, so that only the
+   * leader exports each policy's metrics.
+   */
   readonly policies: () => readonly StoredPolicy[];
   readonly clusters: () => readonly StoredCluster[];
   readonly maintenances: () => readonly StoredMaintenance[];

@@ -18,7 +18,7 @@ export const POLICY_CONDITIONS = [
 
 /**
  * The gauges for each policy's last evaluation. They are read from the status, so a new leader exposes them
- * immediately. Ratios have the status's precision of 0.1%.
+ * immediately. Ratios have a precision of 0.1%, because the status stores rounded percentages.
  */
 export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
   pve_cslb_imbalance_ratio: {

@@ -73,7 +73,7 @@ export function registerProxmoxClientMetrics(
       }
     },
     requestEnded({ endpoint, method, failure, milliseconds }) {
-      // Responses may still arrive after `closed`.
+      // Ignore responses that arrive after `closed()`, so that they do not recreate the removed series.
       if (!referenceCounts.has(endpoint)) return;
       requests.inc({ endpoint, method });
       seconds.inc({ endpoint }, milliseconds / 1_000);

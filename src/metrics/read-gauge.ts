@@ -50,7 +50,7 @@ export function registerStatusGauges<Status extends object>(
 ): void {
   for (const [gauge, { help, labels = [], read }] of Object.entries(gauges)) {
     const readAll = () =>
-      // Every field of a status is optional.
+      // The cast of `{}` is safe, because every field of a status is optional.
       objects().flatMap(({ metadata: { namespace, name }, status = {} as Status }) =>
         samplesOf(read(status, clock)).map(({ labels, value }) => ({
           labels: { namespace, [kind]: name, ...labels },

@@ -84,7 +84,7 @@ export function registerReconcileMetrics(
 }
 
 function resultOf({ result, failure }: EndedReconcile): (typeof RESULTS)[number] {
-  // These failures are expected: another client wrote first, or the operator is shutting down.
+  // Count expected failures as requeues: another client wrote first, or the operator is shutting down.
   if (failure === 'Conflict' || failure === 'CutShort') return 'requeue';
   if (failure !== undefined) return 'error';
   return result === 'Done' ? 'success' : 'requeue_after';

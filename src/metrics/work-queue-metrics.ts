@@ -70,7 +70,8 @@ export function registerWorkQueueMetrics(
       labels: LABELS,
       read: running((ages) => Math.max(0, ...ages)),
     },
-    // This gauge reveals a namespace that is held back by its worker quota.
+    // This gauge shows when a namespace's objects wait because the namespace has used up its quota of
+    // workers.
     pve_cslb_queue_oldest_seconds: {
       help: 'The longest time that an object of the namespace has waited for its turn so far, in seconds. Absent when none waits.',
       labels: ['controller', 'namespace'],
@@ -106,7 +107,10 @@ export function registerWorkQueueMetrics(
   };
 }
 
-/** Creates a queue's state: the monotonic time at which each key was added or taken, oldest first. */
+/**
+ * Creates the state of one queue. `added` and `taken` map each object key to the monotonic time at which it
+ * was enqueued or dequeued, oldest first.
+ */
 function newQueue(name: string) {
   const labels = { name, controller: name };
   return { labels, added: new Map<string, number>(), taken: new Map<string, number>() };

@@ -6,12 +6,12 @@ import { continueRun } from './run/continue-run.ts';
 import { endRunIfStopped, isBusy } from './run/run.ts';
 
 /**
- * Records the progress or outcome of each in-flight migration, then starts the run's next migrations. The
- * caller must not plan again while `isBusy` returns true.
+ * Records the progress or outcome of each in-flight migration, then starts the next migrations of the current
+ * plan. The caller must not plan again while `isBusy` returns true.
  *
  * @param notReady An error that prevents new migrations. It is thrown after the outcomes are recorded.
- * @returns Milliseconds until the containers of failed migrations are polled again, or undefined if there are
- *   none.
+ * @returns The milliseconds until the next poll of containers whose migration failed. Undefined if no
+ *   container is being watched.
  */
 export async function followMigrations(
   context: MigrationContext,

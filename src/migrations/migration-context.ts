@@ -9,15 +9,15 @@ import type { ConcurrencyLimits } from './record/in-flight.ts';
 import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './record/migration-record.ts';
 
 /**
- * The dependencies for executing plans during one reconcile. They are provided by the plan's owner: a
- * BalancePolicy, a NodeMaintenance or a run of `cslb balance`.
+ * The dependencies for executing plans during one reconcile. They are provided by the plan's owner, which is
+ * a BalancePolicy, a NodeMaintenance or the `cslb balance` command.
  */
 export interface MigrationContext extends ClusterIdentity {
   readonly proxmox: ProxmoxCluster;
   /**
-   * Reads the cluster as the owner's plans see it.
+   * Reads the cluster's nodes and guests, in the form that the owner uses for planning.
    *
-   * @param until As for `ProxmoxCluster.readInventory`.
+   * @param until See `ProxmoxCluster.readInventory`.
    */
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
   readonly record: RecordStore;
@@ -27,7 +27,7 @@ export interface MigrationContext extends ClusterIdentity {
   limits(): MigrationLimits;
   /** Returns the migrations of all other owners on the same physical cluster. */
   others(): OtherMigrations;
-  /** Returns why the run may start no more migrations, or undefined if it may continue. */
+  /** Returns why no more migrations of the plan being executed may start, or undefined if they may. */
   stopReason(run: Run): string | undefined;
   readonly leadership: Leadership;
   readonly clock: Clock;
@@ -35,8 +35,8 @@ export interface MigrationContext extends ClusterIdentity {
   /** Aborted when the process shuts down or the reconcile times out. */
   readonly signal: AbortSignal;
   /**
-   * Aborted one shutdown grace period after `signal`, so that a request can finish and its response be
-   * stored.
+   * Like `signal`, but aborted only after the shutdown grace period. This leaves time to finish a request and
+   * to store its response.
    */
   readonly graceSignal: AbortSignal;
   /** Aborted when the reconcile has ended and no longer needs the data that it read. */
@@ -55,7 +55,7 @@ export interface Leadership {
 /** The leadership of a process that runs without leader election. */
 export const SOLE_LEADERSHIP: Leadership = { isCertain: () => true };
 
-/** An update that touches only the migration record's fields, so it applies to any status that has them. */
+/** A status update that changes only `MigrationRecord` fields, and so works for every kind of owner. */
 export type RecordChange = <S extends MigrationRecord>(status: S) => S;
 
 /** Persists the migration record in an object's status or in a file. */
@@ -63,13 +63,13 @@ export interface RecordStore {
   /** The record as it was last read or written. */
   readonly status: MigrationRecord;
   /**
-   * Writes the change once, unless it is a no-op. Throws Conflict if the record has changed since it was
-   * read.
+   * Makes one attempt to write the change, and skips the write if nothing changes. Throws `Conflict` if
+   * another client has changed the record since it was read.
    */
   store(change: RecordChange): Promise<void>;
   /**
-   * Retries until the change is written. Use it for data that must not be lost, such as a UPID or an outcome.
-   * Throws ObjectGone.
+   * Retries until the change is written. Use it for data that must not be lost, such as a task ID or an
+   * outcome. Throws `ObjectGone` if the object has been deleted.
    */
   storeWithRetry(change: RecordChange): Promise<void>;
 }
@@ -108,7 +108,10 @@ export interface MigrationAnnouncer {
   overdue(entry: MigrationEntry): void;
   notConverging(entry: MigrationEntry): void;
   adopted(entry: MigrationEntry): void;
-  /** Reports that a drain or a Pin migrates a guest despite a tie to its node. */
+  /**
+   * Warns that a guest is being migrated although it depends on something on its node, such as a backup job.
+   * Only a drain or a Pin rule forces such a migration.
+   */
   tieOverridden(warning: string): void;
   /** Reports a container that was shut down for a migration and is still stopped. */
   containerStopped(entry: HistoryEntry): void;

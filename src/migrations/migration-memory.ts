@@ -4,8 +4,9 @@ import type { BalanceSettings, PlannedMigration } from '../balancing/model/plan.
 import type { GuestMove } from './record/companions.ts';
 
 /**
- * The in-memory state of one owner's migrations. A restart loses it: migrations that were not requested yet
- * are dropped, and all timers start over. Safety must therefore never depend on this state.
+ * The in-memory migration state of one BalancePolicy, NodeMaintenance or `cslb balance` command. This state
+ * is lost when the process restarts: planned migrations that were not requested yet are dropped, and all
+ * timers start over. Safety must therefore never depend on this state.
  */
 export interface MigrationMemory {
   run: Run | undefined;
@@ -14,15 +15,25 @@ export interface MigrationMemory {
   /** The state of each in-flight migration, by entry ID. Read it with `entryMemory`. */
   readonly entries: Map<string, EntryMemory>;
   /**
-   * Containers whose migration failed, by entry ID and VMID. They are kept here because `historyLimit` may be
-   * 0. The value is undefined once a container is no longer watched.
+   * The containers that are watched because their migration failed, keyed by entry ID and VMID.
+   * `status.history` is not enough for this, because `historyLimit` may be 0. The value is undefined once a
+   * container is no longer watched.
    */
   readonly watched: Map<string, HistoryEntry | undefined>;
-  /** UPIDs of tasks that ended since the last plan; the cluster's list shows them as running for a while. */
+  /**
+   * The IDs (UPIDs) of tasks that have ended since the last plan. They are remembered because Proxmox's
+   * cluster-wide task list keeps showing a finished task as running for a while.
+   */
   readonly ended: Set<string>;
-  /** Examinations of blocked guests, carried over to the next plan (`plan/examined-plan.ts`). */
+  /**
+   * The configuration and migration preconditions of guests that could not move, by VMID. The next plan
+   * reuses them instead of reading them again (`plan/examined-plan.ts`).
+   */
   readonly examinations: Map<number, GuestExamination>;
-  /** When the last migration ended, in Proxmox time. It is kept here because `historyLimit` may be 0. */
+  /**
+   * When the last migration ended, on the Proxmox clock. `status.history` does not have this time if
+   * `historyLimit` is 0.
+   */
   lastEnd: number | undefined;
 }
 
@@ -30,21 +41,21 @@ export interface MigrationMemory {
 export interface EntryMemory {
   /** When this process started to track the migration (monotonic). */
   trackedSince?: number;
-  /** True if the request was certainly not sent, although the intent may have been stored. */
+  /** True if the migrate request was certainly not sent, even though the status may have an entry for it. */
   neverSent?: boolean;
-  /** The Proxmox user that sent the request. The credentials may be replaced during the migration. */
+  /** The Proxmox user that sent the request, remembered in case the credentials change mid-migration. */
   requestedAs?: string;
-  /** When the guest was first seen unlocked or absent on the source. Reset when it is seen locked. */
+  /** Since when the guest has been unlocked, or gone from the source node. Reset whenever a lock is seen. */
   quietSince?: number | undefined;
-  /** When each guest that HA moves was first seen on the target, by VMID. */
+  /** For a migration run by HA, maps each VMID to the time when the guest was first seen on the target. */
   readonly arrivals: Map<number, number>;
   /** When guests that HA moves together were first seen on different nodes. */
   apartSince?: number | undefined;
-  /** When each guest was first seen on the target but not running yet, by VMID (monotonic). */
+  /** Maps each VMID to the monotonic time when the guest was first seen on the target but not yet running. */
   readonly unclearSince: Map<number, number>;
   /**
-   * Set while the migration cannot be polled. Holds the last logged error code, and the monotonic time of the
-   * next check for whether to give up.
+   * Set while polling the migration fails. `code` is the last error code that was logged. `nextCheckTime` is
+   * the monotonic time at which to decide again whether to stop tracking the migration.
    */
   pollError?: { readonly code: string; readonly nextCheckTime: number } | undefined;
 }
@@ -55,7 +66,7 @@ export interface Run {
   /** The identity of the physical cluster that the plan was made for. */
   readonly identity: string;
   readonly settings: BalanceSettings;
-  /** A digest of the owner's spec. The run ends when the spec changes. */
+  /** A digest of the spec that the plan was made for. The run ends when the spec changes. */
   readonly specDigest: string;
   /** Whether each request counts towards `spec.maxMigrationsPerDay`. */
   readonly countsTowardsDailyLimit?: boolean;
@@ -64,11 +75,11 @@ export interface Run {
   /** The finished moves, oldest first. */
   readonly ended: readonly EndedMove[];
   /**
-   * A message fragment that names a waiting migration and the reason. Concurrency limits are not reported
-   * here.
+   * A phrase for the status message that says which migration is waiting, and why. It is not set for a
+   * migration that waits only because of the concurrency limits.
    */
   readonly waitReason?: string | undefined;
-  /** When to poll again while other migrations block the run (monotonic). */
+  /** If other migrations are blocking this run, the monotonic time at which to check again. */
   readonly waitsUntil?: number;
 }
 

@@ -6,7 +6,7 @@ import type { MigrationContext } from './migration-context.ts';
 export interface SendOnceRequest<T extends object> {
   /** How long to wait for the response. After a timeout, the result must be read from the cluster's state. */
   readonly timeoutMs: number;
-  /** Stores the intent, so that the next leader knows about the request. */
+  /** Records in the status that the request is about to be sent, so that the next leader knows about it. */
   storeIntent(): Promise<void>;
   /** A final check after the intent is stored. Returning false cancels the request. */
   preflight?(): Promise<boolean>;
@@ -18,8 +18,8 @@ export interface SendOnceRequest<T extends object> {
 
 /**
  * Sends a request that must never be repeated, such as a migration or a reboot. Confirms leadership, stores
- * the intent and then sends the request. A shutdown waits for the response. Throws LeadershipUncertain, with
- * nothing sent, if leadership cannot be confirmed.
+ * the intent and then sends the request. If the operator is shutting down, it still waits for the response.
+ * If leadership cannot be confirmed, sends nothing and throws `LeadershipUncertain`.
  */
 export async function sendOnce<T extends object>(
   { leadership, clock, graceSignal }: Pick<MigrationContext, 'leadership' | 'clock' | 'graceSignal'>,

@@ -9,23 +9,27 @@ import { cpuTimeLimit } from './planning-time.ts';
  * takes 25 ms.
  */
 const MAX_PROBLEM_SIZE = 50_000;
-/** The CPU time that every plan gets. */
+/** The minimum CPU time that a plan may use in the main thread before the attempt is abandoned. */
 const MIN_CPU_MS = 50;
 
 /**
- * The size (nodes × guests) up to which a full search usually ends within `MAX_BLOCKING_MS`. That limit is
- * elapsed time instead of CPU time, so that even a throttled pod renews its Lease in time.
+ * The cluster size (nodes × guests) up to which planning usually finishes within `MAX_BLOCKING_MS`.
+ * `MAX_BLOCKING_MS` measures elapsed time rather than CPU time, so that even a CPU-throttled pod renews its
+ * Lease in time.
  */
 const MAX_SEARCH_SIZE = 2_500;
 const MAX_BLOCKING_MS = 1_000;
-/** The fraction of time that main-thread searches may use. A token bucket allows an initial burst. */
+/** The fraction of time that the main thread may spend planning. A token bucket allows an initial burst. */
 const MAX_DUTY_CYCLE = 0.1;
 const MAX_BURST_MS = 2_000;
 
 /** Makes a plan, or returns undefined if that would block the main thread for too long. */
 export type InlinePlanner = (cluster: Cluster, settings: BalanceSettings) => Plan | undefined;
 
-/** Creates a planner that runs in the main thread. For small clusters, this saves a worker's memory. */
+/**
+ * Creates a planner that runs in the main thread, so that small clusters do not pay the memory cost of a
+ * worker thread.
+ */
 export function createInlinePlanner(clock: Pick<Clock, 'monotonic'>, minCpuMs = MIN_CPU_MS): InlinePlanner {
   let budgetMs = MAX_BURST_MS;
   let lastEnd = clock.monotonic();

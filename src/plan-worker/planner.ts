@@ -16,7 +16,9 @@ export interface PlanRequest {
   readonly signal: AbortSignal;
 }
 
-/** A planner that blocks the calling thread. It suits commands, which have no other work to do. */
+/**
+ * A planner that blocks the calling thread. This is fine for CLI commands, which have no other work to do.
+ */
 export const blockingPlanner: Planner = {
   async makePlan(cluster, settings, { signal }) {
     signal.throwIfAborted();

@@ -5,12 +5,12 @@ import { OperatorError } from '../lib/errors.ts';
 import type { Task, ThreadMessage } from './thread-main.ts';
 
 /**
- * The worker's heap limit. It adds to the main thread's heap, which is half of the container's memory limit.
- * 10,000 guests on 100 nodes need 40 MiB.
+ * The worker thread's heap limit. This memory is in addition to the main thread's heap, which is limited to
+ * half of the container's memory. Planning for 10,000 guests on 100 nodes needs 40 MiB.
  */
 const THREAD_HEAP_MIB = Math.floor(getHeapStatistics().heap_size_limit / 2 / 2 ** 20);
 
-/** A worker thread that makes plans. Replace it after a failed plan, because it may have exited. */
+/** A worker thread that makes plans. After a failed plan, start a new thread: the old one may have exited. */
 export type PlanningThread = Awaited<ReturnType<typeof startPlanningThread>>;
 
 /** Starts the worker thread. Throws if no thread can be started. */

@@ -4,8 +4,9 @@ import type { TimeCheck } from '../balancing/optimize/state/search-context.ts';
 export const PLANNING_CPU_MS = 5_000;
 
 /**
- * Returns a check for whether this thread has used `limit` milliseconds of CPU time, or a fraction of that.
- * CPU time is used so that a busy machine does not produce worse plans.
+ * Returns a function that reports whether this thread has used `limit` milliseconds of CPU time. Its optional
+ * `fraction` argument scales the limit: 0.5 checks for half of it. The limit is on CPU time rather than
+ * elapsed time, so that a busy machine does not produce worse plans.
  */
 export function cpuTimeLimit(limit: number): TimeCheck {
   const startedAt = performance.now();

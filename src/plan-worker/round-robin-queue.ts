@@ -1,10 +1,10 @@
 import { orAborted } from '../lib/abort.ts';
 
-/** A queue that runs one job at a time, round-robin between owners. */
+/** A queue that runs one job at a time. Each job has an owner, such as a namespace, and owners take turns. */
 export type RoundRobinQueue = ReturnType<typeof createRoundRobinQueue>;
 
 export function createRoundRobinQueue() {
-  /** The waiting work, by owner. The first owner is next. */
+  /** The waiting jobs of each owner. The first owner in the map's insertion order is served next. */
   const waiting = new Map<string, readonly (() => void)[]>();
   let isBusy = false;
 

@@ -10,7 +10,7 @@ export interface Task {
   readonly settings: BalanceSettings;
 }
 
-/** A message from the thread. `Started` comes first. */
+/** A message from the worker thread to the main thread. The first message is always `Started`. */
 export type ThreadMessage =
   | { readonly kind: 'Started' }
   | { readonly kind: 'Planned'; readonly plan: Plan }
@@ -19,7 +19,7 @@ export type ThreadMessage =
 /** The URL of this file. It is not hard-coded, because the build renames the file. */
 export const THREAD_MAIN = import.meta.url;
 
-// The main thread loads this file too, only for the path.
+// Serve requests only in a worker thread. The main thread also imports this file, to get `THREAD_MAIN`.
 if (parentPort) serve(parentPort);
 
 function serve(port: NonNullable<typeof parentPort>): void {

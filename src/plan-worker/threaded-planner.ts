@@ -18,8 +18,8 @@ export interface ThreadedPlannerOptions {
 }
 
 /**
- * How long an idle thread (15 MiB) is kept. An evaluation may examine guests and then plan again, and should
- * not need a new thread for that.
+ * How long an idle worker thread is kept alive, at a cost of 15 MiB. A policy evaluation often reads more
+ * guest data and then plans again, and that second plan should reuse the thread.
  */
 const IDLE_MS = 10_000;
 

@@ -13,7 +13,10 @@ import type { MigrationEnd } from '../migrations/record/migration-record.ts';
 /** Reports a policy's activity as Events and log lines. */
 export interface PolicyAnnouncer extends MigrationAnnouncer {
   planned(plan: Plan, planId: string): void;
-  /** Warns about ProxLB tags that the plan does not follow. `planned` also emits this warning. */
+  /**
+   * Warns about guest tags from ProxLB, another Proxmox balancer, that the plan ignores. `planned()` also
+   * emits this warning.
+   */
   unhonouredTags(plan: Plan): void;
   balanced(message: string): void;
   ruleConflict(message: string): void;
@@ -131,7 +134,7 @@ export function describeEnd({ message, downtime }: MigrationEnd): string {
   return downtime ? `${message} Downtime: ${formatDowntime(downtime.milliseconds)}.` : message;
 }
 
-/** The warning about a long pause; undefined if there was none. */
+/** Returns a warning if the migration paused a VM for too long, and undefined otherwise. */
 export function describeLongDowntime(entry: MigrationEntry, { downtime }: MigrationEnd): string | undefined {
   if (!downtime || !isLongDowntime(downtime)) return undefined;
   return `${describeMigration(entry)} paused the VM for ${formatDowntime(downtime.milliseconds)}: check its services. It does not move for balance in the next ${HARD_TO_MIGRATE_DAYS} days.`;

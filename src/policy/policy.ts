@@ -1,6 +1,6 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../api/generated/balance-policy.ts';
 
-/** A policy as its evaluation sees it, whether it comes from a BalancePolicy or from `cslb balance`. */
+/** The input of a policy evaluation. It is built from a BalancePolicy object or by `cslb balance`. */
 export interface Policy {
   /** The policy's unique ID, which goes into the IDs of its plans. */
   readonly uid: string;
@@ -13,9 +13,11 @@ export interface Policy {
 
 /** A user's latest requests. A request is pending until the status records its value as handled. */
 export interface PolicyRequests {
-  /** The token of a request to evaluate the cluster now. */
+  /** An opaque value that a user changes to request an immediate evaluation. */
   readonly evaluation?: string | undefined;
-  /** The token of a request to use failing target nodes again. */
+  /**
+   * An opaque value that a user changes to allow migrations to the nodes in `status.failingTargets` again.
+   */
   readonly retry?: string | undefined;
   /** The ID of the approved plan. */
   readonly approval?: string | undefined;
@@ -28,7 +30,7 @@ export interface PolicyStore {
   /** The policy as last read or stored. */
   readonly policy: Policy;
   readonly status: BalancePolicyStatus;
-  /** Writes the change once. Throws `Conflict` if another client has written since the last read. */
+  /** Makes one attempt to write the change. Throws `Conflict` if another client wrote since the last read. */
   store(change: StatusChange): Promise<void>;
   /** Writes the change, and retries until it is stored. */
   storeWithRetry(change: StatusChange): Promise<void>;

@@ -3,7 +3,7 @@ import type { Policy } from './policy.ts';
 
 type HandledRequests = Pick<BalancePolicyStatus, 'lastHandledReconcileAt' | 'lastHandledRetry'>;
 
-/** Returns the status fields that mark the current requests as handled. */
+/** Returns the status fields that mark the user's current evaluation and retry requests as handled. */
 export function handledRequests({ requests: { evaluation, retry } }: Policy): HandledRequests {
   return {
     ...(evaluation !== undefined && { lastHandledReconcileAt: evaluation }),
@@ -11,14 +11,14 @@ export function handledRequests({ requests: { evaluation, retry } }: Policy): Ha
   };
 }
 
-/** Whether a request for an evaluation is pending. A retry needs an evaluation too. */
+/** Whether a user's request for an evaluation is pending. A request to retry failed nodes also counts. */
 export function isEvaluationRequested(policy: Policy): boolean {
   return (
     isPending(policy.requests.evaluation, policy.status.lastHandledReconcileAt) || isRetryRequested(policy)
   );
 }
 
-/** Whether a request to use failing target nodes again is pending. */
+/** Whether a user's request to retry the nodes in `status.failingTargets` is pending. */
 export function isRetryRequested({ requests, status }: Policy): boolean {
   return isPending(requests.retry, status.lastHandledRetry);
 }
@@ -28,7 +28,7 @@ export function isApproved(policy: Policy, plan: { readonly id: string }): boole
   return pendingApproval(policy) === plan.id;
 }
 
-/** Returns the plan ID of a pending approval that does not match `planId`, if there is one. */
+/** If a user has approved a plan other than `planId` and that approval is unused, returns the approved ID. */
 export function mismatchedApproval(policy: Policy, planId: string): string | undefined {
   const approval = pendingApproval(policy);
   return approval === planId ? undefined : approval;

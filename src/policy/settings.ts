@@ -6,14 +6,21 @@ import { parseDuration } from '../lib/duration.ts';
 import { OperatorError } from '../lib/errors.ts';
 import type { MigrationLimits } from '../migrations/migration-context.ts';
 
-/** The spread that a plan aims for, as a fraction of the tolerance. */
+/**
+ * The imbalance that a plan aims for, as a fraction of `spec.tolerance`. With a tolerance of 20%, a plan
+ * tries to reduce the imbalance to 10%.
+ */
 const TARGET_SPREAD_FRACTION = 0.5;
 
 export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
-// These defaults are documented in the CRD but applied here, because they are valid only for Optimize.
+// These defaults are applied here rather than by the CRD, because the fields are valid only with the Optimize
+// strategy.
 const DEFAULT_LOAD_WINDOW = '15m';
 const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
-/** The value of `BalanceSettings.contentionThreshold`. It applies only if `relieveAbove.cpu` is unset. */
+/**
+ * The CPU load above which a node counts as contended (see `BalanceSettings.contentionThreshold`). It applies
+ * only if `relieveAbove.cpu` is unset.
+ */
 const CONTENTION_THRESHOLD = 0.85;
 
 /**
@@ -54,7 +61,8 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
       memory: fractionOf(relieveAbove.memory, 'relieveAbove.memory'),
       cpu: fractionOf(relieveAbove.cpu, 'relieveAbove.cpu'),
     },
-    // With a tolerance of 100 %, a policy enforces rules but does not balance.
+    // A tolerance of 100% means "enforce rules, but do not balance", so it also disables the default
+    // `relieveAbove` thresholds.
     ...(tolerance === 1 && {
       relievesNone: (['memory', 'cpu'] as const).filter((name) => spec.relieveAbove?.[name] === undefined),
     }),
@@ -95,16 +103,16 @@ export function migrationLimits({
 }
 
 /**
- * Returns the window over which loads are averaged, in milliseconds. It is 0 for Cslb, which uses current
- * loads.
+ * Returns the window over which loads are averaged, in milliseconds. Returns 0 for the Cslb strategy, which
+ * uses the current loads.
  */
 export function loadWindowOf({ strategy, load }: Pick<BalancePolicySpec, 'strategy' | 'load'>): number {
   return strategy === 'Optimize' ? specDuration(load?.window ?? DEFAULT_LOAD_WINDOW, 'spec.load.window') : 0;
 }
 
 /**
- * Whether the policy uses the CPU history to ignore bursts. With `load.window` set, it balances the averages
- * over that window instead.
+ * Whether the policy reads the CPU history in order to ignore short CPU bursts. If `load.window` is set, the
+ * policy uses the average loads over that window instead.
  */
 export function usesCpuHistory({
   strategy,

@@ -4,9 +4,9 @@ import { isRecord } from '../lib/is-record.ts';
 import { DEFAULT_WEIGHTS } from './settings.ts';
 
 /**
- * Returns a digest that is equal for equivalent specs. Tools increase the generation when they add or omit
- * defaults, which must not discard a pending or approved plan. The digest is stored, so later versions must
- * compute the same value.
+ * Returns a digest that is the same for equivalent specs. `metadata.generation` increases even if a client
+ * only adds or omits default values, and such a change must not discard a pending or approved plan. The
+ * digest is stored in the status, so later operator versions must compute the same value.
  */
 export function specDigest({ weights, windows, placement, ...rest }: BalancePolicySpec): string {
   const complete = {

@@ -2,7 +2,7 @@ import type { MigrationWindow } from '../api/generated/balance-policy.ts';
 import type { Run } from '../migrations/migration-memory.ts';
 import { windowState } from './windows.ts';
 
-/** The fields of a BalancePolicy or NodeMaintenance that can stop a run. */
+/** The fields of a BalancePolicy or NodeMaintenance that can stop the execution of a plan (a "run"). */
 interface RunOwner {
   readonly metadata?: { readonly deletionTimestamp?: string };
   readonly spec: { readonly suspend: boolean; readonly windows: readonly MigrationWindow[] };
@@ -12,7 +12,8 @@ interface RunOwner {
 /**
  * Returns why a run may start no more migrations, or undefined if it may continue.
  *
- * @param current The owner's current cluster identity and spec digest.
+ * @param current The current Proxmox cluster identity and spec digest. The run stops if either has changed
+ *   since the plan was made.
  */
 export function runStopReason(
   { metadata, spec, status }: RunOwner,

@@ -9,13 +9,16 @@ export type WindowState =
   | { readonly kind: 'Open'; readonly closes: number | undefined }
   | { readonly kind: 'Closed'; readonly opens: number };
 
-// The backward search starts this long after now, so that it finds a window that opens exactly now.
+// Searches for past window starts begin this far in the future, so that they include a window that opens
+// exactly now.
 const SEARCH_OFFSET_MS = 1_000;
 
 /**
- * Returns whether any window is open. A window's duration is elapsed time, even across a daylight saving
- * change. A start in a skipped hour happens right after the gap, and one in a repeated hour happens once. A
- * schedule with `*` in its minute or hour starts in every hour that actually occurs.
+ * Returns whether any migration window is open. Daylight saving changes are handled as follows:
+ * - A window's duration is always elapsed time.
+ * - If the clocks skip a window's start time, the window opens right after the skipped hour.
+ * - If the start time occurs twice, the window opens only once.
+ * - A schedule with `*` in its minute or hour field matches in every hour that actually occurs.
  *
  * @throws OperatorError InvalidSpec if a schedule or time zone is invalid, or a schedule never matches.
  */
@@ -36,7 +39,7 @@ interface Starts {
   readonly next: number;
 }
 
-/** The cached result for each schedule, valid between its two starts. */
+/** Caches each schedule's last and next start time. An entry is valid while the time is between the two. */
 const startsCache = new WeakMap<Cron, Starts>();
 
 /** Returns the most recent start and the next one. The search is slow, so the result is cached. */
@@ -49,7 +52,10 @@ function startsAround(cron: Cron, now: number): Starts {
   return starts;
 }
 
-/** How many past starts are searched. Only an always-open schedule has this many windows without a gap. */
+/**
+ * How many past start times `lastOpening` checks per schedule. A schedule with this many back-to-back windows
+ * is effectively always open.
+ */
 const MAX_STARTS = 50;
 
 /**
@@ -110,7 +116,8 @@ function parseCron(schedule: string, timezone: string, index: number): Cron {
       mode: '5-part',
       timezone,
       paused: true,
-      // Treat a schedule with several fixed starts a day as wall-clock time too.
+      // Apply the daylight saving rules for fixed times to every schedule without a wildcard minute or hour,
+      // including one with several starts a day, such as `0 2,14 * * *`.
       fixedTimeRule: 'no-wildcard',
     });
     if (cron.nextRun() === null) {

@@ -34,14 +34,16 @@ function kindOf(known: { readonly plural: string; readonly kind: Kind }): OwnKin
 }
 
 /**
- * The field manager for all status writes. It must not change, because after a rollback an older version can
- * remove only the fields of this manager.
+ * The field manager for all status writes. Never change this name. After a rollback, the older operator can
+ * remove the newer operator's status fields only if both use the same field manager.
  */
 export const FIELD_MANAGER = 'pve-cslb-operator';
 
 export type StoredPolicy = BalancePolicy &
   KubernetesObject & {
-    /** Rules without a field manager, which were removed from `spec` when the object was read. */
+    /**
+     * The placement rules that no field manager owns. They are moved out of `spec` when the object is read.
+     */
     readonly ownerlessRules?: readonly OwnerlessRule[];
   };
 export type StoredCluster = PveCluster & KubernetesObject;

@@ -45,8 +45,8 @@ function fieldsAt(value: unknown, ...path: readonly string[]): Fields | undefine
 }
 
 /**
- * Returns a warning with the command that deletes the first ownerless rule. It covers only one, because
- * deleting shifts the indexes.
+ * Returns a warning that includes a `kubectl` command to delete the first ownerless rule. The command deletes
+ * only one rule, because each deletion shifts the indexes of the remaining rules.
  */
 export function describeOwnerless(
   [first, ...others]: readonly OwnerlessRule[],

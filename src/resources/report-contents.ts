@@ -9,7 +9,10 @@ import type {
 /** The fields of a GuestReport, without its metadata. */
 export type ReportContents = Pick<GuestReport, 'policy' | 'count' | 'nodes' | 'obstacles' | 'guests'>;
 
-/** Builds a compact report, which stores each distinct obstacle once and omits empty lists. */
+/**
+ * Builds the contents of a GuestReport. To save space, empty lists are omitted, and each distinct obstacle (a
+ * reason why a guest cannot move to certain nodes) is stored once and referenced by index.
+ */
 export function reportContents(
   policy: string,
   nodes: readonly ExplainedNode[],
@@ -51,7 +54,10 @@ export function reportContents(
   };
 }
 
-/** Merges a policy's reports. Guests are deduplicated, because reports overlap briefly during a split. */
+/**
+ * Merges a policy's GuestReports. Guests are deduplicated, because a guest briefly appears in two reports
+ * while a large report is being split.
+ */
 export function readReports(reports: readonly ReportContents[]): ExplainedGuests {
   const guests = new Map(
     reports.flatMap(({ guests, obstacles = [] }) =>

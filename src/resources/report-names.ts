@@ -4,7 +4,7 @@ import { trimEndOf } from '../lib/text/trim-end.ts';
 /** The Kubernetes length limits for object names and label values. */
 const MAX_NAME_LENGTH = 253;
 const MAX_LABEL_LENGTH = 63;
-/** The maximum length of a report name's suffix, which is a hyphen and a VMID. */
+/** The maximum length of the `-<VMID>` suffix in a GuestReport's name. */
 const MAX_SUFFIX_LENGTH = 10;
 
 /** Returns the `POLICY_LABEL` value for a policy's reports: the policy's name, shortened if necessary. */
@@ -12,7 +12,7 @@ export function policyLabel(policy: string): string {
   return truncateWithDigest(MAX_LABEL_LENGTH, policy);
 }
 
-/** Returns the name of the report whose VMID range starts at `start`. */
+/** Returns the name of a GuestReport. Each report covers a range of VMIDs, which starts at `start`. */
 export function reportName(policy: string, start: number): string {
   return `${truncateWithDigest(MAX_NAME_LENGTH - MAX_SUFFIX_LENGTH, policy)}-${start}`;
 }

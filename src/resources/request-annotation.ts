@@ -4,8 +4,9 @@ import { shorten } from '../lib/text/shortened-text.ts';
 const MAX_REQUEST_LENGTH = 256;
 
 /**
- * Returns the value of a request annotation. It is truncated to fit the status field that records the request
- * as handled.
+ * Returns the value of an annotation with which a user requests an action, such as
+ * `pve-cslb.io/requested-at`. The value is truncated, because it is later copied to a status field such as
+ * `lastHandledReconcileAt`.
  */
 export function requestAnnotation(
   { annotations }: Pick<ObjectMeta, 'annotations'>,

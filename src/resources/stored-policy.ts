@@ -3,7 +3,10 @@ import type { Policy } from '../policy/policy.ts';
 import type { StoredPolicy } from './kinds.ts';
 import { requestAnnotation } from './request-annotation.ts';
 
-/** Converts a BalancePolicy object into the input of an evaluation. Its annotations become the requests. */
+/**
+ * Converts a BalancePolicy object to the `Policy` that `evaluatePolicy` works on. User requests, such as a
+ * plan approval, are read from the object's annotations.
+ */
 export function policyOf({ metadata, spec, status = {} }: StoredPolicy): Policy {
   const requests = {
     evaluation: requestAnnotation(metadata, REQUESTED_AT),

@@ -2,8 +2,9 @@ import { isRecord } from '../../lib/is-record.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
 /**
- * Prunes a value to fit a schema. Truncates long strings and lists, and drops unknown fields and objects that
- * lack a required field. Returns undefined if nothing is left. Does not evaluate CEL rules.
+ * Prunes a value to fit a schema. Truncates long strings and lists, and drops unknown fields. An object that
+ * lacks a required field is dropped entirely. Returns undefined if nothing is left. Does not evaluate CEL
+ * rules.
  */
 export function fitToSchema(schema: StructuralSchema, value: unknown): unknown {
   switch (schema.type) {
@@ -57,7 +58,10 @@ function clampNumber(schema: StructuralSchema, value: number): number {
   return Math.min(maximum, Math.max(minimum, value));
 }
 
-/** Returns the paths of the fields that `current` has and `older` lacks, without their nested fields. */
+/**
+ * Returns the paths of the fields that `current` has and `older` lacks. If a whole object is missing, only
+ * the object's path is listed.
+ */
 export function missingFields(
   current: StructuralSchema,
   older: StructuralSchema,

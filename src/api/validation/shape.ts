@@ -13,20 +13,17 @@ const ajv = new Ajv({
 });
 const validators = new WeakMap<StructuralSchema, ValidateFunction>();
 
-/**
- * Finds everything in a value that does not fit the schema, including unknown fields. Does not evaluate
- * rules.
- */
+/** Returns all schema violations in a value, including unknown fields. Does not evaluate CEL rules. */
 export function schemaViolations(schema: StructuralSchema, value: unknown): readonly Problem[] {
   const validate = validators.get(schema) ?? ajv.compile(jsonSchema(schema));
   validators.set(schema, validate);
   if (validate(value)) return [];
   const problems = (validate.errors ?? []).map((error) => problemOf(error, value));
-  // One field can violate several keywords, but the message is the same for all.
+  // Remove duplicates. One field can violate several schema keywords, and each gives the same message.
   return [...new Map(problems.map((problem) => [`${problem.path} ${problem.message}`, problem])).values()];
 }
 
-/** Translates to JSON Schema, which must forbid unknown fields explicitly. */
+/** Converts a CRD schema to JSON Schema. Adds `additionalProperties: false` to reject unknown fields. */
 function jsonSchema(schema: StructuralSchema): object {
   const { properties, items, additionalProperties, ...rest } = schema;
   return {
@@ -66,8 +63,8 @@ function problemOf(error: ErrorObject, document: unknown): Problem {
 }
 
 /**
- * Splits an RFC 6901 pointer (`/spec/endpoints/0`) into segments. The document shows which segments are array
- * indexes.
+ * Splits an RFC 6901 pointer (`/spec/endpoints/0`) into segments. A segment is converted to a number if it
+ * indexes an array in `document`.
  */
 function stepsOf(pointer: string, document: unknown): readonly (string | number)[] {
   let value = document;

@@ -18,9 +18,8 @@ export type Validation<T> =
 type Manifest = PveCluster | BalancePolicy | NodeMaintenance;
 
 /**
- * Checks the manifest of one of our kinds against its CRD, as the API server would. Only the API server can
- * check what depends on other objects or on an earlier version, such as a changed `clusterRef`. A `status` is
- * kept but not checked.
+ * Validates a manifest against its CRD, as the API server would. Skips checks that need other objects or the
+ * object's previous version, such as the immutability of `clusterRef`. A `status` is kept but not checked.
  */
 export function validateManifest(document: unknown): Validation<Manifest> {
   if (!isRecord(document)) return invalid('', 'must be an object with apiVersion, kind, metadata and spec');

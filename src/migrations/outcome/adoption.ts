@@ -21,14 +21,16 @@ const LOG_DELAY_MS = 10_000;
 
 /** The user that runs Proxmox HA's migrate tasks, regardless of who requested the migration. */
 const HA_USER = 'root@pam';
-/** The maximum time that HA takes to pick up a request: two cycles of its managers. */
+/** The maximum time that HA takes to pick up a migrate request, which is two HA manager cycles. */
 const HA_PICKUP_TIMEOUT_MS = 60_000;
 
 /**
- * Adopts running migrations of our Proxmox user that are in no record, and returns whether there were any.
- * This happens only before the owner's first plan, when its status may have been wiped or its object
- * recreated. Throws DataIncomplete if nothing can be adopted yet because a new task has not logged its
- * target.
+ * Starts tracking ("adopts") running migrations that our Proxmox user started but that no object's status
+ * lists. Returns whether any were adopted. Such migrations exist if a BalancePolicy or NodeMaintenance was
+ * recreated or its status was wiped, so adoption happens only before that object's first plan.
+ *
+ * A new task cannot be adopted until it has logged its target node. Throws `DataIncomplete` if there is such
+ * a task and no other task can be adopted.
  */
 export async function adoptUntrackedMigrations(
   context: MigrationContext,
@@ -42,7 +44,8 @@ export async function adoptUntrackedMigrations(
   const requests = await requestsToHa(context, unrecorded(HA_USER));
   const lost = [...unrecorded(proxmox.user), ...requests];
   const entries = lost.flatMap((task) => adoptedEntry(context, task, inventory) ?? []);
-  // Wait for the target now, because nothing is adopted after the first plan.
+  // If a new task has not logged its target node yet, fail and retry instead of planning. After the first
+  // plan, the task could no longer be adopted.
   const unclear = lost.find(
     ({ target, startTime }) => target === undefined && inventory.proxmoxTime - startTime < LOG_DELAY_MS,
   );
@@ -60,8 +63,8 @@ export async function adoptUntrackedMigrations(
 }
 
 /**
- * Maps HA's migration tasks to the tasks with which our user requested them. Omits migrations that HA started
- * by itself.
+ * For each migration that HA is running, finds the task in which our Proxmox user asked HA for that
+ * migration. Omits migrations that HA started by itself.
  */
 async function requestsToHa(
   { proxmox, signal }: MigrationContext,

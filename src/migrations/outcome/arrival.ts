@@ -3,9 +3,9 @@ import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { MigrationContext } from '../migration-context.ts';
 
 /**
- * The state of a guest on its migration target. Proxmox does not check this: the task can end with `OK`
- * although the VM stays paused or the container stops right after starting (docs/development/proxmox-api.md
- * §6.6).
+ * The state of a guest on the target node after a migration. Proxmox does not check this state. For example,
+ * the migration task can end with `OK` although the VM stays paused, or the container stops right after
+ * starting (docs/development/proxmox-api.md §6.6).
  */
 export type Arrival =
   /** The guest is running, or a user put it into its current state. */
@@ -21,10 +21,11 @@ type Present = GuestReading & { readonly kind: 'Present' };
 const STARTUP_TIMEOUT_MS = 600_000;
 
 /**
- * Reads whether a migrated guest has come up on the target.
+ * Reads whether a migrated guest has come up on the target node.
  *
- * @param since When the migration started, in Proxmox time. Older tasks on the target are ignored.
- * @param unclearSince When each guest first became Unclear, by VMID (monotonic). Kept between polls.
+ * @param since When the migration started, on the Proxmox clock. Older tasks on the target are ignored.
+ * @param unclearSince Maps each VMID to the monotonic time at which the guest's state was first `Unclear`.
+ *   The caller keeps this map between polls.
  */
 export async function readArrival(
   context: Pick<MigrationContext, 'proxmox' | 'signal' | 'clock'>,
@@ -54,7 +55,7 @@ async function evaluateArrival(
   if (TRANSIENT_STATES.includes(status)) return { kind: 'Unclear' };
   // Any lock other than `migrate` comes from a user action, such as a hibernation, a backup or a rollback.
   if (lock !== undefined && lock !== 'migrate') return { kind: 'Up' };
-  // HA keeps a guest stopped when a user told it to.
+  // If the HA state is not `started`, a user has asked HA not to run the guest, so this is not a failure.
   if (haManaged && haState !== 'started') return { kind: 'Up' };
   const cause = await proxmox.readDownCause(guest, since, signal);
   switch (cause.kind) {
@@ -69,7 +70,8 @@ async function evaluateArrival(
         `It did not start${cause.errorText ? ` (${cause.errorText})` : ''}.`,
       );
     case 'Unexplained':
-      // HA restarts or relocates a stopped guest, but treats a paused VM as running.
+      // Keep waiting for a stopped HA guest, because HA will restart or relocate it. Do not wait for a paused
+      // VM, because HA treats it as running.
       return haManaged && status === 'stopped' ? { kind: 'Unclear' } : neverCameUp(guest, reading);
   }
 }
@@ -87,7 +89,8 @@ function downArrival({ vmid, type, node }: GuestOnNode, { status }: Present, rea
 }
 
 /**
- * Returns the subcommand that brings the guest up. The QEMU process exists in every state except `stopped`.
+ * Returns the `qm` or `pct` subcommand that brings the guest up. `start` works only for a stopped guest,
+ * because in every other state the QEMU process already exists.
  */
 function remedyFor(status: string): 'start' | 'resume' | 'reset' {
   if (status === 'stopped') return 'start';

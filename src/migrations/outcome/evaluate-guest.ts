@@ -6,30 +6,35 @@ import type { MigrationEnd, Outcome } from '../record/migration-record.ts';
 import type { Arrival } from './arrival.ts';
 
 /**
- * The result of evaluating a migration. Its tasks show whether it was ours, has started or was rejected. The
- * guest's location and state then decide the outcome. This file is pure, and uses Proxmox time.
+ * The result of evaluating a migration. The guest's Proxmox tasks show whether our migrate request was
+ * started or rejected. The guest's location and state then decide the outcome. This file does no I/O, and all
+ * its times are on the Proxmox clock.
  */
 
 export type Verdict =
   /**
-   * There is no outcome yet. `isApart` is set if a group is split between source and target while HA is idle.
+   * There is no outcome yet. `isApart` is set if HA is idle although guests that should move together are
+   * split between the source and target nodes.
    */
   { readonly kind: 'Undecided'; readonly isApart?: boolean } | Ended;
 
 export type Ended = { readonly kind: 'Ended' } & Omit<MigrationEnd, 'endTime'>;
 
-/** The observed state of one guest once no task of our request is running. */
+/** The observed state of one guest. It is read when our migrate request has no running Proxmox task. */
 export interface GuestFindings {
   readonly vmid: number;
   readonly source: GuestReading;
   readonly target: GuestReading;
-  /** The guest's state on the target. Undefined if it is elsewhere, or was stopped before the migration. */
+  /**
+   * The guest's state on the target node. Undefined if the guest is not on that node, or if the guest was
+   * already stopped before the migration.
+   */
   readonly arrival?: Arrival | undefined;
   readonly request: RequestEnd;
 }
 
 export type RequestEnd =
-  /** No task shows that the request ever arrived. */
+  /** No task was found, so there is no sign that the migrate request reached Proxmox. */
   | { readonly by: 'None' }
   /** The request's task has ended. */
   | ({ readonly by: 'Task' } & TaskEnd)
@@ -42,8 +47,8 @@ export interface TaskEnd {
 }
 
 /**
- * A request that was handed to Proxmox HA (docs/development/proxmox-api.md §6.4). `OK` from our task only
- * confirms the handover.
+ * A migrate request that was forwarded to Proxmox HA (docs/development/proxmox-api.md §6.4). If our task ends
+ * with `OK`, that only means that HA has received the request, not that the guest has moved.
  */
 export interface HaRequest extends TaskEnd {
   readonly by: 'HA';
@@ -52,13 +57,16 @@ export interface HaRequest extends TaskEnd {
   /** Whether the guest's HA state was `stopped` at the time of the request. */
   readonly wasStopped: boolean;
   /**
-   * The guest's migrate tasks on the source since the request, from any user, oldest first. `exitStatus` and
-   * `errorText` come from the newest one.
+   * The guest's migrate tasks that started on the source node after our request, oldest first. Tasks of all
+   * users are included. `exitStatus` and `errorText` come from the newest task.
    */
   readonly newerTasks: readonly MigrateTask[];
-  /** Time since the guest was first seen settled on the target. Undefined if it has not been seen there. */
+  /**
+   * The time since the guest was first seen on the target node with no HA operation in progress. Undefined if
+   * that has not happened yet.
+   */
   readonly sinceArrivalMs: number | undefined;
-  /** The impact on the guest, from the newest task's log. */
+  /** The guest's downtime and convergence data, from the newest task's log. */
   readonly impact?: GuestImpact;
 }
 
@@ -114,7 +122,7 @@ function evaluateTask(
 ): Verdict {
   if (succeeded(exitStatus)) {
     const warnings = exitStatus === 'OK' ? '' : `, with warnings in the task log (${exitStatus})`;
-    // The location is ignored, because a user may have migrated the guest again.
+    // Report success wherever the guest is now, because a user may have migrated it again since.
     return ended('Succeeded', `Migrated${warnings}.`);
   }
   const how = exitStatus ?? 'log pruned';
@@ -131,7 +139,7 @@ function evaluateTask(
       : '';
     return ended('Failed', `${withCause(exitStatus, errorText)}${where}`);
   }
-  // A task that runs for days can outlive its log.
+  // Keep waiting while the guest is locked: a task that runs for days may have had its log pruned.
   if (source.kind === 'Present' && source.lock === 'migrate') return UNDECIDED;
   return ended('Failed', 'The guest is still on its source; the task log is gone.');
 }
@@ -145,11 +153,20 @@ function stateOf(reading: GuestReading): string {
   return reading.lock ? `${reading.status}, locked (${reading.lock})` : reading.status;
 }
 
-/** How long the guest must stay on the target. HA may still move it back in its next cycles. */
+/**
+ * How long the guest must stay on the target node before the migration counts as successful. Until then, HA
+ * may still move the guest back.
+ */
 const MIN_TIME_ON_TARGET_MS = 25_000;
-/** After this time the request counts as dropped. HA picks up a request within two cycles of its managers. */
+/**
+ * How long to wait for HA to act before assuming that it has dropped the request. HA normally picks up a
+ * request within two HA manager cycles.
+ */
 const DROPPED_AFTER_MS = 60_000;
-/** How long to wait for a guest that is on neither node. HA takes a minute to recover a guest. */
+/**
+ * How long to wait for a guest that is on neither the source nor the target node. HA takes a minute to
+ * recover a guest.
+ */
 const LOST_AFTER_MS = 180_000;
 
 const IN_ERROR = ended(
@@ -181,7 +198,7 @@ function evaluateOnSource(
   source: GuestReading,
 ): Verdict {
   const haState = haStateOf(source);
-  // The guest may have moved to the target and back between two polls.
+  // A successful task also proves that the guest reached the target, even if no poll saw it there.
   if (sinceArrivalMs !== undefined || succeeded(exitStatus))
     return ended(
       'Failed',
@@ -226,9 +243,11 @@ export function hasArrived({ target, request }: GuestFindings): boolean {
 }
 
 /**
- * Whether the guest has no HA operation in progress. This includes a queued guest that a user has stopped or
- * removed from HA, which cancels the request. A migration that is killed or fails to clean up leaves its lock
- * behind. The HA state distinguishes such a stale lock from a migration in progress.
+ * Whether the guest has no HA operation in progress. This is also true if a user has cancelled a queued
+ * migration by stopping the guest or removing it from HA.
+ *
+ * A migration that is killed, or whose cleanup fails, leaves a stale `migrate` lock on the guest. The lock is
+ * therefore ignored if all migrate tasks have ended and the guest's HA state is idle.
  */
 function isSettled(
   { haState, lock }: GuestReading & { readonly kind: 'Present' },
@@ -243,8 +262,8 @@ function isSettled(
 const HA_REJECTION_PATTERN = /^command '.*' failed: exit code \d+$/;
 
 /**
- * Returns the verdict Refused if HA rejected the request. After any other task failure, HA may already have
- * received the request and will still execute it.
+ * Returns the verdict Refused if HA rejected the request. Returns undefined for any other task failure,
+ * because HA may have received the request anyway and would then still execute it.
  */
 export function haRejection({ exitStatus, errorText }: TaskEnd): Ended | undefined {
   if (exitStatus === undefined || !HA_REJECTION_PATTERN.test(exitStatus)) return undefined;

@@ -11,19 +11,22 @@ import {
 } from './evaluate-guest.ts';
 
 /**
- * Decides the outcome of a migration run by Proxmox HA, which may move several guests together. Each guest is
- * evaluated separately, and the migration ends once all have an outcome. This file is pure.
+ * Decides the outcome of a migration run by Proxmox HA, which may move a group of guests together. Each guest
+ * is evaluated separately, and the migration ends once every guest has an outcome. This file does no I/O.
  */
 
-/** How long HA gets to reunite a split group: enough for several HA cycles and a container restart. */
+/**
+ * How long to wait for HA to bring a group's guests back onto one node. This is long enough for several HA
+ * manager cycles and a container restart.
+ */
 const REGROUP_TIMEOUT_MS = 180_000;
 
 type EndedGuest = GuestFindings & Ended;
 
 /**
- * Combines the verdicts of all guests of a migration.
+ * Combines the per-guest verdicts into one verdict for the migration.
  *
- * @param guests The requested guest, followed by its companions.
+ * @param guests The guest named in the migrate request, followed by the guests that HA moves with it.
  * @param sinceApartMs How long the guests have been on different nodes while HA was idle.
  */
 export function evaluateMigration(

@@ -3,28 +3,34 @@ import type { MigrateTask } from '../../proxmox/tasks/tasks.ts';
 import type { Ended, Verdict } from './evaluate-guest.ts';
 
 /**
- * Decides from a guest's tasks whether a request without a response reached Proxmox
- * (docs/development/proxmox-api.md §1.13, §7.4). This file is pure, and uses Proxmox time.
+ * Decides whether a migrate request reached Proxmox even though we got no response. The decision is based on
+ * the guest's task list (docs/development/proxmox-api.md §1.13, §7.4). This file does no I/O, and all its
+ * times are on the Proxmox clock.
  */
 
 /**
- * The time after which a request without a task counts as never received. Proxmox starts the task before it
- * responds.
+ * If no task has appeared after this time, Proxmox is assumed not to have received the request. Proxmox
+ * starts the task before it responds, so a lost response alone cannot explain a missing task.
  */
 const NOT_STARTED_AFTER_MS = 120_000;
-/** How long the guest must also be seen unlocked or absent before the request counts as never received. */
+/**
+ * A second condition for assuming that the request was never received: the guest must have been unlocked, or
+ * gone from the source node, for this long.
+ */
 const MIN_QUIET_MS = 15_000;
 
 export interface LostResponseFindings {
-  /** Migrate tasks of the guest on the source node newer than the intent, oldest first. */
+  /**
+   * The guest's migrate tasks that started on the source node after we recorded the request, oldest first.
+   */
   readonly newerTasks: readonly MigrateTask[];
   /** The first of `newerTasks` that belongs to the requesting user. */
   readonly ownTask: MigrateTask | undefined;
-  /** Whether the log of `ownTask` names the requested target. Undefined if it names no target. */
+  /** Whether the log of `ownTask` names the requested target node. Undefined if the log names no target. */
   readonly matchesTarget: boolean | undefined;
-  /** Time since the intent was stored. */
+  /** The time since the request was recorded in the status, which happens just before it is sent. */
   readonly waitedMs: number;
-  /** How long every poll of the source has found the guest unlocked or absent. */
+  /** How long the guest has continuously been seen unlocked, or gone from the source node. */
   readonly quietMs: number;
 }
 
@@ -45,13 +51,14 @@ export function evaluateLostResponse({
   const foreign = newerTasks.find(
     (task) => task.user !== ownTask?.user && !isStartedByHa(task, ownTask, newerTasks),
   );
-  // A finished task without a logged target failed early or lost its log. Its exit status will show which.
+  // Also accept a finished task whose log names no target. Such a task either failed early or lost its log,
+  // and its exit status is evaluated later.
   if (ownTask && (matchesTarget ?? !ownTask.running))
     return { kind: 'Found', upid: ownTask.upid, startTime: ownTask.startTime };
   if (foreign) return superseded(`${foreign.user} migrated the guest meanwhile (${foreign.upid})`);
   if (ownTask && matchesTarget === false)
     return superseded(`another migration of the guest was started meanwhile (${ownTask.upid})`);
-  // If our task has not logged its target yet, wait until it does or ends.
+  // If our task has not logged its target yet, keep waiting until the target appears or the task ends.
   const isSilent = !ownTask && waitedMs >= NOT_STARTED_AFTER_MS && quietMs >= MIN_QUIET_MS;
   return { kind: isSilent ? 'Silent' : 'Undecided' };
 }

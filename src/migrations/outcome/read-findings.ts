@@ -17,7 +17,8 @@ export async function readGuestFindings(
   const { proxmox, signal, memory } = context;
   const place = onSource(entry, { vmid, type });
   const source = await proxmox.readGuest(place, signal);
-  // A guest is on only one node, so do not read the target. After a failed migration, the target may be down.
+  // If the guest is on the source node, it cannot be on the target node too. Skip the request to the target,
+  // which may be down after a failed migration.
   if (source.kind === 'Present')
     return { vmid, source, target: { kind: 'Absent', proxmoxTime: source.proxmoxTime }, request };
   const onTarget = { ...place, node: entry.target };
@@ -33,7 +34,7 @@ export async function readGuestFindings(
 }
 
 /**
- * Reads the findings for every guest of a migration run by Proxmox HA.
+ * Reads the location and state of every guest in a migration run by Proxmox HA.
  *
  * @param time The current time, from `steadyProxmoxTime`.
  */
@@ -57,7 +58,8 @@ async function readHaRequest(
   time: number,
 ): Promise<HaRequest> {
   const { tasks } = await proxmox.listMigrateTasks(onSource(entry, guest), signal);
-  // The UPIDs of one node can be ordered by age, even across guests.
+  // Select the tasks that started after our request. Task IDs (UPIDs) from one node can be ordered by age,
+  // even if they belong to different guests. If our request has no UPID, compare start times instead.
   const since = entry.upid === undefined ? Date.parse(entry.intentTime) : 0;
   const newerTasks = tasksNewerThan(entry.upid, tasks).filter(({ startTime }) => startTime >= since);
   const newest = newerTasks.at(-1);

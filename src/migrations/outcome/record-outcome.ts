@@ -18,8 +18,9 @@ import {
 import { watchIfFailed } from './watch-containers.ts';
 
 /**
- * Returns the Proxmox time for measuring a migration's timeouts. It keeps advancing if the cluster's clock is
- * set back, so that the owner is not blocked until that clock catches up.
+ * Returns the current time on the Proxmox clock, for measuring a migration's timeouts. The returned time
+ * keeps advancing even if the Proxmox clock is set back. Otherwise the timeouts would be delayed until that
+ * clock caught up.
  */
 export function steadyProxmoxTime(
   { memory, clock }: MigrationContext,
@@ -37,7 +38,10 @@ export type Progress = Pick<
   'state' | 'startTime' | 'progress' | 'notConverging' | 'allowedDowntime'
 >;
 
-/** Stores a migration's progress. Reports once when it becomes overdue, and once when it stops converging. */
+/**
+ * Stores a migration's progress. Emits one warning when the migration becomes overdue, and one when it stops
+ * converging.
+ */
 export async function recordProgress(
   context: MigrationContext,
   entry: MigrationEntry,
@@ -55,8 +59,8 @@ export async function recordProgress(
 }
 
 /**
- * Applies the change to the entry. Removes `progress` if the migration is not converging, because it keeps
- * resending the same memory.
+ * Applies the change to the entry. If the migration is not converging, `progress` is removed: the same memory
+ * pages are being sent repeatedly, so a percentage would be misleading.
  */
 function withProgress(entry: MigrationEntry, change: Progress): MigrationEntry {
   const changed = { ...entry, ...change };
@@ -78,7 +82,8 @@ export async function recordEnd(
     const ended = withEnd(status, entry.id, end, historyLimit);
     // If the entry is gone, an earlier write has already stored the outcome and the cooldowns.
     if (ended === status) return status;
-    // Migrating a stopped guest does not prove that guests can start on the target.
+    // A stopped guest's migration does not prove that guests can start on the target node, so it does not
+    // reset that node's failure count.
     const isInconclusive = end.outcome === 'Succeeded' && entry.memory === STOPPED_GUEST_MEMORY;
     const now = clock.now();
     const withCooldowns = movedGuests(entry).reduce(
@@ -98,8 +103,8 @@ export async function recordEnd(
 }
 
 /**
- * Adds the finished migration to its run and clears the poll delay, so that dependent steps are checked
- * again.
+ * Adds the finished migration to the state of the plan being executed (`memory.run`). Also clears the poll
+ * delay, so that migrations that were waiting for this one are checked immediately.
  */
 function recordInRun(
   memory: MigrationMemory,

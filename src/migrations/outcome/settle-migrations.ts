@@ -16,14 +16,15 @@ import { readGuestFindings, readHaFindings } from './read-findings.ts';
 import { type Progress, recordEnd, recordProgress, steadyProxmoxTime } from './record-outcome.ts';
 
 /**
- * Polls every in-flight migration and stores its progress or outcome. An entry stays in flight while its
- * nodes are unreachable. Cluster-wide errors (no endpoint, rejected credentials) are thrown immediately.
- * Forbidden may affect only one guest, so it is thrown after all entries have been polled.
+ * Polls every migration in `status.migrations` and stores its progress or outcome. A migration stays in that
+ * list while its nodes are unreachable. Cluster-wide errors, such as rejected credentials, are thrown
+ * immediately. A `Forbidden` error may affect only one guest, so it is thrown after all migrations have been
+ * polled.
  */
 export async function settleMigrations(context: MigrationContext): Promise<void> {
   const { record, memory } = context;
   const entries = record.status.migrations ?? [];
-  // A user may have removed an entry by editing the status.
+  // Drop the in-memory state of any migration that a user has removed from the status.
   for (const id of memory.entries.keys())
     if (!entries.some((entry) => entry.id === id)) memory.entries.delete(id);
   let forbidden: OperatorError | undefined;
@@ -43,12 +44,13 @@ export async function settleMigrations(context: MigrationContext): Promise<void>
 
 /** How long to wait for an unreachable node. A reboot usually takes less time. */
 const UNREACHABLE_TIMEOUT_MS = 300_000;
-/** The interval between checks for whether to give up a migration whose node stays unreachable. */
+/** While a migration's node stays unreachable, how often to check whether to stop tracking the migration. */
 const GIVE_UP_CHECK_INTERVAL_MS = 60_000;
 
 /**
- * Handles a failed poll, and logs the error once. The entry can still become Overdue while its node does not
- * respond. If a node is dead the migration is given up, because the remaining nodes need balancing.
+ * Handles a failed poll, and logs the error once. The migration can still be marked Overdue while its node
+ * does not respond. If the node stays down, the migration may be recorded with the outcome Unknown, so that
+ * balancing can resume on the remaining nodes.
  */
 async function handlePollError(
   context: MigrationContext,
@@ -81,13 +83,13 @@ async function giveUpReason(context: MigrationContext, entry: MigrationEntry): P
     return `The guest has left ${source}, but ${target} does not respond: look for the guest there.`;
   const { cluster, quorate } = await context.readInventory(context.signal);
   const node = cluster.nodes.find(({ name }) => name === source);
-  // A node outside the quorum cannot hand over a guest.
+  // A source node that has dropped out of the cluster's quorum cannot complete a migration.
   return quorate && node?.availability === 'Offline'
     ? `${source} went offline during the migration: find out where the guest is.`
     : undefined;
 }
 
-/** Whether the source is reachable and no longer has any of the guests. */
+/** Whether the source node is reachable and no longer hosts any of the migration's guests. */
 async function hasLeftSource({ proxmox, signal }: MigrationContext, entry: MigrationEntry): Promise<boolean> {
   try {
     for (const guest of movedGuests(entry)) {
@@ -105,7 +107,7 @@ interface PollResult {
   readonly verdict: Verdict;
   /** The progress to store while the verdict is Undecided. */
   readonly progress?: Progress;
-  /** The guest impact from each task log that was read. */
+  /** The downtime and convergence data from each task log that was read. */
   readonly impacts?: readonly GuestImpact[];
   readonly proxmoxTime: number;
 }
@@ -135,8 +137,9 @@ async function settleEntry(context: MigrationContext, entry: MigrationEntry): Pr
 }
 
 /**
- * Searches for the task of a request that got no response. If the task is found, stores it and returns
- * undefined. Otherwise the guest's other tasks and its location decide the verdict.
+ * Searches for the Proxmox task of a migrate request that got no response. If the task is found, stores the
+ * task's ID and returns undefined. Otherwise returns a verdict based on the guest's other tasks and on which
+ * node the guest is on.
  */
 async function findTask(context: MigrationContext, entry: MigrationEntry): Promise<PollResult | undefined> {
   const { proxmox, signal } = context;
@@ -200,7 +203,7 @@ async function evaluateRequest(
   if (isGroup && request.by === 'Task') return await pollHaMigration(context, entry, proxmoxTime);
   const verdict = evaluateGuest(await readGuestFindings(context, entry, entry, request));
   const hasSucceeded = verdict.kind === 'Ended' && verdict.outcome === 'Succeeded';
-  // One guest's arrival does not prove that its companions have arrived.
+  // If HA moves a group of guests, check all of them: the requested guest may arrive before the others.
   return isGroup && hasSucceeded
     ? await pollHaMigration(context, entry, proxmoxTime)
     : { verdict, proxmoxTime };
@@ -218,8 +221,8 @@ async function pollHaMigration(
   const verdict = evaluateMigration(entry, guests, time - (memory.apartSince ?? time));
   if (verdict.kind === 'Undecided') {
     for (const guest of guests) {
-      // Forget the arrival of a group member that is back on the source, because HA may move it again. For a
-      // single guest, a return to the source is a failure.
+      // If a member of a guest group is back on the source node, forget its arrival time, because HA may move
+      // it again. For a guest that migrates alone, keep the time, so that its return counts as a failure.
       if (guest.source.kind === 'Present' && guests.length > 1) memory.arrivals.delete(guest.vmid);
       else if (hasArrived(guest) && !memory.arrivals.has(guest.vmid)) memory.arrivals.set(guest.vmid, time);
     }

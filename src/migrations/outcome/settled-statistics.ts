@@ -3,16 +3,16 @@ import type { MigrationContext } from '../migration-context.ts';
 import { latestPastTime } from '../record/migration-record.ts';
 
 /**
- * Returns the milliseconds until the cluster's statistics reflect the last migration of any owner, or 0 if
- * they already do.
+ * Returns how many milliseconds to wait until the cluster's statistics reflect the most recent migration, or
+ * 0 if they already do. The migrations of all BalancePolicies and NodeMaintenances on the cluster count.
  *
- * @param readTime When the statistics were read, in Proxmox time. Defaults to now.
+ * @param readTime When the statistics were read, on the Proxmox clock. Defaults to now.
  */
 export async function statisticsDelayMs(context: MigrationContext, readTime?: number): Promise<number> {
   const { record, memory, proxmox, signal } = context;
   const { history = [] } = record.status;
   const ends = [...history.map(({ endTime }) => Date.parse(endTime) || 0), ...context.others().endTimes];
-  // The history is empty if `historyLimit` is 0.
+  // Also use the end time kept in memory, because `status.history` is empty if `historyLimit` is 0.
   if (memory.lastEnd !== undefined) ends.push(memory.lastEnd);
   if (ends.length === 0) return 0;
   const now = readTime ?? (await proxmox.readTime(signal));

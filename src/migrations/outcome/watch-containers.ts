@@ -6,16 +6,16 @@ import { movedGuests } from '../record/companions.ts';
 import { STOPPED_GUEST_MEMORY } from '../record/migration-record.ts';
 
 /**
- * Reports containers that a failed migration leaves stopped. Proxmox VE aborts the migration if the shutdown
- * takes too long, but the container may still stop later. Neither Proxmox nor the operator restarts it
- * (docs/development/proxmox-api.md §6.3).
+ * Reports containers that are left stopped after a failed migration. Proxmox VE aborts a container's
+ * migration if the container takes too long to shut down, but the shutdown may still complete later. Neither
+ * Proxmox nor the operator then restarts the container (docs/development/proxmox-api.md §6.3).
  */
 
-/** How long a container is watched after the failure, in Proxmox time. */
+/** How long a container is watched after its migration failed, measured on the Proxmox clock. */
 const WATCH_PERIOD_MS = 600_000;
 const POLL_MS = 30_000;
 
-/** Starts watching the containers of a migration if it failed, including companions. */
+/** If the migration failed, starts watching every container that was part of it. */
 export function watchIfFailed({ watched }: MigrationMemory, ended: HistoryEntry): void {
   if (ended.outcome !== 'Failed' || ended.memory === STOPPED_GUEST_MEMORY) return;
   for (const guest of movedGuests(ended)) {

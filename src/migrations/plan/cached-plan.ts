@@ -10,13 +10,23 @@ import { orAborted, withTimeout } from '../../lib/abort.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';
 
-/** The maximum age of an examination that affects the plan. It is shorter than the default interval. */
+/**
+ * An examination is a read of one guest's configuration and migration preconditions. If a guest affects the
+ * plan, its cached examination may be at most this old. The value is below the default `spec.interval`.
+ */
 const MAX_DECISIVE_AGE_MS = 240_000;
-/** How long a plan waits for background reads. A small cluster is fully read by then. */
+/**
+ * How long planning waits for the background cache refresh. This is enough to read all of a small cluster.
+ */
 const BACKGROUND_TIMEOUT_MS = 2_000;
-/** The longer timeout for an empty cache, so that guests are not reported as unreadable after a restart. */
+/**
+ * How long planning waits if the cache is empty. The longer wait avoids reporting guests as unreadable right
+ * after an operator restart.
+ */
 const FIRST_READ_TIMEOUT_MS = 15_000;
-/** The per-plan limits on rereading cached guests, and on replanning because those guests have changed. */
+/**
+ * How many cached guests one plan may read again, and how often it may be recomputed if they have changed.
+ */
 const MAX_REREADS = 100;
 const MAX_REPLANS = 3;
 
@@ -32,8 +42,8 @@ interface CachedPlanOptions extends Omit<ExaminedPlanOptions, 'examine'> {
 }
 
 /**
- * Plans with the cached examinations, and returns the plan with all examinations that it used. Guests that
- * decide the outcome are read again, so that an outdated cache neither moves a guest nor holds one back.
+ * Makes a plan from the cached examinations, and returns it together with all examinations that were used.
+ * Guests that affect the plan are read again, so that stale data neither causes nor prevents a migration.
  */
 export async function makeCachedPlan(
   context: Context,
@@ -72,7 +82,8 @@ export async function makeCachedPlan(
     return !isDeepStrictEqual(before, await Promise.all(due.map(examine)));
   }
 
-  // A reboot may shut down guests that cannot leave a drained node, so never use cached data for them.
+  // Never use cached data for guests on a node that is being drained. If such a guest were wrongly considered
+  // unmovable, a node reboot could shut it down.
   const leaving = cluster.guests.filter(({ node }) => isDrained(node, settings.placement));
   await reread(leaving, 0);
   for (const { vmid } of leaving) if (earlier.delete(vmid)) examinations.delete(vmid);
@@ -99,8 +110,9 @@ async function awaitBackground({ proxmox, clock, signal }: Context): Promise<voi
 }
 
 /**
- * Returns the guests that the plan moves. If the plan is stuck, also returns the skipped guests whose only
- * possible block is their cached examination.
+ * Returns the guests that affect the plan. These are always the guests that the plan moves. If the plan
+ * cannot fix the imbalance or a placement violation, they also include the skipped guests that may be blocked
+ * only by their cached examination.
  */
 function decisiveGuests(plan: Plan, cluster: Cluster, settings: BalanceSettings): readonly Guest[] {
   const targets = targetsOf(plan.migrations);

@@ -5,13 +5,17 @@ import type { GuestExamination } from '../../balancing/model/guest-examination.t
 import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
 import { movedGuests } from '../record/companions.ts';
 
-/** Limits how many guests one evaluation examines. */
+/**
+ * Limits how many guests are examined in one policy evaluation. To examine a guest is to read its
+ * configuration and migration preconditions from Proxmox.
+ */
 export interface ExaminationBudget {
   /** The maximum number of guests to examine. Each takes two API calls. */
   readonly maxGuests: number;
   /**
-   * Examinations of blocked guests from earlier evaluations that ran out of budget. They are reused until an
-   * evaluation completes, so that each one makes progress. `makeExaminedPlan` updates this map in place.
+   * If earlier evaluations ran out of budget, holds their examinations of guests that could not move. Reusing
+   * them lets the next evaluation spend its budget on other guests. `makeExaminedPlan` updates this map in
+   * place, and clears it once an evaluation finishes within the budget.
    */
   readonly carriedOver: Map<number, GuestExamination>;
 }
@@ -27,8 +31,9 @@ export interface ExaminedPlanOptions {
 }
 
 /**
- * Makes a plan and examines each guest that it moves. If the findings affect the plan, plans again until all
- * its guests are examined or the budget is used up. Errors from `examine` and `makePlan` propagate.
+ * Makes a plan and examines each guest that the plan moves. If the results invalidate the plan, plans again.
+ * This repeats until every guest to be moved has been examined or the budget is used up. Errors from
+ * `examine` and `makePlan` propagate.
  */
 export async function makeExaminedPlan({
   cluster,
@@ -49,7 +54,8 @@ export async function makeExaminedPlan({
     for (const [vmid, examination] of examined) examinations.set(vmid, examination);
     known = withExaminations(known, new Map(examined));
   }
-  // The plan needs the memory of guests with hugepages, even if it does not move them.
+  // First examine the guests that may use hugepages. The planner needs to know how much memory they occupy,
+  // even if they do not move.
   await examineAll(known.guests.filter(mayHideHugepages).slice(0, remaining));
   for (;;) {
     const plan = await makePlan(known);
@@ -85,8 +91,9 @@ function unexaminedOf({ migrations }: Plan, { guests }: Cluster): readonly Guest
 }
 
 /**
- * Returns the unexamined guests that are the last candidate on their node. Cslb never picks a node's last
- * movable guest, so that guest would otherwise be reported as movable without being examined.
+ * Returns each unexamined guest that is the only remaining migration candidate on its node. The Cslb strategy
+ * never picks a node's last movable guest. Without this step, that guest would never be examined and would
+ * still be reported as movable.
  */
 function lastCandidatesOf({ strategy, exhausted, skipped }: Plan, { guests }: Cluster): readonly Guest[] {
   if (strategy !== 'Cslb' || exhausted === undefined) return [];

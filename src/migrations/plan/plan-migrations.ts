@@ -21,7 +21,7 @@ export interface PlanRequest {
   readonly loadWindowMs: number;
   readonly restrictions: MigrationRestrictions;
   readonly planner: Planner;
-  /** The owner's namespace, which the planner uses for fair queuing. */
+  /** The namespace of the BalancePolicy or NodeMaintenance. The planner uses it for fair queuing. */
   readonly tenant: string;
   /** Whether a user has asked for this plan. */
   readonly isRequested?: boolean;
@@ -35,13 +35,13 @@ export interface LivePlan {
   readonly cluster: Cluster;
   readonly clusterWithCooldowns: Cluster;
   /**
-   * The earliest time at which a migration blocked only by cooldowns becomes possible. Undefined if there is
-   * none.
+   * If guest cooldowns are all that prevents useful migrations, the time at which the first of those
+   * migrations becomes possible. Otherwise undefined.
    */
   readonly coolingUntil: number | undefined;
 }
 
-/** The maximum number of guests that one plan examines. */
+/** The maximum number of guests whose configuration and migration preconditions are read for one plan. */
 const MAX_EXAMINATIONS = 100;
 
 /**
@@ -89,7 +89,7 @@ export async function planMigrations(
   };
 }
 
-/** Returns the cluster with recent departures marked on its guests and nodes. */
+/** Annotates each guest with the nodes it has recently left, and each node with when a guest last left it. */
 function markDepartures(
   cluster: Cluster,
   restrictions: MigrationRestrictions,
@@ -113,7 +113,7 @@ function markDepartures(
   return { ...cluster, guests, nodes };
 }
 
-/** Returns the cluster with each guest in cooldown marked. */
+/** Returns a copy of the cluster with `cooldownUntil` set on each guest that is in cooldown. */
 function markCooldowns(cluster: Cluster, cooldownEnds: ReadonlyMap<number, number>): Cluster {
   if (cooldownEnds.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
@@ -124,8 +124,8 @@ function markCooldowns(cluster: Cluster, cooldownEnds: ReadonlyMap<number, numbe
 }
 
 /**
- * Returns when the first migration of a plan comes out of cooldown. The plan must have been made without
- * cooldowns.
+ * Takes a plan that was made with cooldowns ignored. Among its migrations that cooldowns currently block,
+ * finds the one that is unblocked first, and returns that time.
  */
 function earliestCooldownEnd(
   { migrations }: Plan,

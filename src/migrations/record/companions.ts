@@ -4,7 +4,10 @@ import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 
-/** Companions are the guests that Proxmox HA moves together with the requested guest. */
+/**
+ * When asked to migrate one guest, Proxmox HA also moves the guests that an HA affinity rule keeps together
+ * with it. We call those guests its companions.
+ */
 
 // The CRD's limits on companion names and counts.
 const MAX_NAME_LENGTH = 20;
@@ -32,7 +35,7 @@ export function companionsField(companions: readonly MovedGuest[] | undefined): 
   };
 }
 
-/** Returns the requested guest of a migration, followed by its companions. */
+/** Returns the guest named in the migrate request, followed by its companions. */
 export function movedGuests(
   migration: MovedGuest & { readonly companions?: readonly MovedGuest[] },
 ): readonly MovedGuest[] {
@@ -66,7 +69,7 @@ export function movedBytes({ memoryBytes, companions }: PlannedMigration): numbe
   return companions.reduce((sum, each) => sum + each.memoryBytes, memoryBytes);
 }
 
-/** The source and target of one guest. */
+/** The source and target nodes of one guest's migration. */
 export interface GuestMove {
   readonly vmid: number;
   readonly source: string;

@@ -5,8 +5,8 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationRecord, Outcome } from './migration-record.ts';
 
 /**
- * Maintains `status.cooldowns`, the guests that may not migrate for a while. Storing them lets cooldowns
- * survive a restart. Times use the operator's clock.
+ * Maintains `status.cooldowns`, which lists the guests that may not migrate for a while. The list is stored
+ * so that cooldowns survive an operator restart. Times use the operator's clock.
  */
 
 /**
@@ -20,10 +20,13 @@ const MAX_FAILURES = 1_000;
 
 const BACKOFF_BASE_MS = 600_000;
 const MAX_BACKOFF_MS = 86_400_000;
-/** How long a failure still counts after its cooldown. Another failure in this time doubles the backoff. */
+/**
+ * How long a guest's failure count is kept after its cooldown ends. Another failed migration within this time
+ * doubles the backoff.
+ */
 const FAILURE_RETENTION_MS = 86_400_000;
 
-/** Returns the entries whose cooldown is active or whose failures still count. */
+/** Returns the entries whose cooldown is active, or whose failure count must still be kept. */
 export function liveCooldowns(status: MigrationRecord, now: number): readonly CooldownEntry[] {
   return (status.cooldowns ?? []).filter(({ until, failures }) => {
     const end = Date.parse(until) + (failures > 0 ? FAILURE_RETENTION_MS : 0);
@@ -31,7 +34,7 @@ export function liveCooldowns(status: MigrationRecord, now: number): readonly Co
   });
 }
 
-/** Returns the end of each active cooldown by VMID, in milliseconds since the epoch. */
+/** Maps the VMID of each guest in cooldown to the cooldown's end time, in epoch milliseconds. */
 export function cooldownEndTimes(
   cooldowns: readonly CooldownEntry[],
   now: number,
@@ -45,9 +48,11 @@ export function cooldownEndTimes(
 }
 
 /**
- * Returns the cooldowns that an evaluation stores. Each is capped at the length of a new cooldown, in case
- * the clock was set back, the status was edited or the policy's cooldown was shortened. The guest type is
- * filled in, because older entries and those for other users' migrations lack it.
+ * Cleans up the cooldowns before they are stored. No cooldown may end later than one that starts now. This
+ * cap matters if the clock was set back, the status was edited or `guestCooldown` was shortened.
+ *
+ * Also fills in the guest type, which is missing in entries from older versions and in entries for other
+ * users' migrations.
  */
 export function normalizeCooldowns(
   { cooldowns = [] }: MigrationRecord,
@@ -74,7 +79,7 @@ export function withCooldown<S extends MigrationRecord>(
   now: number,
 ): S {
   const live = liveCooldowns(status, now);
-  // A migration that never started did not affect the guest.
+  // Set no cooldown for a migration that never started, because the guest was not affected.
   if (outcome === 'NotStarted') return { ...status, cooldowns: live };
   const others = live.filter((entry) => entry.vmid !== vmid);
   const failedBefore = live.find((entry) => entry.vmid === vmid)?.failures ?? 0;
@@ -94,7 +99,7 @@ export interface PastMove {
   readonly millisecondsAgo: number;
 }
 
-/** Adds cooldowns for guests that other users migrated, so that the next run does not undo their work. */
+/** Adds cooldowns for guests that other users migrated, so that the next plan does not move them back. */
 export function withForeignMoves<S extends MigrationRecord>(
   status: S,
   moves: readonly PastMove[],

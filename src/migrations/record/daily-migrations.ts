@@ -2,8 +2,9 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
 /**
- * Counts the migrations that `spec.maxMigrationsPerDay` limits. `status.dailyMigrations` has one entry for
- * each hour, which expires a day after the last migration of that hour. Times use the operator's clock.
+ * Counts migrations in order to enforce `spec.maxMigrationsPerDay`. `status.dailyMigrations` has one entry
+ * per hour. An entry expires 24 hours after the last migration that it counts. Times use the operator's
+ * clock.
  */
 
 const HOUR_MS = 3_600_000;

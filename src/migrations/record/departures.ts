@@ -4,17 +4,17 @@ import type { PastMove } from './cooldowns.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
 /**
- * Maintains `status.departures`, the nodes that guests have left in the last day. Optimize does not move a
- * guest back just to balance load. If the list is full, the oldest entry is dropped. Times use the operator's
- * clock.
+ * Maintains `status.departures`, which records which guest left which node in the last 24 hours. The Optimize
+ * strategy does not move a guest back to such a node just to balance load. If the list is full, the oldest
+ * entry is dropped. Times use the operator's clock.
  */
 
 const RETENTION_MS = 86_400_000;
 /** The CRD's limit on entries. */
 const MAX_DEPARTURES = 64;
 /**
- * The tolerance for recognizing a recorded departure. The Proxmox and operator clocks drift apart, so a
- * migration's computed end time varies between evaluations.
+ * How much two timestamps may differ and still refer to the same departure. The Proxmox and operator clocks
+ * drift apart, so the end time computed for one migration varies between evaluations.
  */
 const CLOCK_DRIFT_TOLERANCE_MS = 60_000;
 

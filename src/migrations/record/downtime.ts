@@ -7,26 +7,29 @@ export function formatDowntime(milliseconds: number): string {
   return rounded < 1_000 ? `${rounded}ms` : `${rounded / 1_000}s`;
 }
 
-/** Whether a VM was paused for too long. Containers do not count, as the policy has allowed their restart. */
+/**
+ * Whether a migration paused a VM for too long. Always false for containers, because they migrate only if the
+ * policy allows them to be restarted.
+ */
 export function isLongDowntime(downtime: Downtime | undefined): boolean {
   return downtime?.type === 'qemu' && downtime.milliseconds > LONG_DOWNTIME_MS;
 }
 
-/** Describes the state of a migration that does not converge, in place of its progress. */
+/** Returns the text that is shown instead of a percentage while a migration is not converging. */
 export function describeNotConverging({
   allowedDowntime = 'unknown',
 }: Pick<MigrationEntry, 'allowedDowntime'>): string {
   return `not converging, pause allowed: ${allowedDowntime}`;
 }
 
-/** Describes the progress of an in-flight migration. Returns undefined if it is unknown. */
+/** Describes the progress of an in-flight migration. Returns undefined if the progress is unknown. */
 export function describeProgress(entry: MigrationEntry): string | undefined {
   return entry.notConverging ? describeNotConverging(entry) : entry.progress;
 }
 
 /**
- * Combines the impacts on guests that Proxmox HA moves together. A VM's pause takes precedence over a
- * restart.
+ * Combines the downtime and convergence data of guests that Proxmox HA moves together. Reports the longest VM
+ * downtime or, if there is none, the longest container downtime.
  */
 export function worstImpact(impacts: readonly GuestImpact[]): GuestImpact {
   const downtimes = impacts

@@ -6,20 +6,20 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
 
 /**
- * Maintains `status.failingTargets`, the nodes to which migrations have failed. Plans avoid these nodes, so
- * that one bad node neither takes down more guests nor stops the balancing of other nodes. The list survives
- * restarts. Times are Proxmox time.
+ * Maintains `status.failingTargets`, which lists the target nodes of failed migrations. Plans avoid these
+ * nodes, so that a broken node harms no more guests and the other nodes are still balanced. The list survives
+ * operator restarts. Times are on the Proxmox clock.
  */
 
 /**
- * The CRD's limit on entries. More failing targets indicate a cluster-wide problem, and `MigrationsFailing`
- * stops the policy.
+ * The CRD's limit on entries. If even more targets fail, the problem is cluster-wide, and the policy pauses
+ * with the reason `MigrationsFailing`.
  */
 const MAX_TARGETS = 16;
 const MAX_FAILURES = 1_000;
 /**
- * The number of failures after which a target is avoided. A single failure is more often caused by the guest,
- * which gets its own cooldown.
+ * The number of failed migrations after which a target node is avoided. One failure is not enough, because
+ * its cause is more likely the guest than the node. The guest is put in cooldown instead.
  */
 const FAILURE_THRESHOLD = 2;
 const BACKOFF_BASE_MS = 600_000;
@@ -27,7 +27,8 @@ const MAX_BACKOFF_MS = 21_600_000;
 /** How long a failure counts towards the threshold. */
 const FAILURE_RETENTION_MS = 86_400_000;
 /**
- * The maximum age of a guest's statistics. Right after a migration they still come from the previous node.
+ * How far a guest's statistics may lag behind. Right after a migration, the statistics still describe the
+ * guest on its previous node.
  */
 const MAX_STATS_AGE_MS = 30_000;
 
@@ -101,8 +102,8 @@ export function describeFailingTargets({ nodes }: Pick<Cluster, 'nodes'>): reado
 }
 
 /**
- * Returns why the node is avoided, as a message fragment that follows its name. Undefined if it may receive
- * guests.
+ * Returns why the node is avoided, as a phrase to follow the node's name: "receives no guests until ...".
+ * Returns undefined if the node may receive guests.
  */
 function avoidanceReason(
   { since, failures, downGuest }: FailingTarget,

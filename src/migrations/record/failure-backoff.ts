@@ -2,8 +2,8 @@ import { exponentialBackoff } from '../../lib/backoff.ts';
 import { latestPastTime, type MigrationRecord } from './migration-record.ts';
 
 /**
- * The number of consecutive failures that pauses all migrations. They must involve several targets, which
- * suggests a cluster-wide cause.
+ * After this many consecutive failed migrations, a policy pauses all its migrations. The failures must
+ * involve at least two target nodes, which suggests a cluster-wide cause.
  */
 const FAILURE_THRESHOLD = 3;
 const BACKOFF_BASE_MS = 600_000;
@@ -16,9 +16,9 @@ export interface FailureBackoff {
 }
 
 /**
- * Returns the active backoff after consecutive failed migrations, if any. When it ends, one more plan is
- * tried, and another failure doubles the delay. A single bad target is avoided instead
- * (`failing-targets.ts`).
+ * Returns the backoff that is in effect because of consecutive failed migrations, or undefined if there is
+ * none. When the backoff ends, one more plan is tried, and another failure doubles the delay. If all failures
+ * involve the same target node, there is no backoff and plans avoid that node (`failing-targets.ts`).
  */
 export function failureBackoff(
   { history = [] }: Pick<MigrationRecord, 'history'>,

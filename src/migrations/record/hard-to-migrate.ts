@@ -6,16 +6,19 @@ import { isLongDowntime } from './downtime.ts';
 import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
 
 /**
- * Maintains `status.hardToMigrate`, the VMs that balancing skips because an earlier migration did not
- * converge or paused them for too long. The list is separate from the history, because `historyLimit` may be
- * 0. Times use the operator's clock.
+ * Maintains `status.hardToMigrate`, which lists the VMs that load balancing must not move. A VM is listed if
+ * an earlier migration did not converge, or caused a long downtime. The list cannot be derived from
+ * `status.history`, because `historyLimit` may be 0. Times use the operator's clock.
  */
 
 export const HARD_TO_MIGRATE_DAYS = 30;
 /** The CRD's limit on entries. */
 const MAX_ENTRIES = 128;
 
-/** Adds a migration's VMs to the list if it did not converge or had a long downtime, even if it succeeded. */
+/**
+ * If the migration did not converge or had a long downtime, adds its VMs to the list. This applies even to a
+ * migration that eventually succeeded.
+ */
 export function withHarmedGuests<S extends MigrationRecord>(
   status: S,
   entry: MigrationEntry,
@@ -30,9 +33,7 @@ export function withHarmedGuests<S extends MigrationRecord>(
   return mergeHardToMigrate(status, { hardToMigrate }, now);
 }
 
-/**
- * Adds the entries of another record, keeps the latest one for each VM, and drops those that have expired.
- */
+/** Merges the list in `other` into the status. Keeps each VM's latest entry, and drops expired entries. */
 export function mergeHardToMigrate<S extends MigrationRecord>(
   status: S,
   other: Pick<MigrationRecord, 'hardToMigrate'>,

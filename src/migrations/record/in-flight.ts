@@ -5,8 +5,9 @@ import type { RunningMigration } from '../../proxmox/inventory/running-migration
 import { guestMovesOf, movedGuests } from './companions.ts';
 
 /**
- * Finds the migrations in flight in a physical cluster, from the recorded entries and the running tasks of
- * all users. `entries` must include every policy and maintenance on the cluster.
+ * Finds the migrations in flight in a Proxmox cluster. There are two sources: the entries in
+ * `status.migrations`, and the running Proxmox tasks of all users. Each `entries` parameter must include the
+ * entries of every BalancePolicy and NodeMaintenance on the cluster.
  */
 
 /** A guest that is being migrated, by us or by another user. Its target may be unknown. */
@@ -16,7 +17,8 @@ export interface MigratingGuest {
 }
 
 /**
- * Returns the guests that count towards the concurrency limits, from our entries and all other running tasks.
+ * Returns the guests that count towards the concurrency limits: the guests in our status entries, plus the
+ * guests of all other running migration tasks.
  */
 export function migratingGuests(
   entries: readonly MigrationEntry[],
@@ -29,7 +31,7 @@ export function migratingGuests(
   ];
 }
 
-/** Running migrations of any user that no entry accounts for. */
+/** Returns the running migration tasks that match none of the status entries, whoever started them. */
 export function foreignMigrations(
   entries: readonly MigrationEntry[],
   running: readonly RunningMigration[],
@@ -56,8 +58,8 @@ function isEntryOf(entry: MigrationEntry, task: RunningMigration): boolean {
 }
 
 /**
- * Returns the cluster with each in-flight guest's memory reserved on its target, unless a running task
- * already reserves it.
+ * Returns a copy of the cluster in which each migrating guest's memory is reserved on its target node. Guests
+ * that already have a reservation in `cluster.incoming` are not added again.
  */
 export function withIncomingMemory(cluster: Cluster, entries: readonly MigrationEntry[]): Cluster {
   const added = entries.flatMap((entry) =>
@@ -67,8 +69,8 @@ export function withIncomingMemory(cluster: Cluster, entries: readonly Migration
       // Once the guest has arrived, the target's statistics include its memory.
       if (guest?.node === node) return [];
       if (cluster.incoming.some((each) => each.vmid === vmid && each.node === node)) return [];
-      // For an unreadable guest, use the entry's memory. That is an upper bound, as it covers the whole
-      // group.
+      // If the guest could not be read, use the memory stored in the entry. That value is an upper bound,
+      // because it is the total for all guests in the migration.
       const bytes = guest ? requiredMemoryBytes(guest) : parseBytes(entry.memory ?? '');
       return [{ node, vmid, bytes: bytes ?? 0 }];
     }),
@@ -80,9 +82,9 @@ export function withIncomingMemory(cluster: Cluster, entries: readonly Migration
 export type ConcurrencyLimits = BalancePolicySpec['migration']['concurrency'];
 
 /**
- * Whether the concurrency limits allow one more migration, counting each of its guests. A migration with an
- * unknown target counts on every node. A group that is larger than the limits may start once nothing else is
- * in flight.
+ * Whether the concurrency limits allow the `next` migration to start. If HA moves a group of guests together,
+ * each guest counts separately. A migration with an unknown target counts against every node's limit. A group
+ * that exceeds the limits by itself may start once nothing else is in flight.
  */
 export function fitsConcurrencyLimits(
   next: { readonly source: string; readonly target: string; readonly companions?: readonly unknown[] },

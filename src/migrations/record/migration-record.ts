@@ -22,9 +22,9 @@ import {
 import { formatDowntime } from './downtime.ts';
 
 /**
- * The stored migration state: in-flight entries in `migrations`, finished ones in `history`, and data derived
- * from them. Updates find their entry by ID and do nothing if it is missing, so they are safe to retry on a
- * newer record.
+ * The status fields that track migrations. `migrations` lists those in flight, `history` lists the finished
+ * ones, and the other fields hold derived data. Functions that update an entry look it up by ID and do
+ * nothing if it is missing, so they are safe to retry after a write conflict.
  */
 export interface MigrationRecord {
   readonly migrations?: readonly MigrationEntry[];
@@ -33,14 +33,17 @@ export interface MigrationRecord {
   readonly cooldowns?: readonly CooldownEntry[];
   readonly departures?: readonly Departure[];
   readonly failingTargets?: readonly FailingTarget[];
-  /** For each VMID, the time until which the guest does not move for balance. */
+  /** The VMs that load balancing must not move, each with the time at which that restriction ends. */
   readonly hardToMigrate?: { readonly vmid: number; readonly until: string }[];
   /** The number of balancing migrations that started in each hour of the last day. */
   readonly dailyMigrations?: { readonly time: string; readonly count: number }[];
   readonly lastEvaluationTime?: string;
 }
 
-/** The restrictions that earlier migrations put on new ones, from one or more records. */
+/**
+ * The status fields through which past migrations restrict new ones. The lists may be merged from the
+ * statuses of several objects.
+ */
 export type MigrationRestrictions = Required<
   Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets'>
 >;
@@ -53,7 +56,7 @@ const MAX_HISTORY_MESSAGE_LENGTH = 160;
 export const OUTCOMES = ['Succeeded', 'Failed', 'Refused', 'NotStarted', 'Superseded', 'Unknown'] as const;
 export type Outcome = (typeof OUTCOMES)[number];
 
-/** Builds an entry ID, which starts with the ID of its plan. */
+/** Builds the ID of a migration entry. The plan's ID is used as the prefix. */
 export function entryId(planId: string, vmid: number, unique: string): string {
   return `${planId}-${vmid}-${unique}`;
 }
@@ -66,8 +69,8 @@ export function belongsToPlan({ id }: Pick<MigrationEntry, 'id'>, planId: string
 export const STOPPED_GUEST_MEMORY = formatBytes(0);
 
 /**
- * Returns the migration's start time, or the intent time if its task is unknown, in milliseconds of Proxmox
- * time.
+ * Returns when the migration's task started, in epoch milliseconds on the Proxmox clock. If the task is not
+ * known yet, returns when the request was recorded (`intentTime`).
  */
 export function migrationStartTime({ startTime, intentTime }: MigrationEntry): number {
   return Date.parse(startTime ?? intentTime);
@@ -76,7 +79,7 @@ export function migrationStartTime({ startTime, intentTime }: MigrationEntry): n
 export interface Intent extends ClusterIdentity {
   readonly id: string;
   readonly migration: PlannedMigration;
-  /** The guest's newest migrate task before this one. */
+  /** The ID (UPID) of the guest's most recent migrate task before this request. */
   readonly afterUpid: string | undefined;
   /** When the intent was created, in epoch milliseconds on the Proxmox clock. */
   readonly proxmoxTime: number;
@@ -128,13 +131,14 @@ export function withTask<S extends MigrationRecord>(
   }));
 }
 
-/** Adds the entry of an adopted task, whose original entry was lost when the status was wiped. */
+/** Adds an entry for a migration that was found already running, for example after the status was wiped. */
 export function withAdopted<S extends MigrationRecord>(status: S, entry: MigrationEntry): S {
   const { migrations = [] } = status;
   if (migrations.some(({ upid }) => upid === entry.upid)) return status;
   const { companions: _, ...alone } = entry;
   const whole = [...migrations, entry];
-  // Drop companions that exceed the CRD's limit, or the write would be rejected and the entry lost.
+  // If the CRD's limit on `companions` would be exceeded, store the entry without that field. Otherwise the
+  // API server would reject the write, and the migration would not be tracked.
   const fits = withinCompanionLimit(whole, MAX_IN_FLIGHT_COMPANIONS).length === whole.length;
   return { ...status, migrations: fits ? whole : [...migrations, alone] };
 }

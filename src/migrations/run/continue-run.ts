@@ -24,8 +24,9 @@ import { guestRelations, mayStillBecomePossible, NO_RELATIONS, stepReadiness } f
 export const BUSY_CLUSTER_POLL_MS = 10_000;
 
 /**
- * Starts as many of the run's migrations as the limits allow. Reads the inventory unless `freshInventory` is
- * given. Nothing is read while the owner's own migrations use up the limits.
+ * Continues a run, which is a plan being executed: starts as many of its migrations as the concurrency limits
+ * allow. Reads the inventory unless `freshInventory` is given. If the migrations that we already track use up
+ * the limits, returns without calling Proxmox.
  */
 export async function continueRun(context: MigrationContext, freshInventory?: Inventory): Promise<void> {
   const { memory, proxmox, clock } = context;
@@ -56,7 +57,7 @@ export async function continueRun(context: MigrationContext, freshInventory?: In
   }
 }
 
-/** Whether any step might be able to start, based on the records alone. */
+/** Whether any pending migration might be able to start. Uses only stored state, without calling Proxmox. */
 function canStartAny(entries: readonly MigrationEntry[], run: Run, limits: ConcurrencyLimits): boolean {
   const ours = migratingGuests(entries, []);
   const withoutInventory = { relations: NO_RELATIONS, proxmoxTime: 0 };
@@ -68,8 +69,9 @@ function canStartAny(entries: readonly MigrationEntry[], run: Run, limits: Concu
 }
 
 /**
- * Starts the steps in plan order, skipping those that wait for others (`step-order.ts`). For each step it
- * runs the preflight check, stores the intent and sends the request once (docs/development/architecture.md).
+ * Starts the pending migrations in plan order, and skips any that must wait for another migration
+ * (`step-order.ts`). For each migration, runs the preflight check, records the migration in the status and
+ * then sends the request once (docs/development/architecture.md).
  */
 async function startMigrations(runContext: RunContext, run: Run): Promise<void> {
   const { context, inventory, settings } = runContext;
@@ -78,7 +80,8 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
   const { proxmoxTime } = inventory;
   let waitReason: string | undefined;
   for (const migration of run.remaining) {
-    // Check before every step, because storing an outcome rereads the object and may reveal a change.
+    // Check before every migration whether the run must stop. The previous status write may have returned a
+    // changed object, for example one that is now suspended.
     if (context.signal.aborted || endRunIfStopped(context)) return;
     if (isCooldownListFull(context, migration)) {
       dropRun(context, `${(settings.terms ?? SPEC_TERMS).cooldowns} is full`);
@@ -108,7 +111,7 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
       waitReason ??= `${nameOf(migration)} waits: ${preflight.reason}`;
       continue;
     }
-    // Check again, because the preflight check may have been slow.
+    // Check again whether the run must stop, because the preflight check may have taken a long time.
     if (endRunIfStopped(context)) return;
     if (preflight.kind === 'Clear') await requestMigration(context, run.planId, migration, preflight);
     else announce.dropped(1, `${nameOf(migration)}: ${preflight.reason}`);

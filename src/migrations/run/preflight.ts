@@ -16,7 +16,7 @@ import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts'
 import { withFailingTargets } from '../record/failing-targets.ts';
 import { withIncomingMemory } from '../record/in-flight.ts';
 
-/** The inputs for starting a run's migrations. */
+/** The inputs for starting the migrations of a plan. */
 export interface RunContext {
   readonly context: MigrationContext;
   /** A freshly read inventory. */
@@ -25,7 +25,7 @@ export interface RunContext {
   readonly others: OtherMigrations;
 }
 
-/** Returns the in-flight entries of all owners in the cluster. */
+/** Returns the in-flight migrations of all BalancePolicies and NodeMaintenances on the Proxmox cluster. */
 export function allInFlightEntries({
   context,
   others,
@@ -34,8 +34,9 @@ export function allInFlightEntries({
 }
 
 /**
- * Returns the guest's status at planning time. Only a stopped guest has no memory to move. A group always
- * counts as running: its memory does not show each guest's status, and Proxmox tolerates the mismatch.
+ * Returns whether the guest was running or stopped when the plan was made. A `memoryBytes` of 0 means
+ * stopped. Guests that HA moves as a group always count as running, because the group's total memory does not
+ * reveal each guest's status. Proxmox accepts the request even if such a guest is in fact stopped.
  */
 export function plannedStatus({ memoryBytes, companions }: PlannedMigration): 'running' | 'stopped' {
   return memoryBytes === 0 && companions.length === 0 ? 'stopped' : 'running';
@@ -54,11 +55,12 @@ export type PreflightResult =
 
 /**
  * Checks that a planned migration can still start:
- * - None of its guests has an in-flight entry, a running migrate task or a recent HA request.
- * - Each guest is on the source, is unlocked, and has the planned name, status and HA state.
- * - The target is still allowed after each guest has been examined again.
+ * - None of its guests is in `status.migrations`, has a running migrate task or has a recent HA request.
+ * - Each guest is on the source node, is unlocked, and has the name, status and HA state that the plan
+ *   assumed.
+ * - The target node is still allowed after each guest's configuration has been read again.
  *
- * Throws errors that affect more than this guest.
+ * An error that affects only this migration is returned as `Prevented`. Cluster-wide errors are thrown.
  */
 export async function runPreflight(
   runContext: RunContext,
@@ -111,7 +113,8 @@ async function checkMigration(runContext: RunContext, migration: PlannedMigratio
   return { kind: 'Clear', before, withLocalDisks, warnings: tieWarnings(migration, examined, settings) };
 }
 
-// Entries are checked as well as tasks, because a request without a response may have no task yet.
+// Checking the Proxmox tasks is not enough, because a request that got no response may have no task yet. This
+// function therefore checks the entries in `status.migrations`.
 function checkInFlightEntries(runContext: RunContext, migration: PlannedMigration): string | undefined {
   const moved = new Set(movedGuests(migration).map(({ vmid }) => vmid));
   const open = allInFlightEntries(runContext).find((entry) =>
@@ -157,10 +160,10 @@ async function checkGuest(
 const HA_PICKUP_TIMEOUT_MS = 60_000;
 
 function checkTasks({ tasks, proxmoxTime }: MigrateTasks): string | undefined {
-  // A task that has just started has not locked the guest yet.
+  // Check for running tasks in addition to the guest's lock, because a new task has not taken the lock yet.
   const running = tasks.find((task) => task.running);
   if (running) return `it is being migrated (${running.upid})`;
-  // Count requests from every user, including our own, whose record may have been lost.
+  // Consider HA requests from all users. That includes our own user, in case our status entry was lost.
   const request = tasks.find(
     ({ upid, startTime }) => isRequestToHa(upid) && proxmoxTime - startTime < HA_PICKUP_TIMEOUT_MS,
   );

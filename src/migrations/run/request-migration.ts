@@ -11,12 +11,13 @@ import { sendOnce } from '../send-once.ts';
 import { type PreflightResult, plannedStatus } from './preflight.ts';
 
 /**
- * The timeout of a migrate request, which keeps a hostile host from blocking other objects. Proxmox normally
- * responds within 30 s. After a timeout, the operator searches for the task.
+ * The timeout of a migrate request. It prevents a malicious endpoint from blocking the reconciles of other
+ * objects. Proxmox normally responds within 30 s. After a timeout, the operator searches the Proxmox task
+ * list to find out whether the migration started.
  */
 const REQUEST_TIMEOUT_MS = 120_000;
 
-/** Stores the intent, sends the migrate request once, and records the response. */
+/** Records the migration in the status, sends the migrate request once, and stores the response. */
 export async function requestMigration(
   context: MigrationContext,
   planId: string,
@@ -36,7 +37,8 @@ export async function requestMigration(
   const id = entryId(planId, vmid, randomUUID().slice(0, 8));
   const entryState = entryMemory(memory, id);
   entryState.requestedAs = proxmox.user;
-  // Set this before the write, because a write that fails may still have stored the intent.
+  // Set this flag before writing the status, because a write that reports an error may still have been
+  // applied.
   entryState.neverSent = true;
   const response = await sendOnce(context, {
     timeoutMs: REQUEST_TIMEOUT_MS,

@@ -7,8 +7,8 @@ import { guestMovesOf } from '../record/companions.ts';
 import type { GuestRelations, RunState } from './step-order.ts';
 
 /**
- * A run is a plan that is being executed. It is kept only in memory, so the owner plans again after a
- * restart.
+ * A run is a plan that is being executed. A run is kept only in memory, so its BalancePolicy or
+ * NodeMaintenance plans again after an operator restart.
  */
 
 /** Whether any migration is in flight or waiting to start. */
@@ -38,8 +38,8 @@ export function dropRun(
 }
 
 /**
- * Drops the run if it may start no more migrations, and returns whether it did. Migrations in flight are
- * still tracked to their end.
+ * Ends the run if it is no longer allowed to start migrations. Returns true if the run was ended. Migrations
+ * already in flight are still tracked until they finish.
  */
 export function endRunIfStopped(context: MigrationContext): boolean {
   const { run } = context.memory;
@@ -49,7 +49,7 @@ export function endRunIfStopped(context: MigrationContext): boolean {
   return true;
 }
 
-/** Removes a step that has started or was dropped. */
+/** Removes a migration from the run's pending list, after it was started or dropped. */
 export function removeStep(memory: MigrationMemory, step: PlannedMigration): void {
   const { run } = memory;
   if (run) memory.run = { ...run, remaining: run.remaining.filter((other) => other !== step) };
@@ -65,7 +65,10 @@ export function runStateAt(
   return { before, inFlight: inFlight.flatMap(guestMovesOf), ended: run.ended, relations, proxmoxTime };
 }
 
-/** Returns a unique plan ID: the owner's generation and a digest of the owner, the time and the moves. */
+/**
+ * Returns a unique plan ID of the form `<generation>-<digest>`. The digest covers the UID of the
+ * BalancePolicy or NodeMaintenance, the plan's time and its migrations.
+ */
 export function planId(
   ownerUid: string,
   generation: number,

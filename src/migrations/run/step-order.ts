@@ -5,14 +5,15 @@ import type { EndedMove } from '../migration-memory.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';
 
 /**
- * Orders the migrations of a run. A step waits for an earlier migration that frees capacity on the target,
- * moves the same guest, or moves a conflicting guest away. This file is pure, and uses Proxmox time.
+ * Orders the migrations ("steps") of a plan that is being executed (a "run"). A step waits for any earlier
+ * migration that frees capacity on its target node, moves the same guest, or moves a conflicting guest away.
+ * This file does no I/O, and all its times are on the Proxmox clock.
  *
- * A run cannot deadlock. A step waits only for earlier steps, for in-flight migrations and briefly for their
- * statistics, and the first pending step has no earlier one.
+ * A run cannot deadlock, because a step never waits for a later pending step. The first pending step waits
+ * only for in-flight migrations to end, and briefly for the statistics to catch up.
  */
 
-/** The state of a run, for one of its migrations. */
+/** The state of a run, from the point of view of one pending step. */
 export interface RunState {
   /** Earlier migrations of the plan that have not started. */
   readonly before: readonly GuestMove[];
@@ -33,7 +34,8 @@ export type Readiness =
 const STATS_LAG_MS = 60_000;
 
 /**
- * Returns whether the other migrations allow this move to start. The guest and the target are not checked.
+ * Returns whether the ordering constraints allow this move to start. The state of the guest and of the target
+ * node is checked later, by the preflight check.
  */
 export function readinessOf(step: GuestMove, { before, inFlight, ended, relations }: RunState): Readiness {
   const same = before.find(({ vmid }) => vmid === step.vmid);
@@ -60,12 +62,13 @@ export function mayStillBecomePossible(step: GuestMove, state: RunState): boolea
   const recent = ended.filter(({ endTime }) => proxmoxTime - endTime < STATS_LAG_MS);
   return (
     before.some((move) => mayUnblock(move, step, relations)) ||
-    // For a while, an arriving guest counts twice: in the target's statistics, and as on its way there.
+    // A move to the same target can also block the step temporarily, because the arriving guest's memory is
+    // briefly counted twice: in the target's statistics and as a reservation.
     [...inFlight, ...recent].some((move) => mayUnblock(move, step, relations) || move.target === step.target)
   );
 }
 
-/** Whether `move` brings the step's guest to the step's source. */
+/** Whether `move` migrates the same guest as `step`, to the node where `step` starts. */
 function leadsTo(move: GuestMove, step: GuestMove): boolean {
   return move.vmid === step.vmid && move.target === step.source;
 }
@@ -91,8 +94,8 @@ export interface GuestRelations {
   /** Whether both guests are in the same placement rule or HA rule. */
   shareRule(left: number, right: number): boolean;
   /**
-   * Returns why two guests may not migrate concurrently, as a message fragment that follows the VMID of
-   * `left`. Undefined if they may.
+   * Returns why two guests may not migrate concurrently, or undefined if they may. The reason is a phrase for
+   * the message "guest <left><reason> is being migrated".
    */
   concurrencyConflict(left: number, right: number): string | undefined;
 }
@@ -100,9 +103,10 @@ export interface GuestRelations {
 /** A placeholder for use before the cluster has been read. */
 export const NO_RELATIONS: GuestRelations = { shareRule: () => false, concurrencyConflict: () => undefined };
 
-// A migrating guest counts on both its source and its target.
+// Guests that must stay apart migrate one at a time, because a migrating guest occupies both of its nodes.
 const KEPT_APART = ' of the same AntiAffinity or Spread rule';
-// If both migrated concurrently, the second guest could arrive first and be alone on the target.
+// Guests that belong together also migrate one at a time. Otherwise the second guest could arrive first and
+// be alone on the target node.
 const BROUGHT_TOGETHER = ' of the same Affinity rule';
 const CONTROL_PLANE = ', another control-plane node of its Kubernetes cluster,';
 

@@ -9,19 +9,21 @@ import { isEvaluationRequested } from '../requests.ts';
 import { digestOf, specDigest } from '../spec-digest.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 
-/** How long advice is reused while every guest stays where it is. */
+/** How long the result of `withStrategyAdvice` is cached if no guest moves. */
 const MAX_AGE_MS = 3_600_000;
-/** The minimum time that advice is reused after guests move. It limits CPU use in a busy cluster. */
+/** How long the advice is cached even if guests move. This limits CPU use in a busy cluster. */
 const MIN_AGE_MS = 900_000;
-/** The retry delay if Optimize has too little data, for example right after the operator starts. */
+/**
+ * How soon to retry if the Optimize strategy had too little data, as happens right after operator startup.
+ */
 const UNDECIDED_RETRY_MS = 240_000;
 
 /**
- * If Cslb is stuck, adds advice to the plan that describes what Optimize would do. Optimize is far more
- * expensive than Cslb, so the advice is cached and shown with a timestamp
+ * If the Cslb strategy finds no useful migration, adds advice that describes what the Optimize strategy would
+ * do. Optimize needs far more CPU time than Cslb, so the advice is cached and shown with a timestamp
  * (docs/development/decisions/policy-defaults.md).
  *
- * @param planFor Plans exactly as the evaluation of the given policy would.
+ * @param planFor Makes a plan for the given policy, in the same way as a regular evaluation.
  */
 export async function withStrategyAdvice(
   cycle: EvaluationContext,
@@ -46,7 +48,8 @@ export async function withStrategyAdvice(
     return advised(message);
   };
   try {
-    // Copy the carried-over examinations, because planning overwrites them and the next Cslb plan needs them.
+    // Give Optimize its own copy of `memory.examinations`. Planning overwrites that map, and the next Cslb
+    // plan needs the original contents.
     const optimizeContext = { ...cycle, memory: { ...memory, examinations: new Map(memory.examinations) } };
     const { plan } = await planFor(
       { ...policy, spec: { ...policy.spec, strategy: 'Optimize' } },
@@ -54,8 +57,8 @@ export async function withStrategyAdvice(
     );
     return remember(describeOptimizePlan(plan, live.settings.terms), maxAgeMsOf(plan));
   } catch (error) {
-    // Cache the failure before rethrowing. Otherwise a comparison that times out would also fail the next
-    // reconcile.
+    // Cache the failure before rethrowing. Otherwise, if planning with Optimize times out, the next reconcile
+    // would try it again and time out too.
     const unknown = remember(`Optimize could not be compared: ${messageOf(error)}`, MIN_AGE_MS);
     if (signal.aborted) throw error;
     return unknown;

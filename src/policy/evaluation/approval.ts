@@ -17,7 +17,8 @@ export function planAwaitingApproval(
   const plan = status.plan;
   if (spec.mode !== 'Approve' || !plan || plan.id === status.lastHandledApproval) return undefined;
   if (generationOf(plan) !== generation && plan.specDigest !== specDigest(spec)) return undefined;
-  // The id differs if a user has changed the status. Only the approved plan may run.
+  // Recompute the plan ID, which contains a digest of the migrations. A mismatch means that a user has edited
+  // `status.plan`, and an edited plan must not run.
   if (plan.id !== planId(policy.uid, generationOf(plan), plan.time, movesOf(plan))) return undefined;
   const expires = Date.parse(plan.time) + specDuration(spec.approvalTimeout, 'spec.approvalTimeout');
   return expires > now ? { plan, expires } : undefined;
@@ -38,7 +39,7 @@ function generationOf({ id }: PlanStatus): number {
 
 /**
  * Returns the migrations of a stored plan. Their `memoryBytes` values are approximate, because the status
- * stores only one rounded total for a guest and its companions.
+ * stores only one rounded total per migration, even if HA moves several guests together.
  */
 export function movesOf(plan: PlanStatus): readonly PlannedMigration[] {
   return plan.migrations.map(({ memory, companions = [], ...migration }) => ({

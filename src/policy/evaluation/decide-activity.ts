@@ -19,11 +19,11 @@ export interface ActivityInput {
   /** When the current imbalance was first seen, on the operator's clock. */
   readonly imbalancedSince: number;
   /**
-   * The earliest time at which a migration blocked only by cooldowns becomes possible. Undefined if there is
-   * none.
+   * If guest cooldowns are all that prevents useful migrations, the time at which the first of those
+   * migrations becomes possible. Otherwise undefined.
    */
   readonly coolingUntil: number | undefined;
-  /** Running migrations of our Proxmox user that are in no record. */
+  /** The running migrations that our Proxmox user started but that no object's status lists. */
   readonly untrackedMigrations: readonly RunningMigration[];
 }
 
@@ -31,7 +31,8 @@ export interface ActivityInput {
 export function decideActivity(context: EvaluationContext, input: ActivityInput): Activity {
   const blocked = blockingActivity(context, input);
   if (blocked) return blocked;
-  // Acquire the cluster after those checks, so that a blocked policy does not hold it.
+  // Only one object at a time may migrate guests in a cluster. Acquire that right after the checks above, so
+  // that a blocked policy does not lock out other objects.
   const by = context.host?.acquireCluster();
   if (by !== undefined) return { kind: 'ClusterHeld', by };
   const { untrackedMigrations, coolingUntil } = input;
@@ -46,7 +47,7 @@ function blockingActivity(context: EvaluationContext, input: ActivityInput): Act
   const policy = context.record.policy;
   const { spec, status } = policy;
   const now = context.clock.now();
-  // Parse the windows first, so that an invalid one is reported even in a dry run.
+  // Parse `spec.windows` first, so that an invalid window is reported even in a dry run.
   const window = windowState(spec.windows, now);
   if (spec.suspend) return { kind: 'Suspended' };
   if (spec.mode === 'DryRun') return { kind: 'DryRun' };
@@ -101,8 +102,9 @@ function awaitingApproval(
 }
 
 /**
- * Whether the policy continues a balancing run although the imbalance is within the tolerance. Only Automatic
- * mode does, so that users are not asked to approve such plans.
+ * Whether the policy has started balancing and should keep going, even if the imbalance is now within the
+ * tolerance. This applies only in Automatic mode, so that users are never asked to approve a plan for a
+ * cluster that is already within the tolerance.
  */
 export function isBalancing({ spec, status }: Pick<Policy, 'spec' | 'status'>): boolean {
   return spec.mode === 'Automatic' && status.balancingSince !== undefined;

@@ -55,8 +55,11 @@ export interface EvaluationOptions {
 }
 
 /**
- * Reads the cluster, makes a plan and stores the result. Starts a run if the policy may execute the plan. If
- * there are untracked migrations to adopt, it only adopts them, and planning waits until they end.
+ * Reads the cluster, makes a plan and stores the result. If the policy may execute the plan, also starts
+ * executing it (a "run").
+ *
+ * A new policy may find running migrations that our Proxmox user started but that no status lists. In that
+ * case this function only adds ("adopts") them to the status, and planning waits until they end.
  */
 export async function evaluatePolicy(
   cycle: EvaluationContext,
@@ -81,7 +84,7 @@ export async function evaluatePolicy(
     spec.placement.failures === undefined
       ? undefined
       : await proxmox.readFailoverFacts(inventory, isEvaluationRequested(policy), cycle.signal);
-  // A user's retry request clears all failing targets.
+  // A user can clear `status.failingTargets` with the `retry-nodes` annotation.
   const failingTargets = isRetryRequested(policy)
     ? []
     : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
@@ -145,12 +148,13 @@ function settingsOf(policy: Policy, now: number): LivePlan['settings'] {
     }),
   };
   if (policy.spec.mode !== 'Approve') return settings;
-  // An approved plan is executed from the status, so it must fit there.
+  // An approved plan is read back from `status.plan`, so limit it to the migrations that fit in that field.
   return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MAX_STORED_MIGRATIONS) };
 }
 
 /**
- * Whether the policy may adopt untracked migrations. If it may, this call also acquires the cluster for it.
+ * Whether the policy may adopt untracked migrations. As a side effect, a result of true means that the policy
+ * has acquired the exclusive right to migrate guests in the cluster.
  */
 export function mayAdopt({ record, host }: EvaluationContext): boolean {
   const { spec, status } = record.policy;
@@ -158,13 +162,13 @@ export function mayAdopt({ record, host }: EvaluationContext): boolean {
   return isNew && spec.mode !== 'DryRun' && host?.acquireCluster() === undefined;
 }
 
-/** Builds `status.evaluation`, which later decisions read instead of parsing conditions. */
+/** Builds `status.evaluation`. Later reconciles read this field, so that they need not parse conditions. */
 function evaluationOf(found: Plan, before: Evaluation | undefined, now: number): Evaluation {
   const ruleConflict = ruleConflictIn(found);
   const conflict = ruleConflict === undefined ? {} : { ruleConflict };
   if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...conflict };
   if (found.balanced) return { result: 'Balanced', ...conflict };
-  // The stored time is in the future only if the clock was set back.
+  // Cap `imbalancedSince` at the current time, in case the clock was set back.
   const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
   const result = found.exhausted === undefined ? 'Imbalanced' : 'Exhausted';
   return { result, imbalancedSince: formatTime(since), ...conflict };
@@ -178,7 +182,7 @@ interface EvaluationResult {
   readonly activity: Activity;
   readonly acts: boolean;
   readonly evaluation: Evaluation;
-  /** The failing targets of this policy only. */
+  /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
   /** Whether the credentials can see every guest in the cluster. */
   readonly seesAllGuests: boolean;
@@ -213,7 +217,8 @@ async function storeEvaluation(
     conditions: withConditions(stored.conditions, conditions, generation, now),
     observedGeneration: generation,
     ...handledRequests(record.policy),
-    // Consume the approval in the write that starts the run. It is valid for one run, whatever the outcome.
+    // Mark the approval as used in the same status write that starts the run. An approval is valid for one
+    // run, even if that run fails.
     ...(acts && proposal.approved && { lastHandledApproval: proposal.id }),
     lastEvaluationTime: formatTime(now),
     nextEvaluationTime: formatTimeAfter(
@@ -226,10 +231,10 @@ async function storeEvaluation(
     ...(continues && { balancingSince }),
     activity: activity.kind === 'Acting' ? (acts ? 'Migrating' : 'Idle') : activity.kind,
     ...proposal.statusFields,
-    // Only the web UI reads the series, so the state file of `cslb balance` does not get one.
+    // Only the web UI reads `loadSeries`, so omit it from the state file of `cslb balance`.
     ...(host && { loadSeries: nextLoadSeries(record.policy, live.plan, now) }),
     inFlight: status.migrations?.length ?? 0,
-    // `historyLimit` may have been lowered since the entries were stored.
+    // Trim the history, because `historyLimit` may have been lowered since the entries were stored.
     ...(status.history && { history: status.history.slice(0, spec.historyLimit) }),
     ...(status.cooldowns && {
       cooldowns: normalizeCooldowns(status, cluster.guests, limits().cooldownMs, now),
@@ -241,14 +246,15 @@ async function storeEvaluation(
   }));
 }
 
-/** Returns the status with cooldowns and departures for guests that other users have migrated. */
+/** Adds the guests that other Proxmox users have migrated to `status.cooldowns` and `status.departures`. */
 function recordForeignMoves(
   { record, proxmox, limits, host }: EvaluationContext,
   { endedMigrations, proxmoxTime }: Inventory,
   now: number,
 ): BalancePolicyStatus {
-  // `cslb balance` may run as root@pam, like the admins, so that user's migrations count as foreign. This is
-  // harmless for the command's own migrations, which are already recorded.
+  // If `cslb balance` runs as root@pam, its migrations cannot be told apart from those of admins, so treat
+  // all of them as another user's. This is harmless for the command's own migrations, which are already
+  // recorded.
   const sharesUser = host === undefined && proxmox.user === 'root@pam';
   const moves = endedMigrations
     .filter(({ user }) => sharesUser || user !== proxmox.user)
@@ -263,7 +269,7 @@ function announce(
   { evaluation: before, plan: planBefore }: BalancePolicyStatus,
 ): void {
   const { result, ruleConflict } = record.status.evaluation ?? {};
-  // Report a plan only once, although every evaluation finds it again until it is executed.
+  // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
   if (migrations.length > 0 && !isSamePlan(migrations, planBefore)) announce.planned(latestPlan, id);
   if (result === 'Balanced' && before?.result !== result) announce.balanced(summarize(latestPlan));
   if (result === 'Exhausted' && before?.result !== result) announce.exhausted(summarize(latestPlan));

@@ -6,7 +6,7 @@ import type { Planner } from '../../plan-worker/planner.ts';
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
 
-/** The dependencies of a policy's evaluation, in addition to those that execute its plan. */
+/** The dependencies for evaluating a policy. They extend the dependencies for executing a plan. */
 export interface EvaluationContext extends MigrationContext {
   readonly record: PolicyStore;
   readonly memory: PolicyMemory;
@@ -20,9 +20,12 @@ export interface EvaluationContext extends MigrationContext {
 
 /** The operator's services for an evaluation, such as coordination with other policies and maintenances. */
 export interface PolicyHost {
-  /** The policy's namespace. Tenants take turns in the planning thread. */
+  /** The policy's namespace. It is the key for fair queuing, so namespaces take turns in the planner. */
   readonly tenant: string;
-  /** Acquires the physical cluster for this policy, or returns its holder: `BalancePolicy 'lab/lab'`. */
+  /**
+   * Tries to acquire the exclusive right to migrate guests in the Proxmox cluster. Returns undefined on
+   * success. Otherwise returns the current holder, such as `BalancePolicy 'lab/lab'`.
+   */
   acquireCluster(): string | undefined;
   releaseCluster(): void;
   /** Returns the node that is being drained or rebooted, and the key of its NodeMaintenance. */
@@ -44,12 +47,15 @@ export interface PolicyMemory extends MigrationMemory {
   strategyAdvice?: CachedAdvice;
 }
 
-/** What Optimize would have done when it was last compared with a stuck Cslb. */
+/**
+ * The cached description of what the Optimize strategy would do. It is shown as advice when the Cslb strategy
+ * finds no useful migration.
+ */
 interface CachedAdvice {
   readonly message: string;
   readonly specDigest: string;
   readonly placementDigest: string;
-  /** The time of the comparison, as messages print it. */
+  /** When the advice was computed, formatted for use in messages. */
   readonly time: string;
   readonly monotonicTime: number;
   readonly maxAgeMs: number;

@@ -12,11 +12,12 @@ import { specDigest } from '../spec-digest.ts';
 import { type PlanStatusFields, planStatusFields } from '../status/plan-status.ts';
 import { movesOf, planAwaitingApproval } from './approval.ts';
 
-/** The result of an evaluation, with the one plan that may be executed. */
+/**
+ * The result of a policy evaluation. The proposed plan is the only plan that may be executed. It is either
+ * the newly computed plan or an older plan that still awaits approval.
+ */
 export interface Proposal {
-  /**
-   * The plan that this evaluation made. It differs from the proposed plan if an older one awaits approval.
-   */
+  /** The newly computed plan, whether or not it is the proposed one. */
   readonly latestPlan: Plan;
   /** The status fields to store, including the proposed plan if there is one. */
   readonly statusFields: PlanStatusFields;
@@ -24,15 +25,16 @@ export interface Proposal {
   readonly id: string;
   readonly migrations: readonly PlannedMigration[];
   readonly approved: boolean;
-  /** When the approval times out, in milliseconds since the epoch. */
+  /** The deadline for approving the plan, in milliseconds since the epoch. */
   readonly expires: number;
 }
 
-/** Proposes the plan that awaits approval if it is still feasible, and otherwise the new plan. */
+/** If a stored plan awaits approval and is still feasible, proposes it. Otherwise proposes the new plan. */
 export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
   const { spec, generation } = policy;
   const { plan, clusterWithCooldowns, settings } = live;
-  // Only a fully stored plan can be approved, so migrations that do not fit are left to the next plan.
+  // A plan can be approved only if all of it fits in `status.plan`. Leave any excess migrations to the next
+  // plan.
   const storable = withinCompanionLimit(plan.migrations, MAX_PLANNED_COMPANIONS);
   const latestPlan = spec.mode === 'Approve' ? { ...plan, migrations: storable } : plan;
   const time = formatTime(now);
@@ -70,8 +72,8 @@ export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
 }
 
 /**
- * Adds the spec digest in Approve mode, so that a pending plan survives a generation change with an
- * equivalent spec.
+ * In Approve mode, adds a digest of the spec to the plan. The plan then stays valid if `metadata.generation`
+ * changes but the spec still means the same.
  */
 function withSpecDigest(plan: PlanStatus, spec: BalancePolicySpec): PlanStatus {
   return spec.mode === 'Approve' ? { ...plan, specDigest: specDigest(spec) } : plan;

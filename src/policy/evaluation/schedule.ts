@@ -7,8 +7,8 @@ import type { PolicyMemory } from './evaluation-context.ts';
 const INTERVAL_JITTER = 0.1;
 
 /**
- * Returns the milliseconds until the next evaluation, or 0 if it is due. It is always due after a failed
- * reconcile.
+ * Returns the milliseconds until the policy's next evaluation, or 0 if it should be evaluated now. The result
+ * is always 0 after a failed reconcile.
  */
 export function evaluationDelayMs(
   policy: Policy,
@@ -20,12 +20,13 @@ export function evaluationDelayMs(
   if (status.observedGeneration !== generation || isEvaluationRequested(policy)) return 0;
   const { plan } = status;
   // Only a new approval triggers an evaluation. If the last evaluation already saw the approval, the plan is
-  // waiting for something else, such as a window.
+  // waiting for something else, such as a migration window to open.
   if (plan && isApproved(policy, plan) && plan.id !== knownApproval) return 0;
   const remaining = Date.parse(status.nextEvaluationTime) - now;
-  // The time of an evaluation is rounded up to a second.
+  // Allow one extra second, because `nextEvaluationTime` is rounded up to a whole second.
   const maxDelayMs = intervalMs(policy) * (1 + INTERVAL_JITTER) + 1_000;
-  // A longer delay means that the clock was set back, or that the status was edited or restored.
+  // If the delay exceeds the maximum, evaluate now: the clock was set back, or the status was edited or
+  // restored from a backup.
   return remaining > maxDelayMs ? 0 : Math.max(0, remaining || 0);
 }
 

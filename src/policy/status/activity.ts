@@ -24,7 +24,10 @@ export type Activity =
       readonly expires: number;
       readonly stray?: string;
     }
-  /** Another object holds the cluster. `by` names it: `BalancePolicy 'lab/lab'`. */
+  /**
+   * Another object has the exclusive right to migrate guests in the cluster. `by` names that object, such as
+   * `BalancePolicy 'lab/lab'`.
+   */
   | { readonly kind: 'ClusterHeld'; readonly by: string }
   /** `by` is the key of the NodeMaintenance that drains or reboots the node. */
   | { readonly kind: 'NodeMaintenance'; readonly by: string; readonly node: string }

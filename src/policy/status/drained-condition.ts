@@ -10,8 +10,8 @@ import type { Policy } from '../policy.ts';
 import { type Activity, reportActivity } from './activity.ts';
 
 /**
- * Admins rely on `Drained` to reboot or remove the nodes in `drainNodes`, so it is True only if they are
- * known to be empty.
+ * Builds the `Drained` condition. Admins check it before they reboot or remove the nodes in `drainNodes`, so
+ * the condition is True only if those nodes are known to be empty.
  */
 
 interface DrainInput {
@@ -57,8 +57,9 @@ export function drainedCondition(input: DrainInput): ConditionUpdate {
 }
 
 /**
- * Adds `Drained` to condition updates made between evaluations, with the same reason as `Balanced`. It is
- * False if the last evaluation's finding still applies, and Unknown otherwise.
+ * Adds `Drained` to a set of condition updates that is written between two evaluations. The reason is copied
+ * from the `Balanced` condition. `Drained` is False if the last evaluation found the nodes not drained and
+ * that result is still current. Otherwise it is Unknown.
  */
 export function withDrained(
   updates: readonly ConditionUpdate[],
@@ -104,7 +105,7 @@ function remainingGuests(
       .filter(({ template }) => !template)
       .map(({ vmid, node }) => ({ vmid, node, reason: reasons.get(vmid) })),
   ].filter(({ node }) => names.includes(node));
-  // A guest that has arrived replaces its `incoming` entry.
+  // Deduplicate by VMID. A guest that has just arrived is in both `incoming` and `guests`, and `guests` wins.
   const byVmid = new Map(remaining.map((guest) => [guest.vmid, guest]));
   return [...byVmid.values()].sort((one, other) => one.vmid - other.vmid);
 }
@@ -131,7 +132,10 @@ function describeBlockers(
   return present([idle, why]).join(' ');
 }
 
-/** The most frequent reasons, each with its guests; undefined when every guest may leave. */
+/**
+ * Lists the most frequent reasons why guests cannot leave their node, with the affected VMIDs. Returns
+ * undefined if every guest can leave.
+ */
 function describeReasons(remaining: readonly RemainingGuest[]): string | undefined {
   const byReason = Map.groupBy(remaining, ({ reason }) => reason);
   byReason.delete(undefined);

@@ -3,7 +3,7 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 
-/** The loads of a cluster's nodes for one resource, in whole percent. */
+/** The lowest, mean and highest node load for one resource (CPU or memory), in whole percent. */
 export interface LoadRange {
   readonly lowest: number;
   readonly mean: number;
@@ -34,11 +34,11 @@ export interface LoadReading extends Pick<LoadSample, 'timeMs' | 'migrated'> {
 /** The CRD's limit on entries. */
 const MAX_SAMPLES = 96;
 const RETENTION_MS = 48 * 3_600_000;
-/** A policy with a long interval keeps this many evaluations, even beyond the retention time. */
+/** Samples are kept for at least this many evaluation intervals, even if that exceeds `RETENTION_MS`. */
 const MIN_RETAINED_INTERVALS = 12;
 /**
- * The extra time allowed between samples. Evaluations pause while guests migrate, and a short pause should
- * not count as a gap.
+ * How late a sample may be before the chart shows a gap. No samples are taken while guests migrate, and such
+ * a short interruption should not appear as missing data.
  */
 const GRACE_MS = 300_000;
 
@@ -46,7 +46,7 @@ const RESOURCES = ['memory', 'cpu'] as const;
 const STATISTICS = ['lowest', 'mean', 'highest'] as const;
 const IGNORED_ROLES: ReadonlySet<NodeAssessment['role']> = new Set(['Excluded', 'Maintenance', 'Offline']);
 
-/** Returns the longest time between two samples that is not a gap. */
+/** Returns how far apart two samples may be before the time between them counts as a gap in the data. */
 export function maxSampleDistanceMs(intervalMs: number): number {
   return 1.5 * intervalMs + GRACE_MS;
 }
@@ -63,7 +63,7 @@ export function appendLoadSample(lines: readonly string[], reading: LoadReading)
   if (loads.length === 0) return lines;
   const timeMs = Date.parse(formatTime(reading.timeMs));
   const oldestMs = timeMs - Math.max(RETENTION_MS, MIN_RETAINED_INTERVALS * intervalMs);
-  // Samples lie in the future if the clock was set back.
+  // Drop expired samples. Also drop samples from the future, which exist if the clock was set back.
   const kept = parseLoadSeries(lines).filter((each) => each.timeMs >= oldestMs && each.timeMs < timeMs);
   const sample: LoadSample = {
     timeMs,
@@ -86,7 +86,8 @@ function rangeOf(fractions: readonly number[]): LoadRange {
 }
 
 /**
- * Drops the samples that change the chart least. Nothing is averaged, so peaks and steps keep their height.
+ * Reduces the series to `MAX_SAMPLES` by dropping the samples whose removal changes the chart least. Nothing
+ * is averaged, so peaks and sudden changes keep their height.
  */
 function downsample(samples: readonly LoadSample[]): readonly LoadSample[] {
   if (samples.length <= MAX_SAMPLES) return samples;
@@ -100,12 +101,15 @@ function downsample(samples: readonly LoadSample[]): readonly LoadSample[] {
   );
 }
 
-/** The error assumed for dropping a sample next to a gap or to partial data, in percentage points. */
+/**
+ * The penalty for dropping a sample that borders on a gap or on partial data, in percentage points. The high
+ * value keeps those boundaries in the chart.
+ */
 const EDGE_ERROR = 100;
 
 /**
- * Returns the chart's error if the sample is dropped, as time span × percentage points. It is infinite for
- * the first and last samples.
+ * Returns how much dropping the sample would distort the chart, as time span × percentage points. The cost is
+ * infinite for the first and last samples, so they are never dropped.
  */
 function removalCost(before: LoadSample | undefined, sample: LoadSample, after: LoadSample | undefined) {
   if (before === undefined || after === undefined) return Number.POSITIVE_INFINITY;
@@ -148,7 +152,7 @@ export function parseLoadSeries(lines: readonly string[]): readonly LoadSample[]
   return samples;
 }
 
-/** Parses one line. Unknown words are ignored, so that a later version can add some. */
+/** Parses one line. Unknown fields are ignored, so that a later version can add new fields. */
 function parseSample(line: string): LoadSample | undefined {
   const [time = '', ...words] = line.split(' ');
   const field = (key: string) => words.find((word) => word.startsWith(`${key}=`))?.slice(key.length + 1);

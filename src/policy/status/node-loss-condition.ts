@@ -6,7 +6,10 @@ import type { NodeLoss } from '../../balancing/model/plan.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Policy } from '../policy.ts';
 
-/** Admins rely on `SurvivesNodeLoss` for failover capacity, so it is True only if that capacity is proven. */
+/**
+ * Builds the `SurvivesNodeLoss` condition. Admins rely on it to know that the cluster has enough failover
+ * capacity, so the condition is True only if that capacity is proven.
+ */
 
 const TYPE = 'SurvivesNodeLoss';
 const ABSENT = { type: TYPE, status: 'Absent' } as const;
@@ -37,8 +40,8 @@ export function nodeLossCondition(
 }
 
 /**
- * Adds `SurvivesNodeLoss` as Unknown for a policy that could not be evaluated, with the same reason as
- * `Balanced`.
+ * Sets `SurvivesNodeLoss` to Unknown for a policy that could not be evaluated. The reason is copied from the
+ * `Balanced` condition.
  */
 export function withUnknownNodeLoss(
   updates: readonly ConditionUpdate[],
@@ -53,7 +56,7 @@ export function withUnknownNodeLoss(
 /** The CRD's length limit for `status.nodes[].failover.message`. */
 const MAX_NODE_MESSAGE_LENGTH = 384;
 
-/** Converts the verdict on one node to `status.nodes[].failover`. */
+/** Converts the result of simulating one node's failure to `status.nodes[].failover`. */
 export function nodeFailoverStatus(verdict: NodeVerdict): NonNullable<NodeEntry['failover']> {
   const { answer, message, guests, restartedByHa, startedByHand } = verdict;
   const guestsDown = guests - restartedByHa - startedByHand;

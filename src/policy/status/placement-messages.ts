@@ -14,14 +14,17 @@ export function describeConflicts({ problems }: Pick<Plan, 'problems'>): string 
   return conflicts.length === 0 ? undefined : `In spec.placement, ${listOf(conflicts)}.`;
 }
 
-/** Describes a plan's conflicts, unless the plan is undecided. */
+/** Like `describeConflicts`, but returns undefined if the planner lacked the data to make a decision. */
 export function ruleConflictIn(plan: Pick<Plan, 'problems' | 'undecided'>): string | undefined {
   return plan.undecided === undefined ? describeConflicts(plan) : undefined;
 }
 
 /**
- * Returns warnings about ignored tags, nodes overloaded by a drain, exclusions and rules that match nothing,
- * and thresholds for which nodes report no data.
+ * Returns warnings about:
+ * - guest tags that the policy ignores
+ * - nodes that a drain would overload
+ * - exclusions and rules that match nothing
+ * - `relieveAbove` thresholds on metrics that the nodes do not report
  */
 export function describeSpecWarnings(
   { problems }: Pick<Plan, 'problems'>,
@@ -42,7 +45,9 @@ export function fieldOf(kind: PlacementProblem['kind']): 'exclusions' | 'placeme
   return kind === 'Unmatched' ? 'exclusions' : 'placement';
 }
 
-/** Describes the requirements that are not met yet. Undefined when all are. */
+/**
+ * Describes the required rules and drains that are not satisfied yet. Returns undefined if there are none.
+ */
 export function describeUnmet({
   unmet,
   violations = [],

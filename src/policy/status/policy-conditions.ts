@@ -10,7 +10,7 @@ import { shorten } from '../../lib/text/shortened-text.ts';
 import { type Activity, nextStepAdvice, reportActivity } from './activity.ts';
 import { describeSpecWarnings, describeUnmet, ruleConflictIn } from './placement-messages.ts';
 
-/** The conditions of a policy in each situation. */
+/** Builds the status conditions of a BalancePolicy. */
 
 /** The condition types of a policy in addition to `Ready`, `Reconciling` and `Stalled`. */
 export const POLICY_CONDITION_TYPES = ['Balanced', 'DataComplete'] as const;
@@ -77,7 +77,8 @@ export function evaluatedConditions(
 }
 
 /**
- * Appends the command for the user's next step. The message is truncated so that the command stays complete.
+ * Appends the command that the user should run next, if any. If the result would be too long, the message is
+ * truncated rather than the command.
  */
 function withAdvice(message: string, activity: Activity): string {
   const advice = nextStepAdvice(activity);
@@ -158,7 +159,7 @@ export function migratingConditions(work: {
   /** Warnings about migrations that do not converge. */
   readonly warnings?: readonly string[];
   readonly specChanged: boolean;
-  /** A message fragment that names a waiting migration and the reason. */
+  /** A phrase that says which migration is waiting, and why. */
   readonly waitReason?: string | undefined;
   /** The rule conflict from the last evaluation, as shown in `Stalled`. */
   readonly conflict?: string | undefined;
@@ -171,7 +172,7 @@ export function migratingConditions(work: {
     work.overdue.length === 0
       ? undefined
       : `Overdue: ${work.overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.`;
-  // The changed spec may have resolved the conflict.
+  // Do not report the rule conflict after a spec change, because the change may have resolved it.
   const conflict = work.specChanged ? undefined : work.conflict;
   return [
     ...workingConditions('Migrating', message, conflict, overdueMessage),
@@ -186,7 +187,7 @@ export function migratingConditions(work: {
   ];
 }
 
-/** Returns the conditions between the end of a run and the next evaluation. */
+/** Returns the conditions for the time between a plan's last migration and the next evaluation. */
 export function settlingConditions(conflict?: string): readonly ConditionUpdate[] {
   const message =
     'All migrations have ended. The next evaluation starts once the cluster statistics reflect them.';
@@ -226,7 +227,7 @@ function ready(reason: Reason, message: string): ReadyCondition {
   return { type: 'Ready', status: 'True', reason, message };
 }
 
-/** Summarizes a plan. If the load needs no migration, other problems are listed first. */
+/** Summarizes a plan. The load is described first if it is imbalanced, and after other problems if not. */
 export function summarize(plan: Plan): string {
   const load = describeLoad(plan);
   const others = present([plan.exhausted && `${plan.exhausted}.`, describeUnmet(plan), plan.advice]);
@@ -243,7 +244,10 @@ function describeUnrelieved({ unrelievedNodes, exhausted }: Plan): readonly stri
   ];
 }
 
-/** Returns a note if planning timed out. A plan without migrations reports the timeout in `exhausted`. */
+/**
+ * Returns a note if planning timed out but still found migrations. If it found none, `plan.exhausted` already
+ * mentions the timeout.
+ */
 export function describePlanningTimeout({ cutShort, migrations }: Plan): readonly string[] {
   return cutShort && migrations.length > 0 ? ['Planning timed out, so there may be a better plan.'] : [];
 }
@@ -257,7 +261,7 @@ function describeLoad(plan: Plan): string {
   const isWithin = isWithinTolerance(plan);
   const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
-  // If `exhausted` is set, it already names the full nodes.
+  // Do not list the overloaded nodes if there is an `exhausted` message, because that message names them.
   const isFull = fullNodes.length > 0 && exhausted === undefined;
   const full = isFull ? `, ${isWithin ? 'but' : 'and'} ${describeFullNodes(fullNodes)}` : '';
   const prediction = migrations.length === 0 ? '' : `${outlook}, to ${formatPercent(plan.predicted.value)}`;
