@@ -32,7 +32,7 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
   );
 }
 
-/** Sorts a list that will be cut off, so that finished nodes cannot hide a failed or active one. */
+/** Puts failed and active nodes first if the list will be truncated, so that they stay visible. */
 function urgentFirst(nodes: readonly MaintainedNodeView[]): readonly MaintainedNodeView[] {
   return nodes.length <= MAX_NODES ? nodes : nodes.toSorted((a, b) => rankOf(a) - rankOf(b));
 }

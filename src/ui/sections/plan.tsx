@@ -43,7 +43,7 @@ const CLASSES: Readonly<Partial<Record<StepView['state'], string>>> = {
 
 function Step(step: StepView & Freshness) {
   const { vmid, type, name, source, target, memory, reason, companions = [], state, progress = '' } = step;
-  // Only some states report progress.
+  // This is NaN if the migration reports no progress in its current state.
   const percentage = Number.parseInt(progress, 10);
   const isUnknown = step.isStale && isInFlight(step);
   const isMeasured = percentage >= 0 && !isUnknown;

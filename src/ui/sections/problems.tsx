@@ -3,7 +3,10 @@ import type { ConnectionProblem } from '../../presentation/ui-data.ts';
 import { StatusIcon } from '../components/status-icon.tsx';
 import { shortTime } from '../components/times.tsx';
 
-/** Explains the first problem, whose title is the headline, and lists the others. */
+/**
+ * Shows the worst problem's message, then lists the other problems. The worst problem's title is omitted,
+ * because the page headline already shows it.
+ */
 export function Problems({ problems: [worst, ...others] }: Pick<ClusterView, 'problems'>) {
   if (!worst) return null;
   return (
@@ -62,7 +65,9 @@ export function asLastKnown(cluster: ClusterView): ClusterView {
   };
 }
 
-/** Withdraws positive failover verdicts. Outdated data must never suggest that losing a node is safe. */
+/**
+ * Changes `Yes` failover verdicts to `Unknown`. Outdated data must never suggest that losing a node is safe.
+ */
 function withoutPositiveVerdicts(cluster: ClusterView): ClusterView {
   const { nodes, failover } = cluster;
   const unknown = {
