@@ -16,7 +16,10 @@ import type { Node, StartFault } from './world/node.ts';
 import { createService } from './world/service.ts';
 import type { Task } from './world/tasks/task.ts';
 
-/** Changes the cluster from outside its API. Every change takes effect at the present simulated time. */
+/**
+ * Lets tests change the simulated cluster directly, without the Proxmox API. Every change takes effect at the
+ * current simulated time.
+ */
 export type Control = ReturnType<typeof createControl>;
 
 export interface ControlDependencies {
@@ -69,7 +72,7 @@ function createNodeControl(
     setNodeOffline: (node: string) => turnOff(cluster, nodeOf(node)),
     setNodeOnline: (node: string) => turnOn(cluster, nodeOf(node)),
     reboot: (node: string) => startPowerCycle(cluster, nodeOf(node), 'reboot'),
-    /** The node does not come back from its next reboot, until `setNodeOnline`. */
+    /** Makes the node stay offline after its next reboot, until `setNodeOnline` is called. */
     failBoot(node: string): void {
       nodeOf(node).failsToBoot = true;
     },
@@ -78,12 +81,14 @@ function createNodeControl(
       const node = nodeOf(name);
       node.installedKernels = [...node.installedKernels, release];
     },
-    /** Overrides the quorum. With undefined, the nodes' votes decide again. */
+    /** Forces the cluster to have or lack quorum. Pass undefined to compute quorum from the votes again. */
     setQuorate(quorate: boolean | undefined): void {
       settle();
       cluster.forceQuorum(quorate);
     },
-    /** Asks HA to start or end the node's maintenance, which its manager does in its next round. */
+    /**
+     * Turns the node's HA maintenance mode on or off. The HA manager applies the change in its next round.
+     */
     setMaintenance(node: string, on: boolean): void {
       nodeOf(node).maintenanceMode = on;
     },
@@ -93,13 +98,16 @@ function createNodeControl(
     setSlow(node: string, delayMs: number): void {
       nodeOf(node).slowMs = delayMs;
     },
-    /** Makes the node's pvestatd hang, so that lists show stale statistics for the node and its guests. */
+    /**
+     * Makes the node's statistics daemon (pvestatd) hang. API lists then show stale statistics for the node
+     * and its guests.
+     */
     freezeStatistics(node: string, frozen: boolean): void {
       nodeOf(node).statisticsFrozen = frozen;
     },
     /**
-     * Opens or closes the node's own port, which needs `listen: perNode`. The port of an offline node is
-     * always closed.
+     * Opens or closes the node's API port. The scenario must set `listen: perNode`. The port of an offline
+     * node is always closed.
      */
     setListening: (node: string, listening: boolean) => setListening(nodeOf(node).name, listening),
   };
@@ -108,9 +116,13 @@ function createNodeControl(
 function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
   return {
     /**
-     * Makes the guest's next migration end with this exit status, and logs `reason` in its task. `migration
-     * aborted` and `can't lock file ...` occur before the transfer, `WARNINGS: n` after it, and any other
-     * status during it. If `leaves` is set, the guest moves and is then left in that state.
+     * Makes the guest's next migration end with `exitStatus`, and writes `reason` to the task log. The exit
+     * status determines when the migration ends:
+     * - `migration aborted` and `can't lock file ...`: before the transfer.
+     * - `WARNINGS: n`: after the transfer.
+     * - Any other status: during the transfer.
+     *
+     * If `leaves` is set, the guest reaches the target node and is left there locked, paused or stopped.
      */
     failNextMigration(
       vmid: number,
@@ -122,8 +134,8 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
       cluster.injectedFailures.set(vmid, { exitStatus, reason, leaves });
     },
     /**
-     * Makes guests fail to start on the node: all of them, or only `vmid`. `reason` is the error message, and
-     * defaults to a missing bridge. Running guests are not affected.
+     * Makes guest starts fail on the node. If `vmid` is set, only that guest fails. `reason` is the error
+     * message; the default message reports a missing network bridge. Running guests are not affected.
      */
     failStarts(node: string, { vmid, reason }: Partial<StartFault> = {}): void {
       const broken = nodeOf(node);
@@ -192,7 +204,10 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
       if (!cluster.ceph) throw new Error('the simulated cluster has no Ceph');
       cluster.ceph.warning = check;
     },
-    /** Adds or removes the QDevice, or starts or stops its daemons. `stoppedOn` stops only some of them. */
+    /**
+     * Sets the state of the QDevice, Corosync's external quorum voter. `stoppedOn` lists the nodes whose
+     * QDevice daemon is stopped even though `state` is `running`.
+     */
     setQDevice(state: Corosync['qdevice'], stoppedOn: readonly string[] = []): void {
       settle();
       const { corosync } = cluster;

@@ -6,13 +6,13 @@ import type { Node } from './world/node.ts';
  */
 export interface Listeners {
   /**
-   * Opens all ports and returns them by node name. The nodes get consecutive ports from `port`, or any free
-   * ports if it is 0.
+   * Opens all ports and returns the port numbers, keyed by node name. The nodes get consecutive ports
+   * starting at `port`. If `port` is 0, the operating system picks free ports.
    */
   open(port: number): Promise<ReadonlyMap<string, number>>;
   set(node: string, wanted: boolean): void;
   powered(node: string, online: boolean): void;
-  /** Resolves when all earlier changes are done. */
+  /** Resolves when the ports reflect all earlier calls to `set` and `powered`. */
   settled(): Promise<void>;
   close(): Promise<void>;
 }

@@ -22,8 +22,8 @@ import type { Cluster } from './world/cluster.ts';
 export interface SimulatorOptions {
   readonly scenario: ScenarioDocument;
   /**
-   * The base clock, by default the system's. Simulated time starts at its current time and runs
-   * `scenario.speed` times faster.
+   * The base clock. Defaults to the system clock. Simulated time starts at the base clock's current time, and
+   * runs `scenario.speed` times faster than the base clock.
    */
   readonly clock?: Clock;
   /** The address to listen on. Defaults to 127.0.0.1. */
@@ -33,14 +33,16 @@ export interface SimulatorOptions {
    * free ports are used.
    */
   readonly port?: number;
-  /** The identity of an earlier simulator, to reuse its certificates. By default, new ones are generated. */
+  /**
+   * The certificates of an earlier simulator instance to reuse. By default, new certificates are generated.
+   */
   readonly identity?: ClusterIdentity;
   /** How long a 401 is delayed, in simulated time. Defaults to 3000, as in PVE. */
   readonly unauthorizedDelayMs?: number;
   readonly logger?: Logger;
 }
 
-/** A simulated Proxmox VE cluster behind the real API's wire format. */
+/** A simulated Proxmox VE cluster that serves the same HTTP API as a real cluster. */
 export interface Simulator {
   /** The URL of the first node. */
   readonly url: string;
@@ -58,7 +60,10 @@ export interface Simulator {
   readonly userConfig: UserConfig;
   /** Returns the most recent requests, oldest first. */
   requests(): readonly RequestRecord[];
-  /** Opens or closes the port of one node, or of all. The cluster keeps running behind closed ports. */
+  /**
+   * Opens or closes the API port of `node`, or of all nodes if `node` is omitted. The simulation continues
+   * while ports are closed.
+   */
   setReachable(reachable: boolean, node?: string): Promise<void>;
   /** Resolves when all pending port changes from `control` or events have been applied. */
   settled(): Promise<void>;

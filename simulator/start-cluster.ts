@@ -5,7 +5,8 @@ import { type Cluster, createCluster } from './world/cluster.ts';
 import { startStatistics } from './world/statistics.ts';
 
 /**
- * Creates a cluster and starts its statistics, HA and invariant checks, which run as its timeline advances.
+ * Creates a simulated cluster and starts its background work: statistics collection, HA and invariant checks.
+ * This work runs whenever simulated time advances.
  */
 export function startCluster(scenario: Scenario, start: number): Cluster {
   const cluster = createCluster(scenario, createHa(scenario), start);

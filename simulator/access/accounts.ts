@@ -4,8 +4,8 @@ import type { UserConfig } from './user-config.ts';
 /** The users and tokens, with checks for their credentials. */
 export interface Accounts {
   /**
-   * Returns the caller, or the rejection reason as worded before release 9.1.5
-   * (docs/development/proxmox-api.md §2.7).
+   * Returns the caller if the API token is valid. Otherwise returns the error message that PVE used before
+   * release 9.1.5 (docs/development/proxmox-api.md §2.7).
    */
   verifyToken(user: string, token: string, secret: string, now: number): Caller | { readonly reason: string };
   hasPassword(user: string, password: string): boolean;

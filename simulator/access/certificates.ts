@@ -12,11 +12,14 @@ export interface KeyPair {
   readonly key: string;
 }
 
-/** The certificates by which clients recognise a cluster after a restart. */
+/** A cluster's certificates. Reusing them lets clients recognise the cluster after a simulator restart. */
 export interface ClusterIdentity {
   readonly authority: KeyPair;
   readonly nodes: Readonly<Record<string, KeyPair>>;
-  /** Custom or ACME certificates (pveproxy-ssl.pem) by node, which these nodes serve instead of their own. */
+  /**
+   * Custom or ACME certificates (pveproxy-ssl.pem), keyed by node name. A node listed here serves this
+   * certificate instead of its certificate in `nodes`.
+   */
   readonly custom?: Readonly<Record<string, KeyPair>>;
 }
 

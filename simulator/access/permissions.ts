@@ -10,7 +10,7 @@ export interface Caller {
   readonly id: string;
 }
 
-/** The privileges on a path. 1: the privilege propagates. 0: it applies only to the path itself. */
+/** The privileges on an ACL path. The value is 1 if the privilege also applies to subpaths, and 0 if not. */
 export type Privileges = ReadonlyMap<string, 0 | 1>;
 
 export interface Permissions {
@@ -59,7 +59,7 @@ export function createPermissions(
     return granted(config.user(user)?.acl ?? [], path, poolOf);
   }
 
-  // Listing guests checks each guest, so results are cached until an ACL changes.
+  // Cache privileges until an ACL changes, because a guest list needs a permission check for every guest.
   const cache = new Map<string, Privileges>();
   config.onChange(() => cache.clear());
 
@@ -107,7 +107,7 @@ function granted(
   const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
   const pool = vmid === undefined ? undefined : poolOf(Number(vmid));
   if (pool === undefined) return direct;
-  // Privileges inherited from a pool do not propagate below the guest.
+  // A guest inherits its pool's privileges, but with the propagate flag set to 0.
   const ofPool = [...alongPath(acl, `/pool/${pool}`).keys()].map((name) => [name, 0] as const);
   return new Map([...ofPool, ...direct]);
 }

@@ -1,6 +1,6 @@
 import type { AclSpecification, TokenSpecification, UserSpecification } from '../scenario/document.ts';
 
-/** An ACL entry. A scenario grants privileges directly, so its entries have no role. */
+/** An ACL entry. Entries from a scenario file have no `role`, because they list their privileges directly. */
 export type AclEntry = AclSpecification & { readonly role?: string };
 
 interface Principal {

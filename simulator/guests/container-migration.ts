@@ -58,7 +58,7 @@ export function* migrateContainer(work: MigrationWork): Process {
     keepLock = false;
   } catch (error) {
     keepLock = !removesLock(error);
-    // If the copy fails, the container starts again where it was.
+    // If the copy fails, restart the container on the source node.
     if (!keepLock && running && source.online) startGuest(cluster, guest);
     throw error;
   } finally {
@@ -103,7 +103,7 @@ function checkVolumes(work: MigrationWork, cleanup: readonly string[]): void {
   failWhenFull(work, cleanup);
 }
 
-// Starts the moved and unlocked container. If the start fails, the container stays stopped on the target.
+// Starts the container on the target node. If the start fails, the container remains there, stopped.
 function* startOnTarget({ cluster, guest, target, log }: MigrationWork): Process {
   log.line('start container on target node');
   const options = `-e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target.name}'`;

@@ -12,7 +12,10 @@ export interface LocalDevices {
 
 const PASSED_THROUGH = /^(usb|hostpci|serial|parallel|virtiofs)\d+$/;
 
-/** Returns a VM's host devices. Mapped devices do not block the migration of a stopped VM. */
+/**
+ * Returns the host devices that a VM uses. If the VM is stopped, a device attached through a cluster-wide
+ * resource mapping does not block migration.
+ */
 export function localDevices(cluster: Cluster, guest: Guest, running: boolean): LocalDevices {
   const blocking: string[] = [];
   const mapped = new Map<string, MappingSpecification>();

@@ -2,7 +2,7 @@ import type { Cluster } from '../world/cluster.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
 
 /**
- * Writes a migration task's log as PVE does, each line with the node's wall clock in front
+ * Writes a migration task's log in PVE's format, with a timestamp at the start of each line
  * (docs/development/proxmox-api.md §6.6).
  */
 export interface MigrationLog {

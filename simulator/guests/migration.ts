@@ -17,7 +17,7 @@ export interface MigrationOptions {
   readonly restart: boolean;
   /** How long a container's shutdown may take. */
   readonly shutdownTimeoutMs: number;
-  /** Whether a VM's conntrack state is migrated too. PVE checks only that the source supports it. */
+  /** Whether a VM's conntrack state is migrated too. PVE checks for support on the source node only. */
   readonly withConntrackState?: boolean;
   /** Allows a stopped VM with local devices to migrate. Only root@pam and HA may set it. */
   readonly force?: boolean;
@@ -41,7 +41,7 @@ const LOCK_WAIT_MS = 10_000;
 const CONNECT_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** Returns the guest's running migration tasks, including requests to HA. */
+/** Returns the guest's running migration tasks, including `hamigrate` tasks, which only ask HA to migrate. */
 export function runningMigrations(cluster: Cluster, vmid: number): readonly Task[] {
   return cluster.tasks.running().filter((task) => task.migration?.vmid === vmid);
 }
@@ -80,7 +80,7 @@ export function throwInjectedFailure(
   const { exitStatus, reason, leaves } = planned;
   if (phase === 'end') {
     if (leaves === 'paused' || leaves === 'stopped') setStatus(cluster, guest, leaves);
-    // PVE does not check whether the guest is still running.
+    // Let the task succeed even if the guest is now paused or stopped, because PVE does not check for that.
     if (exitStatus === 'OK') return;
     throw failureAtEnd(log, guest, planned);
   }
@@ -91,7 +91,7 @@ export function throwInjectedFailure(
 
 function phaseOf(guest: Guest, { exitStatus, leaves }: InjectedFailure) {
   if (leaves !== undefined || exitStatus.startsWith('WARNINGS:')) return 'end';
-  // A container has no live phase, so problems occur after it has moved.
+  // Containers do not migrate live, so they can fail with `migration problems` only after the move.
   if (exitStatus === 'migration problems' && guest.type === 'lxc') return 'end';
   const early = exitStatus === 'migration aborted' || exitStatus.startsWith("can't lock file");
   return early ? 'preparation' : 'transfer';
@@ -112,8 +112,9 @@ function failureAtEnd(
 }
 
 /**
- * Fails the migration and records a violation if it overfills a storage. A thin pool accepts disks beyond its
- * capacity, and every guest on it fails once it is full.
+ * Fails the migration if the guest's disks overfill a storage on the target node, and records an invariant
+ * violation. This is dangerous in a real cluster: a thin pool accepts more disks than it can hold, and all
+ * its guests fail when the pool runs full.
  */
 export function failWhenFull(
   { cluster, log, guest, target }: MigrationWork,

@@ -24,7 +24,7 @@ export function missingHardware(cluster: Cluster, guest: Guest, node: Node): rea
   const isWholeGib = (guest.memoryBytes / Number(config.sockets ?? 1)) % 2 ** 30 === 0;
   const takesGigabytePages = String(config.hugepages) !== '2' && hasGigabytePages && isWholeGib;
   if (takesGigabytePages && !node.gigabytePages) return ['hugepage allocation failed'];
-  // QEMU takes all huge pages from the node when it starts.
+  // Check against the VM's full memory size, because QEMU allocates all of a VM's huge pages at startup.
   const full = { ...guest, memoryDemand: constantDemand(guest.memoryBytes) };
   return hasMemoryFor(cluster, node, full) ? undefined : ['hugepage allocation failed'];
 }

@@ -4,7 +4,7 @@ import type { Migration } from './migration.ts';
 import { createMigrationLog } from './migration-log.ts';
 import { migrateVm } from './vm-migration.ts';
 
-/** Starts the worker that moves a guest. `firstLine` goes into its log ahead of everything else. */
+/** Starts the task that migrates a guest. If `firstLine` is given, the task log starts with that line. */
 export function startWorker(migration: Migration, user: string, firstLine?: string): Task {
   const { cluster, guest, target } = migration;
   const migrate = guest.type === 'qemu' ? migrateVm : migrateContainer;

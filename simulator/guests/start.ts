@@ -9,7 +9,7 @@ import { localDevices, missingDevices } from './devices.ts';
 import { missingHardware, networkError, snippetError } from './missing-on-node.ts';
 import { missingVolume } from './volumes.ts';
 
-/** The lines that a failed start prints. The last one is the error of its task. */
+/** The output lines of a failed guest start. The last line becomes the start task's exit status. */
 export type StartFailure = readonly string[];
 
 const START_MS = 3_000;
@@ -56,7 +56,10 @@ export function startGuest(cluster: Cluster, guest: Guest): StartFailure | undef
   return undefined;
 }
 
-/** Moves only the configuration of a dead node's guest, as HA or an admin does. */
+/**
+ * Reassigns a guest from a dead node to `node`, as HA or an admin does. Only the guest's configuration moves,
+ * not its local disks.
+ */
 export function takeOver(cluster: Cluster, guest: Guest, node: string): void {
   guest.recoveredFrom ??= { node: guest.node, replicas: cluster.replication.targetsOf(guest.vmid) };
   guest.lock = undefined;
@@ -64,8 +67,8 @@ export function takeOver(cluster: Cluster, guest: Guest, node: string): void {
 }
 
 /**
- * Returns an error if a guest recovered from a dead node needs a device that is missing or in use. A mapping
- * has one device per node.
+ * Returns an error message if the guest was recovered from a dead node, and a host device that it needs is
+ * missing or in use on its new node. In the simulator, a resource mapping provides one device per node.
  */
 function missingDevice(cluster: Cluster, guest: Guest): string | undefined {
   if (guest.recoveredFrom === undefined || guest.recoveredFrom.node === guest.node) return undefined;

@@ -11,7 +11,7 @@ export interface StopOptions {
 }
 
 /**
- * `qmshutdown` and `vzshutdown`: asks a guest to stop, as its power button does
+ * Starts a `qmshutdown` or `vzshutdown` task, which asks the guest to shut down gracefully
  * (docs/development/proxmox-api.md §14.3).
  */
 export function requestStop(

@@ -112,7 +112,11 @@ function* moveLive(work: MigrationWork, diskBytes: number): Process {
   }
 }
 
-/** Resends the VM's hot memory, and doubles the downtime limit until that memory can be copied within it. */
+/**
+ * Simulates the end of a live migration. Hot memory is memory that the VM keeps rewriting, so it can only be
+ * copied while the VM is paused. The downtime limit is doubled repeatedly until it allows a long enough
+ * pause.
+ */
 function* converge(work: MigrationWork, totalBytes: number, bytesPerSecond: number): Process {
   const { cluster, guest, log } = work;
   const pauseMs = Math.round((1_000 * (guest.hotMemoryBytes ?? 0)) / bytesPerSecond);
@@ -143,8 +147,8 @@ function failWithoutTarget({ target, log }: MigrationWork): void {
 }
 
 /**
- * Returns why the VM cannot start on the target, if it cannot. PVE checks none of this in advance (§6.2,
- * §6.6).
+ * Returns the error output if the VM cannot start on the target node. PVE does not check these conditions
+ * before it starts the migration (§6.2, §6.6).
  */
 function failureOnTarget(cluster: Cluster, guest: Guest, target: Node): StartFailure | undefined {
   const source = cluster.node(guest.node);

@@ -11,7 +11,9 @@ export function localDisks(cluster: Cluster, guest: Guest): readonly DiskSpecifi
   return guest.disks.filter((disk) => !isShared(cluster, disk.storage));
 }
 
-/** Returns the VMID that owns a volume, or 0 if none does. Like PVE, it goes by the volume's name. */
+/**
+ * Returns the VMID that owns a volume, or 0 if it has no owner. As in PVE, the VMID is parsed from the name.
+ */
 function ownerOf({ volumeId }: DiskSpecification): number {
   const name = volumeId.slice(Math.max(0, volumeId.lastIndexOf('/')));
   return Number(/[/:-](?:vm|base|subvol|basevol)-(\d+)-/.exec(name)?.[1] ?? 0);

@@ -12,8 +12,8 @@ const IDLE = ['stopped', 'freeze', 'error', 'request_start'];
 
 /**
  * Stops the HA agent of a node that shuts down (docs/development/proxmox-api.md §14.2). The cluster's
- * `shutdown_policy` decides what happens to its guests. With `migrate`, the shutdown waits until all of them
- * have left.
+ * `shutdown_policy` decides what happens to the node's HA guests. With the policy `migrate`, the shutdown
+ * waits until all HA guests have left the node.
  */
 export function* stopHaAgent(cluster: Cluster, node: Node, command: 'reboot' | 'shutdown'): Process {
   if (!node.maintenanceMode) node.agentMode = agentMode(cluster, command);
@@ -27,7 +27,7 @@ export function* stopHaAgent(cluster: Cluster, node: Node, command: 'reboot' | '
         requestStop(cluster, guest, { timeoutMs: TIMEOUT_MS, force: true }, 'root@pam', FIRST_LINE),
       );
     yield* waitForTasks(cluster.timeline, tasks);
-    // The manager recovers the guests on other nodes once this node is offline.
+    // Do not wait in this mode. Once this node is offline, the HA manager restarts its guests elsewhere.
     if (node.agentMode === 'shutdown') return;
   }
   while (hasActiveServices(cluster, node)) yield delay(cluster.timeline, ROUND_MS);

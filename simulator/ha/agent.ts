@@ -11,12 +11,15 @@ import { isRunning, type Task, TaskFailure } from '../world/tasks/task.ts';
 import { activeGuests, haGuests, hasExhaustedRestarts } from './service.ts';
 
 const MAX_WORKERS = 4;
-// The agent reads the manager's decision some seconds after it was written.
+// The delay between a decision of the cluster's HA manager and the moment a node's HA agent reads it.
 const READ_AFTER_MS = 10_000;
 const SHUTDOWN_MS = 60_000;
 export const FIRST_LINE = 'task started by HA resource agent';
 
-/** Runs one round of a node's HA agent (LRM), which executes the manager's decisions for that node (§6.4). */
+/**
+ * Runs one iteration of a node's HA agent (LRM). The agent starts, stops and moves the node's guests as the
+ * HA manager has decided (docs/development/proxmox-api.md §6.4).
+ */
 export function agentRound(cluster: Cluster, node: Node): void {
   if (!node.online || !cluster.quorate) return;
   // An agent that is shutting down starts no guest until the node has booted again.

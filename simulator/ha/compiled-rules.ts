@@ -2,12 +2,13 @@ import type { HaRule, NodeAffinity } from '../scenario/ha-document.ts';
 import type { CompiledRules } from '../world/ha.ts';
 import { affinityGroups, findRuleErrors } from './rule-errors.ts';
 
-/** The priority of a node that a non-strict rule does not name. */
+/** The priority of the fallback nodes, which a non-strict node affinity rule allows but does not prefer. */
 const FALLBACK_PRIORITY = -1;
 
 /**
- * Drops invalid rules and derives the implied ones (docs/development/proxmox-api.md §10.2). Guests with a
- * positive affinity share their node affinity. A negative affinity to one of them applies to all of them.
+ * Drops invalid HA rules and derives the implied rules (docs/development/proxmox-api.md §10.2). For example,
+ * if guests A and B must run together, A's node affinity also applies to B. If guest C must run apart from A,
+ * then C must also run apart from B.
  */
 export function compileRules(rules: readonly HaRule[], nodes: readonly string[]): CompiledRules {
   const errors = findRuleErrors(rules, nodes.length);

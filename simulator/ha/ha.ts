@@ -36,7 +36,10 @@ function membersOf({ name }: HaGroup, { guests }: Scenario): readonly string[] {
   return guests.filter(({ ha }) => ha?.group === name).map(serviceId);
 }
 
-/** Starts the HA loops: one manager (CRM) that decides, and an agent (LRM) on every node that acts. */
+/**
+ * Starts the HA control loops. One manager (CRM) makes the decisions for the cluster, and an agent (LRM) on
+ * each node executes them.
+ */
 export function startHa(cluster: Cluster): void {
   repeat(cluster, MANAGER_ROUND_MS, () => managerRound(cluster));
   repeat(cluster, AGENT_ROUND_MS, () => {

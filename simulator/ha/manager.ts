@@ -14,8 +14,9 @@ import { enterState, haGuests, hasExhaustedRestarts, serviceOf } from './service
 const MAX_RELOCATE = 1;
 
 /**
- * One round of HA's manager. It updates the states of the nodes, handles requests, and then decides the next
- * step of every service (docs/development/proxmox-api.md §6.4, §10). Without quorum it decides nothing.
+ * Runs one iteration of the HA manager (CRM). The manager updates the node states, handles move requests, and
+ * decides the next step for every service (docs/development/proxmox-api.md §6.4, §10). A service is an
+ * HA-managed guest. Without quorum, the manager does nothing.
  */
 export function managerRound(cluster: Cluster): void {
   const { ha } = cluster;
@@ -29,7 +30,7 @@ export function managerRound(cluster: Cluster): void {
   updateNodeStates(cluster);
   for (const { guest, target } of ha.requests.splice(0)) queueMove(cluster, guest, target);
   if (ha.disarmed === undefined) rebalance(cluster);
-  // Repeat until nothing changes, because a decision for one service may affect earlier ones.
+  // Repeat until no state changes, because one decision may affect services that were already processed.
   while (guests.map((guest) => hasChanged(cluster, guest)).includes(true));
 }
 
@@ -88,7 +89,7 @@ function wantsToRun(service: Service): boolean {
 }
 
 function decideStarted(cluster: Cluster, guest: Guest, service: Service): void {
-  // The guest may have been moved without HA.
+  // Update the recorded node, in case the guest was moved outside of HA.
   if (guest.node !== service.node) service.node = guest.node;
   if (!wantsToRun(service)) {
     enterState(cluster, service, 'request_stop');

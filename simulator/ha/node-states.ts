@@ -20,7 +20,8 @@ export function updateNodeStates(cluster: Cluster): void {
 
 function nextState(cluster: Cluster, node: Node): Node['haState'] {
   const elapsed = cluster.now() - node.haStateSince;
-  // An agent that shut down cleanly has released its lock, so its services can be recovered immediately.
+  // Skip the fencing wait after a clean shutdown. The node's HA agent has released its cluster lock, so the
+  // node's guests can be recovered immediately.
   const fencingMs = node.agentMode === 'shutdown' ? 0 : FENCING_MS;
   if (node.haState === 'fence') return elapsed >= fencingMs ? 'unknown' : 'fence';
   if (node.online) return isEvacuating(node) ? 'maintenance' : 'online';

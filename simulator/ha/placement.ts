@@ -4,8 +4,9 @@ import { recoveryScores } from './recovery-scores.ts';
 import { hasFailback, nodeChoice, partners } from './rules.ts';
 
 /**
- * The guests that a requested move takes along, and what blocks it (docs/development/proxmox-api.md §6.1,
- * §10.2).
+ * The result of checking a guest's move against the HA rules (docs/development/proxmox-api.md §6.1, §10.2).
+ * `comigrated` lists the guests that must move with the guest. `blocking` lists the rule conflicts that
+ * forbid the move.
  */
 export interface MoveCheck {
   readonly comigrated: readonly Guest[];
@@ -17,7 +18,7 @@ export interface Blocking {
   readonly cause: 'resource-affinity' | 'node-affinity';
 }
 
-/** All guests that positive affinity ties to this one. */
+/** Returns the guests that must run on the same node as this guest because of positive affinity rules. */
 export function dependents(cluster: Cluster, guest: Guest): Guest[] {
   return partners(cluster, guest, 'together');
 }
@@ -27,7 +28,7 @@ export function checkMove(cluster: Cluster, guest: Guest, target: string): MoveC
     ({ service }) => service?.node !== target && service?.target !== target,
   );
   const apart = partners(cluster, guest, 'apart')
-    // HA ignores a guest that is still migrating to the target.
+    // Count only guests that are settled on the target node. HA ignores guests that are still migrating.
     .filter(({ service }) => service?.node === target && (service.target ?? target) === target)
     .map((each): Blocking => ({ sid: serviceId(each), cause: 'resource-affinity' }));
   const misplaced = [guest, ...comigrated]
@@ -36,8 +37,8 @@ export function checkMove(cluster: Cluster, guest: Guest, target: string): MoveC
   return { comigrated, blocking: [...apart, ...misplaced] };
 }
 
-// Whether node affinity forbids the move. Older releases execute it and move the guest back in the next
-// round.
+// Whether HA rejects the move because of a node affinity rule. Releases before PVE 9.2 allow such a move, and
+// then move the guest back in the HA manager's next round.
 function violatesNodeAffinity(cluster: Cluster, guest: Guest, target: string): boolean {
   if (!cluster.node(guest.node).profile.features.has('haAutoRebalance')) return false;
   const { allowed, best } = nodeChoice(cluster, guest, availableNodes(cluster));
@@ -84,7 +85,8 @@ export function selectNode(
 }
 
 /**
- * Returns the nodes that a service occupies for placement: none if it is stopped, and both while it migrates.
+ * Returns the nodes that an HA guest occupies for placement decisions. A stopped guest occupies no node. A
+ * migrating guest occupies both its source and its target.
  */
 function usedNodes({ service }: Guest, available: readonly string[]): readonly string[] {
   if (!service || service.state === 'stopped' || service.state === 'request_start') return [];
@@ -102,7 +104,10 @@ function countByNode(nodes: readonly string[]): ReadonlyMap<string, number> {
   return counts;
 }
 
-/** Returns the node with the most affinity partners, or undefined if no node has any. */
+/**
+ * Returns the node that hosts the most of a guest's positive affinity partners. Returns undefined if none of
+ * `nodes` hosts a partner.
+ */
 function nodeWithMostPartners(
   counts: ReadonlyMap<string, number>,
   nodes: readonly string[],
@@ -113,7 +118,7 @@ function nodeWithMostPartners(
   );
 }
 
-// Returns the node with the fewest HA services, as the basic scheduler does.
+// Returns the node with the fewest HA guests, as PVE's `basic` HA scheduler does.
 function leastLoaded(
   cluster: Cluster,
   nodes: readonly string[],

@@ -11,9 +11,9 @@ const DEFAULT_MARGIN = 10;
 const DEFAULT_HOLD_ROUNDS = 3;
 
 /**
- * Simulates the automatic rebalancing of PVE 9.2 (docs/development/proxmox-api.md §10.1). If the imbalance
- * exceeds the threshold for several rounds and no move is pending, it queues the best move. CPU and memory
- * have equal weight.
+ * Simulates the automatic HA rebalancing of PVE 9.2 (docs/development/proxmox-api.md §10.1). Queues the best
+ * move if the load imbalance has exceeded the threshold for several HA manager rounds and no other move is
+ * pending. CPU and memory have equal weight.
  */
 export function rebalance(cluster: Cluster): void {
   const { ha } = cluster;

@@ -6,9 +6,9 @@ const WEIGHTS = [1, 2, 5, 10];
 
 /**
  * Scores the available nodes as recovery targets for a guest. Lower is better
- * (docs/development/proxmox-api.md §10.6). The dynamic scheduler is simulated like the static one.
+ * (docs/development/proxmox-api.md §10.6). The simulator treats PVE's `dynamic` scheduler mode as `static`.
  *
- * @param nodesOf Returns the nodes that an HA service occupies.
+ * @param nodesOf Returns the nodes that an HA guest occupies.
  */
 export function recoveryScores(
   cluster: Cluster,

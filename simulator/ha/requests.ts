@@ -4,14 +4,14 @@ import type { MoveRequest } from '../world/service.ts';
 import { availableNodes, checkMove } from './placement.ts';
 import { serviceOf } from './service.ts';
 
-/** Submits a request like `ha-manager migrate`. The manager reads it in its next round. */
+/** Submits a move request, as `ha-manager migrate` does. The HA manager reads it in its next round. */
 export function requestMove({ ha }: Cluster, guest: Guest, target: string): void {
   ha.requests.push({ guest, target });
 }
 
 /**
- * Queues a move of the guest and its affinity partners. HA drops an invalid request, and reports that only in
- * the manager's log.
+ * Queues a move for the guest and for all guests that must stay on the same node. An invalid request is
+ * silently dropped, because real HA reports it only in the HA manager's log.
  */
 export function queueMove(cluster: Cluster, guest: Guest, target: string): void {
   const service = serviceOf(cluster, guest);
@@ -23,7 +23,7 @@ export function queueMove(cluster: Cluster, guest: Guest, target: string): void 
   }
 }
 
-/** Returns the HA command that moves a guest. Containers use `relocate`, which stops them. */
+/** Returns the HA command that moves a guest. Containers use `relocate`: stop, move, and start again. */
 export function commandFor({ type }: Guest): MoveRequest['command'] {
   return type === 'qemu' ? 'migrate' : 'relocate';
 }

@@ -1,15 +1,15 @@
 import type { HaRule, NodeAffinity, ResourceAffinity } from '../scenario/ha-document.ts';
 
-/** A group of guests with a positive affinity, and the rules that form it. */
+/** A group of guests that must run on the same node, with the names of the rules that require this. */
 export interface AffinityGroup {
   readonly rules: readonly string[];
   readonly resources: ReadonlySet<string>;
 }
 
 /**
- * Returns the errors of each invalid rule, by rule name. An invalid rule has no effect
- * (docs/development/proxmox-api.md §10.2). HA checks all rules together, so a conflict with an invalid rule
- * is still an error.
+ * Returns the errors of each invalid HA rule, keyed by rule name. HA does not enforce an invalid rule
+ * (docs/development/proxmox-api.md §10.2). However, invalid rules still take part in validation: a rule that
+ * conflicts with an invalid rule becomes invalid too.
  *
  * @param nodeCount The number of nodes in the cluster, including offline ones.
  */
@@ -61,8 +61,9 @@ export function findRuleErrors(
 }
 
 /**
- * Merges positive rules that share guests, as HA does. Rules are sorted by their lowest resource, and each
- * joins the first group that it overlaps. A rule that overlaps two groups does not merge them.
+ * Merges positive affinity rules that share guests into groups, as HA does. The rules are processed in the
+ * order of their lowest resource ID. Each rule joins the first group with which it shares a guest. If a rule
+ * shares guests with two groups, those groups remain separate.
  */
 export function affinityGroups(rules: readonly ResourceAffinity[]): readonly AffinityGroup[] {
   const lowest = ({ resources }: ResourceAffinity) => [...resources].sort()[0] ?? '';

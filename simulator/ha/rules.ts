@@ -4,13 +4,13 @@ import { type Guest, serviceId } from '../world/guest.ts';
 import type { CompiledRules } from '../world/ha.ts';
 import { isHaManaged } from './service.ts';
 
-/** The nodes on which HA may run a guest, and those of them that it prefers. */
+/** The nodes on which HA may run a guest (`allowed`), and the highest-priority nodes among them (`best`). */
 export interface NodeChoice {
   readonly allowed: readonly string[];
   readonly best: readonly string[];
 }
 
-/** Returns the rules that the active manager applies. A PVE 8 manager supports only groups. */
+/** Returns the rules that the active HA manager applies. On PVE 8, only rules from legacy HA groups apply. */
 function compiledRules({ ha, node }: Cluster): CompiledRules {
   const knowsRules = ha.master === undefined || node(ha.master).profile.features.has('haRules');
   return knowsRules ? ha.compiled.all : ha.compiled.groups;
@@ -25,7 +25,10 @@ export function nodeChoice(cluster: Cluster, guest: Guest, available: readonly s
   return { allowed, best: allowed.filter((node) => priorities.get(node) === highest) };
 }
 
-/** Whether HA moves the guest back to a higher-priority node. An HA group's setting takes precedence. */
+/**
+ * Whether HA moves the guest back to a higher-priority node. If the guest is in an HA group, the group's
+ * `nofailback` overrides the guest's own `failback`.
+ */
 export function hasFailback({ ha }: Cluster, { service }: Guest): boolean {
   const group = ha.groupsMigrated
     ? undefined
@@ -42,7 +45,10 @@ export function partners(cluster: Cluster, guest: Guest, relation: 'together' | 
   });
 }
 
-/** Converts a PVE 8 group to the rule that replaces it once every node supports rules. */
+/**
+ * Converts a PVE 8 HA group to the equivalent node affinity rule. PVE replaces groups with such rules once
+ * every node supports rules.
+ */
 export function ruleOfGroup(group: HaGroup, resources: readonly string[]): HaRule {
   return {
     name: `ha-group-${group.name}`,

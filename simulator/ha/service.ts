@@ -3,8 +3,8 @@ import { type Guest, serviceId } from '../world/guest.ts';
 import type { Service } from '../world/service.ts';
 
 /**
- * Whether HA is in use. Until it is, HA reports no node states (docs/development/proxmox-api.md §4.11,
- * §4.12).
+ * Whether the cluster uses HA. The API reports the nodes' HA states only if HA is in use
+ * (docs/development/proxmox-api.md §4.11, §4.12).
  */
 export function usesHa(cluster: Cluster): boolean {
   if ([...cluster.nodes.values()].some((node) => node.maintenanceMode)) return true;
@@ -34,7 +34,10 @@ export function isHaManaged(cluster: Cluster, guest: Guest): boolean {
   return serviceOf(cluster, guest) !== undefined;
 }
 
-/** The guest's service if HA acts on it. Undefined when HA ignores this guest, or all guests. */
+/**
+ * Returns the guest's HA service, which holds its HA state. Returns undefined if the guest is not an HA
+ * resource, if its state is `ignored`, or if HA is disarmed in `ignore` mode.
+ */
 export function serviceOf(cluster: Cluster, guest: Guest): Service | undefined {
   const { service } = guest;
   if (!service || service.resource.state === 'ignored' || service.state === 'ignored') return undefined;
@@ -56,7 +59,10 @@ export function enterState(
 
 const MAX_RESTART = 1;
 
-/** Whether the service has used up its restarts on this node. The manager then decides what happens next. */
+/**
+ * Whether the guest has failed to start on its node more often than `max_restart` allows. The HA manager then
+ * relocates the guest or puts it into the `error` state.
+ */
 export function hasExhaustedRestarts({ failedStarts, resource }: Service): boolean {
   return failedStarts > (resource.maxRestart ?? MAX_RESTART);
 }

@@ -29,7 +29,10 @@ export function startMigration(migration: Migration, user: string): Task {
   );
 }
 
-/** The task only queues the request; HA's manager and the source's agent act in their own rounds (§6.4). */
+/**
+ * Runs a `hamigrate` task, which only queues a request. The HA manager and the source node's HA agent perform
+ * the migration later (docs/development/proxmox-api.md §6.4).
+ */
 function* requestFromHa(cluster: Cluster, task: Task, guest: Guest, target: Node): Process {
   task.log.push(`Requesting HA migration for ${kindOf(guest)} ${guest.vmid} to node ${target.name}`);
   yield delay(cluster.timeline, QUEUE_MS);
@@ -43,8 +46,9 @@ function* requestFromHa(cluster: Cluster, task: Task, guest: Guest, target: Node
 }
 
 /**
- * Returns the output of `ha-manager migrate` if it rejects the request. Before 9.0 it checks no rules. It
- * accepts a target that is offline or in maintenance: the manager drops that request later, and only logs it.
+ * Returns the error output of `ha-manager migrate`, or no lines if the command accepts the request. Before
+ * PVE 9.0, the command checks no HA rules. The command also accepts a target that is offline or in
+ * maintenance. The HA manager later drops such a request with only a log message.
  */
 function rejectionOutput(cluster: Cluster, guest: Guest, target: Node): readonly string[] {
   const sid = serviceId(guest);

@@ -12,7 +12,7 @@ export const ANONYMOUS: Caller = { user: '', token: undefined, id: '' };
 
 const TOKEN = /^PVEAPIToken[= ]([^!\s]+@[^!@\s]+)!([^=\s]+)=(\S+)$/;
 
-/** A request, with everything that decides whether its credentials are valid. */
+/** An authentication attempt: the request, and the context needed to verify its credentials. */
 export interface Attempt {
   readonly request: Pick<IncomingMessage, 'headers' | 'method'>;
   /** The path below `/api2/json`. */

@@ -24,13 +24,16 @@ export interface DispatchContext
   readonly random: () => number;
 }
 
-/** A method's result and the response delay, in simulated time. */
+/** An API method's result. `delayMs` is how long to delay the response, in simulated time. */
 export interface Dispatched {
   readonly result: unknown;
   readonly delayMs: number;
 }
 
-/** A node waits this long for another node, or for its own daemon (docs/development/proxmox-api.md §1.13). */
+/**
+ * The timeout for a request that a node forwards to another node or to its local pvedaemon
+ * (docs/development/proxmox-api.md §1.13).
+ */
 const FORWARD_TIMEOUT_MS = 30_000;
 
 /**
@@ -49,7 +52,7 @@ export function dispatch(context: DispatchContext, request: ApiRequest): Dispatc
     if (!hasPrivilege(path, ...route.permission.anyOf)) throw permissionError(path, route.permission.anyOf);
   }
   const node = handlingNode(context, route, pathParameters.node);
-  // The handling node may run an older release that lacks the method.
+  // Look up the route again, because the handling node may run an older PVE release that lacks it.
   findRoute(request, node);
   const result = route.handle({
     ...context,
@@ -82,7 +85,8 @@ function findRoute(request: ApiRequest, node: Node): Match {
   throw new ApiError(501, `Method '${request.method} ${request.path}' not implemented`);
 }
 
-// `localhost` is the node that received the request (docs/development/proxmox-api.md §1.12).
+// Replaces the node name `localhost` with the name of the node that received the request
+// (docs/development/proxmox-api.md §1.12).
 function withLocalNode(
   pathParameters: Readonly<Record<string, string>>,
   localNode: Node,

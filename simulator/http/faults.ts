@@ -47,7 +47,10 @@ export type Malformation = 'html' | 'truncated' | 'nullData' | 'stringNumbers' |
 
 export interface Faults {
   add(fault: Fault): void;
-  /** Returns the fault for this request, if any, and counts it as used once. */
+  /**
+   * Returns the effect of the first fault that matches the request, and decrements that fault's remaining
+   * uses.
+   */
   take(method: string, path: string): FaultEffect | undefined;
   clear(): void;
 }

@@ -55,7 +55,7 @@ export async function readParameters(
   return { ...fromQuery, ...(isForm ? collect(new URLSearchParams(body)) : parseJson(body)) };
 }
 
-// A repeated name becomes a list, which parameter validation then rejects.
+// Converts parameters to an object. A repeated parameter becomes an array, which validation later rejects.
 function collect(parameters: URLSearchParams): Record<string, unknown> {
   return Object.fromEntries(
     [...new Set(parameters.keys())].map((name) => {

@@ -56,7 +56,8 @@ export function send(
   const plain = apiResponse.body === undefined ? undefined : Buffer.from(apiResponse.body);
   const encoding = plain && apiResponse.status === 200 ? encodingOf(request, plain) : undefined;
   const body = plain && encoding ? compress(encoding, plain) : plain;
-  // Node.js would add the real Date, and a length even when there is no body.
+  // Suppress Node.js's automatic headers. It would send the real time as `Date`, and add a length header even
+  // to a response without a body.
   response.sendDate = false;
   if (!body) {
     response.removeHeader('Content-Length');

@@ -84,8 +84,8 @@ function start(options: ServerOptions): Running {
       socket.pause();
       socket.unshift(first);
       if (first[0] === TLS_HANDSHAKE) {
-        // Do not resume the stream here. TLS reads the socket itself, and takes over the bytes read so far on
-        // the next tick.
+        // Leave the socket paused. The TLS server reads from the socket directly, and picks up the already
+        // buffered bytes on the next tick.
         secure.emit('connection', socket);
         return;
       }

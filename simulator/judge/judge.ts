@@ -6,11 +6,12 @@ import type { GuestMove } from '../world/tasks/task.ts';
 import { countViolations } from './rule-violations.ts';
 
 /**
- * Starts the test oracle that a scenario's `judge` field configures. It checks the cluster after every change
- * and records violations. It shares no code with the planner, so it cannot share the planner's bugs.
+ * Starts the test oracle, which is configured by the scenario's `judge` field. The oracle checks invariants
+ * after every change to the cluster and records violations. It shares no code with the operator's migration
+ * planner, so it cannot share the planner's bugs.
  */
 export function startJudge(cluster: Cluster, { rules, drained, memoryReserve }: JudgeSpecification): void {
-  // A rule may be broken at the start. After that it must not get worse.
+  // Track each rule's lowest violation count. A rule may start out violated, but the count must never rise.
   const minViolations = new Map(rules.map((rule) => [rule.name, Number.POSITIVE_INFINITY]));
   const check = () => {
     const inFlight = runningMoves(cluster);
@@ -34,8 +35,7 @@ export function startJudge(cluster: Cluster, { rules, drained, memoryReserve }: 
 }
 
 /**
- * The running migrations. Leaves out requests to HA (`hamigrate`), because their migration has not started
- * yet.
+ * Returns the running migrations. Excludes `hamigrate` tasks, which only ask HA to start a migration later.
  */
 function runningMoves(cluster: Cluster): readonly GuestMove[] {
   return cluster.tasks

@@ -6,8 +6,8 @@ import type { Guest } from '../world/guest.ts';
 import type { Node } from '../world/node.ts';
 
 /**
- * Records a violation for each reason why shutting down this node is unsafe. Does nothing unless the scenario
- * has `judge`.
+ * Checks whether it is safe to shut down the node, and records an invariant violation for each problem. Does
+ * nothing unless the scenario sets the `judge` field.
  */
 export function checkNodeShutdown(cluster: Cluster, node: Node): void {
   const { judge } = cluster.scenario;

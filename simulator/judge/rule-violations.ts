@@ -1,7 +1,7 @@
 import type { JudgedRule } from '../scenario/document.ts';
 import type { GuestMove } from '../world/tasks/task.ts';
 
-/** Counts the violations of a rule. A migrating guest counts as being on both nodes. */
+/** Counts the violations of a placement rule. A migrating guest counts on both its source and its target. */
 export function countViolations(
   rule: JudgedRule,
   nodeOf: (vmid: number) => string | undefined,
@@ -16,7 +16,8 @@ export function countViolations(
     case 'apart':
       return guestCounts(locations).reduce((sum, count) => sum + count - 1, 0);
     case 'spread': {
-      // Assume the worst case: a migrating guest counts towards the highest count but not the lowest.
+      // Compare the fullest node with the emptiest node. To assume the worst case, count migrating guests
+      // when finding the fullest node, and ignore them when finding the emptiest.
       const on = (node: string, guests: typeof locations) => guests.filter((nodes) => nodes.has(node)).length;
       const settled = locations.filter((nodes) => nodes.size === 1);
       const highest = Math.max(...rule.nodes.map((node) => on(node, locations)));
@@ -32,7 +33,7 @@ export function countViolations(
   }
 }
 
-/** The number of guests on each node that has any. */
+/** Returns the number of guests per node, omitting nodes without guests. */
 function guestCounts(locations: readonly ReadonlySet<string>[]): readonly number[] {
   const counts = new Map<string, number>();
   for (const place of locations) for (const node of place) counts.set(node, (counts.get(node) ?? 0) + 1);

@@ -30,8 +30,8 @@ export function turnOn(cluster: Cluster, node: Node): void {
 }
 
 /**
- * The effect of POST /nodes/{node}/status. Does nothing if the node is already shutting down
- * (docs/development/proxmox-api.md §14.1, §14.2).
+ * Starts a reboot or shutdown, as POST /nodes/{node}/status does. Does nothing if the node is already
+ * shutting down (docs/development/proxmox-api.md §14.1, §14.2).
  */
 export function startPowerCycle(cluster: Cluster, node: Node, command: PowerCommand): void {
   node.powerCycle ??= runProcess(cyclePower(cluster, node, command), (error) => {

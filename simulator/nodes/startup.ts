@@ -9,12 +9,18 @@ import { waitForTasks } from '../world/task-runner.ts';
 import type { Task } from '../world/tasks/task.ts';
 
 const USER = 'root@pam';
-/** The `startup` defaults, in seconds: the delay after a VM starts, and the shutdown timeout. */
+/**
+ * The defaults of a guest's `startup` option, in seconds: how long to wait after starting a VM (`up`), and
+ * the shutdown timeout (`down`).
+ */
 const DEFAULT_UP = 3;
 const DEFAULT_DOWN = 180;
 const POLL_MS = 1_000;
 
-/** `stopall`: stops the node's guests in the reverse of their startup order, except HA guests (§14.2). */
+/**
+ * Starts a `stopall` task, which stops the node's non-HA guests in reverse startup order
+ * (docs/development/proxmox-api.md §14.2).
+ */
 export function requestStopAll(cluster: Cluster, node: Node): Task {
   return cluster.tasks.start({ node, type: 'stopall', id: '', user: USER }, (task) =>
     stopAll(cluster, node, task),
@@ -42,8 +48,8 @@ export interface StartAll {
 }
 
 /**
- * `startall`: waits for quorum, then starts the guests with `onboot` in their startup order, except HA guests
- * (§14.2, §14.3).
+ * Starts a `startall` task. The task waits for quorum, and then starts the non-HA guests that have `onboot`
+ * set. Guests start in their configured startup order (§14.2, §14.3).
  */
 export function requestStartAll(
   cluster: Cluster,
@@ -82,7 +88,7 @@ function startupGroups(cluster: Cluster, node: Node): Guest[][] {
   return [...Map.groupBy(guests, orderOf)].sort(([left], [right]) => left - right).map(([, group]) => group);
 }
 
-/** The parts of `startup: order=1,up=30,down=60`. A number alone is the order. */
+/** Parses a guest's `startup` option, such as `order=1,up=30,down=60`. A bare number sets `order`. */
 export function startupOf({ config }: Guest): Readonly<Record<string, number | undefined>> {
   const parts = String(config.startup ?? '').matchAll(/(?:^|,)(?:(order|up|down)=)?(\d+)/g);
   return Object.fromEntries([...parts].map(([, name = 'order', value]) => [name, Number(value)]));

@@ -32,7 +32,9 @@ export const USER = record(
   {
     /** A user without a password can only use tokens. */
     password: TEXT,
-    /** The code that the user must send as second factor. Unlike a real one it never changes. */
+    /**
+     * The TOTP code that the user must send as a second factor. Unlike a real TOTP code, it never changes.
+     */
     totp: value({ type: 'string', pattern: '^[0-9]{6}$' }),
     /** A disabled user's tokens do not work either. */
     enabled: or(FLAG, true),
@@ -68,9 +70,9 @@ const NODE = record(
       ),
       {},
     ),
-    /** The size of the ZFS ARC while memory is available. It counts as used memory. */
+    /** The size of the ZFS cache (ARC). The cache counts as used memory, and shrinks if memory runs short. */
     zfsCache: or(SIZE, 0),
-    /** The memory usage above which the node reports memory pressure. By default it never does. */
+    /** The memory usage above which the node reports memory pressure. If unset, no pressure is reported. */
     thrashesAbove: SIZE,
     /** The amount of swap in active use, which causes a high I/O wait in the node's history. */
     swapping: or(SIZE, 0),
@@ -103,18 +105,21 @@ const STORAGE = derived(
       size: or(SIZE, '1000Gi'),
       /** The used space. Defaults to a quarter of `size`. */
       used: SIZE,
-      /** The storage's snippet files, optionally limited to some nodes. By default every snippet exists. */
+      /**
+       * The storage's snippet files, such as hook scripts. A file with `nodes` exists only on those nodes. If
+       * the list is unset, any snippet that a guest refers to is assumed to exist.
+       */
       snippets: list(record({ name: TEXT }, { nodes: list(NAME, 1) })),
     },
   ),
   (storage) => ({ ...storage, usedBytes: storage.usedBytes ?? Math.round(storage.sizeBytes / 4) }),
 );
 
-/** A network to which devices of guests can be connected. */
+/** A network that guests' network interfaces can attach to. */
 const NETWORK = record(
   { name: NAME },
   {
-    /** A `bridge` is configured on each node. A `vnet` belongs to the SDN, in a zone with the same nodes. */
+    /** A `bridge` is configured on each node. A `vnet` is an SDN network whose zone covers `nodes`. */
     type: or(value({ enum: ['bridge', 'vnet'] }), 'bridge'),
     /** Whether the network is local to each node: a bridge without ports, or a VNet in a simple zone. */
     isolated: or(FLAG, false),
@@ -126,7 +131,8 @@ const NETWORK = record(
 );
 
 /**
- * A backup job. It selects `pool` if set, then `guests` if set, and otherwise all guests except `exclude`.
+ * A backup job. If `pool` is set, the job covers that pool's guests. Otherwise it covers `guests`. If neither
+ * is set, it covers all guests except those in `exclude`.
  */
 const BACKUP_JOB = record(
   { id: TEXT },
@@ -172,7 +178,7 @@ const CEPH = record(
     monitors: list(NAME, 1),
     /** The Ceph nodes that run a metadata server for the single CephFS. */
     metadataServers: list(NAME),
-    /** A node's CRUSH bucket, monitor and metadata server are named after the node plus this suffix. */
+    /** A suffix appended to each node's name to name its CRUSH bucket, monitor and metadata server. */
     nameSuffix: TEXT,
     pools: or(list(CEPH_POOL), [{ name: 'ceph-vm', size: 3, minSize: 2 }]),
     /** How long Ceph takes to recover after a node comes back. */
@@ -201,16 +207,17 @@ const JUDGE = record(
     rules: or(list(JUDGED_RULE), []),
     /** Nodes to which no guest may go. */
     drained: or(list(NAME), []),
-    /** The fraction of each target's memory that must stay free. */
+    /** The fraction of memory that must stay free on the target node of a migration. */
     memoryReserve: or(value({ type: 'number', minimum: 0, maximum: 1 }), 0),
-    /** The only guests that may be shut down, individually or with their node. */
+    /** The only guests that may be stopped, whether by a guest shutdown or by a shutdown of their node. */
     mayStop: or(list(VMID), []),
   },
 );
 
 /**
- * The definition of a scenario file (docs/reference/simulator.md). Its JSON Schema, types and defaults are
- * all derived from here. `references.ts` checks what a schema cannot.
+ * The definition of a scenario file (docs/reference/simulator.md). The file's JSON Schema, types and defaults
+ * are all derived from this definition. Cross-references, such as a guest's node, are validated in
+ * `references.ts`.
  */
 export const SCENARIO = record(
   { users: list(USER, 1), nodes: list(NODE, 1) },
@@ -234,7 +241,9 @@ export const SCENARIO = record(
     speed: or(value({ type: 'number', exclusiveMinimum: 0, maximum: 100_000 }), 1),
     /** The random seed. The same seed produces the same cluster. */
     seed: or(value({ type: 'integer', minimum: 0, maximum: 2 ** 32 - 1 }), 1),
-    /** The bandwidth of each node's migration link in bytes per second, shared by its migrations. */
+    /**
+     * The bandwidth of each node's network link, in bytes per second. Concurrent migrations share the link.
+     */
     migrationBandwidth: or(SIZE, '1Gi'),
     /** Finished tasks kept per node. */
     taskRetention: or(value({ type: 'integer', minimum: 1 }), 1000),

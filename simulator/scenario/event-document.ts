@@ -43,7 +43,7 @@ const FIELDS = record(
     nodeOffline: NAME,
     nodeOnline: NAME,
     reboot: NAME,
-    /** The node does not come back from its next reboot, until `nodeOnline`. */
+    /** Makes the node stay offline after its next reboot, until a `nodeOnline` event. */
     failBoot: NAME,
     installKernel: record({ node: NAME, release: KERNEL }, {}),
     /** Raises a Ceph health warning, such as `OSD_NEARFULL`. `none` clears the warning. */
@@ -62,7 +62,9 @@ const FIELDS = record(
       { vmid: VMID, exitStatus: TEXT },
       {
         reason: TEXT,
-        /** The state of a guest after a migration that moved it and then failed. */
+        /**
+         * If set, the guest reaches the target node before the migration fails, and is left in this state.
+         */
         leaves: value({ enum: ['locked', 'paused', 'stopped'] }),
       },
     ),
@@ -91,7 +93,7 @@ const FIELDS = record(
   },
 );
 
-/** Something that happens at a given time. Has `at` and exactly one action. */
+/** A scheduled scenario event. It consists of the time `at` and exactly one action field. */
 export const EVENT = { ...FIELDS, schema: { ...FIELDS.schema, minProperties: 2, maxProperties: 2 } };
 export type EventDocument = Written<typeof EVENT>;
 export type ScenarioEvent = Filled<typeof EVENT>;

@@ -1,6 +1,7 @@
 /**
- * The type of a scenario field: the JSON Schema of its input, and a function that converts the input and
- * fills in defaults. The TypeScript types of input and output are inferred from it.
+ * Describes a field of a scenario file. `schema` validates the value as written in the file (`Written`).
+ * `fill` converts that value and applies defaults, which produces the value that the simulator uses
+ * (`Filled`).
  */
 export interface FieldType<Written, Filled, Unit extends string = string> {
   readonly schema: object;

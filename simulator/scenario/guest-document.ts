@@ -15,7 +15,7 @@ import { FLAG, NAME, SIZE, type Size, TEXT, TIME, VMID } from './values.ts';
 const CPUS = value({ type: 'number', exclusiveMinimum: 0, maximum: 8192 });
 const BUSY_CORES = value({ type: 'number', minimum: 0, maximum: 8192 });
 
-/** Defines a demand field, which is either a constant or a time series. */
+/** Defines a field for a guest's CPU or memory demand, which is either a constant or a time series. */
 function demand<W extends Size>(amount: FieldType<W, number>) {
   const points = list(record({ at: TIME, value: { ...amount, unit: '' as const } }, {}), 1);
   const steps = record({ steps: points }, {});
@@ -57,7 +57,7 @@ const COMMON_FIELDS = {
   uptime: or(TIME, '200h'),
   /** Makes HA manage the guest. */
   ha: HA_RESOURCE,
-  /** The guest's initial HA state. Setting it makes HA manage the guest even without `ha`. */
+  /** The guest's initial HA state. If set, HA manages the guest even if the `ha` field is omitted. */
   haState: TEXT,
   /** The VM's `cpu` option. Defaults to x86-64-v2-AES, or to `host` on ARM. */
   cpuType: TEXT,
@@ -71,7 +71,10 @@ const COMMON_FIELDS = {
     ),
     {},
   ),
-  /** The memory that a VM dirties faster than a migration can copy it. It is sent while the VM is paused. */
+  /**
+   * The amount of memory that the VM rewrites too fast for a live migration to keep up. This memory is copied
+   * while the VM is paused.
+   */
   hotMemory: SIZE,
   /** How long the guest takes to shut down. */
   shutdown: or(TIME, '5s'),
@@ -90,7 +93,7 @@ export const GUEST = record(
 );
 export type GuestDocument = Written<typeof GUEST>;
 
-/** One value for all members of a group, or a minimum and a maximum. */
+/** A setting of a guest group: either one value for all guests, or `[min, max]` for random values. */
 export type Range<T> = T | readonly [T, T];
 
 function range<T extends Size>({ schema }: FieldType<T, number>) {
@@ -105,7 +108,7 @@ export const GUEST_GROUP = record(
     /** The members' VMIDs count up from here. */
     firstVmid: VMID,
     type: TYPE,
-    /** The members' node. With a list, they are assigned round-robin. */
+    /** The node for the group's guests. If this is a list, the guests are distributed round-robin. */
     node: fieldType(
       { anyOf: [NAME.schema, list(NAME, 1).schema] },
       (written: string | readonly string[]) => written,

@@ -72,8 +72,8 @@ export function resourceInState(state: string): HaResource {
 }
 
 /**
- * Normalises tags as PVE does: deduplicated and, unless `tag-style` overrides it, sorted and in lower case
- * (docs/development/proxmox-api.md §4.13).
+ * Normalises tags as PVE does (docs/development/proxmox-api.md §4.13). Duplicates are always removed. Tags
+ * are also sorted and lower-cased, unless the datacenter option `tag-style` turns that off.
  */
 function storedTags(tags: readonly string[], options: OptionsDocument): readonly string[] {
   const style = options['tag-style'];

@@ -43,7 +43,7 @@ const NODE_AFFINITY = record(
   {
     ...RULE_OPTIONS,
     strict: or(FLAG, false),
-    /** With `negative`, the rule keeps the resources off its nodes (PVE 9.2). */
+    /** With `negative`, the rule's guests must avoid the listed `nodes` (PVE 9.2). */
     affinity: or(AFFINITY, 'positive'),
   },
 );

@@ -1,5 +1,5 @@
 /**
- * A Proxmox VE release that can be simulated, with its differences from others
+ * A Proxmox VE release that can be simulated, with its component versions and features
  * (docs/development/proxmox-api.md §9).
  */
 export interface Profile {
@@ -8,7 +8,7 @@ export interface Profile {
   readonly repositoryId: string;
   readonly kernel: string;
   readonly qemu: string;
-  /** The newest machine version that its QEMU and qemu-server support. */
+  /** The newest QEMU machine version that this release supports. */
   readonly machine: MachineVersion;
   readonly features: ReadonlySet<Feature>;
 }
@@ -32,17 +32,20 @@ export type Release = '8.4' | '9.1' | '9.2';
 
 /** Something that newer releases have and older ones lack. */
 export type Feature =
-  /** HA rules and per-resource `failback` replace groups, and rejected HA moves fail (§4.11, §6.4). */
+  /**
+   * HA rules and a per-resource `failback` setting replace HA groups. A migration request that an HA rule
+   * forbids fails with an error (§4.11, §6.4).
+   */
   | 'haRules'
-  /** GET .../lxc/{vmid}/migrate (§6.3). */
+  /** The migration precondition endpoint for containers exists: GET .../lxc/{vmid}/migrate (§6.3). */
   | 'containerPreconditions'
   /** Conntrack state can migrate, with `with-conntrack-state` and `has-dbus-vmstate` (§6.2). */
   | 'conntrackState'
   /** Statistics include pressure (PSI) and `memhost`, and rrddata has a finer resolution (§4.6, §4.9). */
   | 'pressure'
-  /** `memory.available` of a node (§4.5). */
+  /** A node's status includes `memory.available` (§4.5). */
   | 'availableMemory'
-  /** `network` entries in /cluster/resources, where older releases have `sdn` (§4.3). */
+  /** /cluster/resources lists network zones with the type `network` instead of `sdn` (§4.3). */
   | 'networkResources'
   /** The same error text for every invalid ticket or token (§2.7). */
   | 'plainUnauthorized'

@@ -42,7 +42,8 @@ function checkScenario(value: unknown): ScenarioDocument {
   throw new OperatorError('InvalidInput', `The scenario is wrong at ${error ? describe(error) : '/'}.`);
 }
 
-// An anyOf reports one error for each alternative. The one deepest in the document helps most.
+// Picks the error with the deepest path. An `anyOf` reports one error per alternative, and the deepest error
+// is usually the most helpful.
 function mostSpecific(errors: readonly ErrorObject[]): ErrorObject | undefined {
   const depth = (error: ErrorObject) => error.instancePath.split('/').length;
   return errors

@@ -28,7 +28,7 @@ export function fillScenario(document: ScenarioDocument): Scenario {
 
 function nodeOf({ version, ...node }: FilledNode, profile: Profile): NodeSpecification {
   const cores = node.cores ?? Math.max(1, Math.floor(node.cpus / 2));
-  // An ARM kernel reports neither cores, sockets, clock nor flags, so PVE shows its defaults.
+  // On ARM, use PVE's fallback values, because the kernel reports no cores, sockets, CPU frequency or flags.
   const unreported = node.architecture === 'aarch64' ? { cores: 1, sockets: 1, mhz: 0, cpuFlags: '' } : {};
   return { ...node, profile: version ?? profile, cores, ...unreported };
 }

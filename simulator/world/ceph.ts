@@ -1,7 +1,7 @@
 import type { CephPoolSpecification, CephSpecification } from '../scenario/document.ts';
 import type { Node } from './node.ts';
 
-/** Ceph on the cluster's own nodes. A node holds one replica of each object at most. */
+/** A Ceph cluster that runs on the Proxmox nodes. Each node holds at most one replica of an object. */
 export interface Ceph {
   readonly pools: readonly CephPoolSpecification[];
   readonly nodes: readonly Node[];

@@ -27,15 +27,15 @@ export interface Cluster {
   readonly ceph: Ceph | undefined;
   readonly options: Options;
   readonly replication: Replication;
-  /** The running live migrations, by VMID, as their targets see them. */
+  /** The memory that each running live migration is copying to its target node. The key is the VMID. */
   readonly arrivals: Map<number, Arrival>;
-  /** How the next migration of a guest will fail, by VMID. */
+  /** The failure to inject into each guest's next migration. The key is the VMID. */
   readonly injectedFailures: Map<number, InjectedFailure>;
   /** One message for each invariant violation so far. */
   readonly violations: readonly string[];
   readonly corosync: Corosync;
   readonly quorate: boolean;
-  /** Overrides the quorum. With undefined, the nodes' votes decide again. */
+  /** Forces the cluster to have or lack quorum. Pass undefined to compute quorum from the votes again. */
   forceQuorum(quorate: boolean | undefined): void;
   now(): number;
   /** Milliseconds since the scenario's start. */
@@ -51,9 +51,12 @@ export interface Cluster {
 }
 
 export interface Corosync {
-  /** `stopped`: the QDevice is configured, but its daemon runs on no node. */
+  /**
+   * The state of the QDevice, an external quorum voter. `stopped` means that the QDevice is configured, but
+   * no node runs its daemon.
+   */
   qdevice: 'none' | 'running' | 'stopped';
-  /** The nodes on which the daemon of a running QDevice is stopped. */
+  /** The nodes whose QDevice daemon is stopped even though `qdevice` is `running`. */
   stoppedOn?: readonly string[];
   /** The `config_version`, which every change to corosync.conf increases. */
   version: number;
@@ -69,8 +72,8 @@ export interface InjectedFailure {
   readonly exitStatus: string;
   readonly reason: string;
   /**
-   * The state in which the moved guest is left. If undefined, the exit status decides when the migration
-   * fails.
+   * If set, the guest reaches the target node and is left in this state. Otherwise `exitStatus` determines
+   * the phase in which the migration fails.
    */
   readonly leaves?: StateAfterFailure | undefined;
 }
@@ -144,8 +147,8 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
 }
 
 /**
- * Whether this many online nodes have a majority of the votes. Each node has one vote. A QDevice has one vote
- * if the node count is even, and otherwise one fewer than the node count.
+ * Whether the cluster has quorum with `online` nodes up. Each node has one vote. In a cluster of N nodes, a
+ * QDevice has one vote if N is even, and N - 1 votes if N is odd.
  */
 export function haveQuorum(
   online: number,

@@ -14,15 +14,17 @@ export interface Guest
   /** The HA service. Undefined if HA does not manage the guest. */
   service: Service | undefined;
   /**
-   * Set if the guest was recovered from a dead node. Names that node, which still has the local disks and
-   * devices, and the replication targets at that time.
+   * Set if the guest was recovered from a dead node. `node` is the dead node, which still has the guest's
+   * local disks and devices. `replicas` lists the guest's replication targets at the time of the recovery.
    */
   recoveredFrom?: { readonly node: string; readonly replicas: readonly string[] } | undefined;
   cpuDemand: Demand;
   memoryDemand: Demand;
   /** When the guest's current process started. Meaningless while the guest is stopped. */
   startTime: number;
-  /** The start of the guest's RRD history, which belongs to the VMID and so survives migrations. */
+  /**
+   * When the guest's load history (RRD) starts. The history is stored per VMID, so it survives migrations.
+   */
   readonly historyStartTime: number;
   pid: number;
   /**
@@ -36,7 +38,10 @@ export interface Guest
 
 export interface GuestStatistics {
   readonly node: string;
-  /** The start time of the measured process. CPU use needs two measurements of the same process. */
+  /**
+   * When the guest's process started. This detects a new process, whose CPU usage is unknown until it has
+   * been sampled twice.
+   */
   readonly startTime: number;
   readonly status: 'running' | 'stopped' | 'paused';
   readonly uptimeSeconds: number;
@@ -88,7 +93,8 @@ const QEMU_OVERHEAD_FRACTION = 0.01;
 export function hostMemoryBytes(guest: Guest, elapsedMs: number): number {
   const memory = guestMemoryBytes(guest, elapsedMs);
   if (guest.type === 'lxc' || guest.status === 'stopped') return memory;
-  // Windows zeroes all its memory when it boots, and only a balloon takes the unused part back.
+  // A Windows VM occupies all its memory, because Windows zeroes it at boot. The host can reclaim the unused
+  // part only if ballooning is configured.
   const keptBytes = Number(guest.config.balloon ?? 0) * 1024 ** 2 || guest.memoryBytes;
   const touched = String(guest.config.ostype).startsWith('w') ? Math.max(memory, keptBytes) : memory;
   return Math.round(touched + QEMU_OVERHEAD_BYTES + QEMU_OVERHEAD_FRACTION * guest.memoryBytes);

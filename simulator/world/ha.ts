@@ -4,7 +4,8 @@ import type { Guest } from './guest.ts';
 /** The cluster-wide state of the HA manager (CRM). Each guest's state is in its `Service`. */
 export interface Ha {
   /**
-   * Whether rules have replaced groups, which happens once every node supports rules. Until then both apply.
+   * Whether HA rules have replaced the legacy HA groups, which happens once every node supports rules. Until
+   * then, both groups and rules apply.
    */
   readonly groupsMigrated: boolean;
   readonly groups: readonly HaGroup[];
@@ -19,13 +20,16 @@ export interface Ha {
   /** Moves requested since the manager's last round. */
   readonly requests: { readonly guest: Guest; readonly target: string }[];
   disarmed: 'freeze' | 'ignore' | undefined;
-  /** For how many rounds in a row the nodes' loads have been too far apart. */
+  /** The number of consecutive manager rounds in which the load imbalance has exceeded the threshold. */
   unbalancedRounds: number;
 }
 
 /** The combined effect of all rules on each resource (`vm:100`), as HA's manager uses it. */
 export interface CompiledRules {
-  /** For resources with a node affinity: the priority of each node. Nodes that are missing are forbidden. */
+  /**
+   * The node priorities of each resource that has a node affinity rule. The resource may not run on nodes
+   * that its map omits.
+   */
   readonly priorities: ReadonlyMap<string, ReadonlyMap<string, number>>;
   /** For each resource, the resources that must share its node. */
   readonly together: ReadonlyMap<string, ReadonlySet<string>>;

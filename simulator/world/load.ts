@@ -10,7 +10,7 @@ export interface NodeLoad {
   readonly cpu: number;
   /** How much of its CPU demand each guest gets, 0 to 1. */
   readonly granted: number;
-  /** The memory demand before KSM savings. If it exceeds the node's memory, the node is out of memory. */
+  /** The memory demand before deduplication by KSM. A node is out of memory if this exceeds its total. */
   readonly memoryNeedBytes: number;
   /** The fraction of time in which some process waits for memory. */
   readonly memoryPressure: number;
@@ -19,8 +19,8 @@ export interface NodeLoad {
   readonly memoryUsedBytes: number;
   readonly zfsCacheBytes: number;
   /**
-   * The free memory. It is less than total − used, because caches count as neither
-   * (docs/development/proxmox-api.md §4.5).
+   * The free memory. It is less than total minus used memory, because the page cache counts as neither used
+   * nor free (docs/development/proxmox-api.md §4.5).
    */
   readonly memoryFreeBytes: number;
 }

@@ -2,8 +2,8 @@ import { machineVersions } from '../scenario/profile.ts';
 import type { Node } from './node.ts';
 
 /**
- * Returns the machine type that a VM gets when it starts on a node. The version is the node's newest, unless
- * the configuration pins one.
+ * Returns the QEMU machine type that a VM gets when it starts on a node. Unless the VM's configuration pins a
+ * machine version, the VM gets the newest version that the node supports.
  */
 export function machineOf(
   config: Readonly<Record<string, string | number>>,

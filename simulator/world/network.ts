@@ -1,10 +1,10 @@
 import type { Wait } from './engine/process.ts';
 import type { Timeline } from './engine/timeline.ts';
 
-/** The migration network. Every node has one link, which its transfers share evenly. */
+/** The migration network. Each node has one link, whose bandwidth is split evenly among its transfers. */
 export interface Network {
   start(transfer: TransferRequest): Transfer;
-  /** Running transfers into `node`. */
+  /** Returns the running transfers whose target is `node`. */
   incoming(node: string): readonly Transfer[];
 }
 

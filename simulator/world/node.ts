@@ -20,7 +20,7 @@ export interface Node extends NodeSpecification {
   agentMode: 'active' | 'maintenance' | 'restart' | 'shutdown';
   /** The delay added to each of the node's responses. */
   slowMs: number;
-  /** Whether the node's pvestatd hangs. */
+  /** Whether the node's statistics daemon (pvestatd) hangs. */
   statisticsFrozen: boolean;
   startFaults: readonly StartFault[];
   /** One sample a minute for the last hour, oldest first. */
@@ -49,7 +49,7 @@ export interface Node extends NodeSpecification {
 export interface StartFault {
   /** The affected guest, or undefined for all guests. */
   readonly vmid: number | undefined;
-  /** The error message of the failed start. Defaults to a missing bridge. */
+  /** The error message of the failed start. The default message reports a missing network bridge. */
   readonly reason: string | undefined;
 }
 
@@ -62,7 +62,7 @@ export interface NodeStatistics {
   readonly rootUsedBytes: number;
 }
 
-/** One sample for rrddata. */
+/** One sample of the node's load history, which the `rrddata` endpoint serves. */
 export interface NodeSample {
   readonly time: number;
   readonly loadAverage: number;

@@ -3,7 +3,9 @@ import { isList, type OptionsDocument } from '../scenario/values.ts';
 /** The datacenter's options. */
 export interface Options {
   all(): OptionsDocument;
-  /** Returns a sub-option, such as `ha` in `crs`, or undefined if it is not set. */
+  /**
+   * Returns a sub-option, or undefined if it is unset. For `crs: ha=static`, `part('crs', 'ha')` is `static`.
+   */
   part(option: string, name: string): string | undefined;
   /** Returns the migration limit from `bwlimit` in bytes per second, or 0 for no limit. */
   migrationLimit(): number;

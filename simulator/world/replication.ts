@@ -5,13 +5,13 @@ export interface Replication {
   jobs(): readonly ReplicationJob[];
   /** The nodes a guest is replicated to. */
   targetsOf(vmid: number): readonly string[];
-  /** Reverses a job when its guest moves to the job's target, as PVE does. */
+  /** Reverses the direction of a replication job when the guest migrates to the job's target, as PVE does. */
   reverse(vmid: number, source: string, target: string): void;
 }
 
 export interface ReplicationJob {
   readonly guest: number;
-  /** The job's number within its guest, starting at 0. */
+  /** The job's index among the guest's replication jobs, starting at 0. */
   readonly number: number;
   readonly target: string;
   readonly schedule: string;

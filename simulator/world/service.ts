@@ -11,13 +11,16 @@ export interface Service {
   target: string | undefined;
   /** A requested move that waits for the manager's next round. */
   request: MoveRequest | undefined;
-  /** The node that the guest left for maintenance, and to which it will return. */
+  /** The node that the guest left when that node entered maintenance. The guest returns there afterwards. */
   maintenanceNode: string | undefined;
   /** The latest task that the HA agent has started since `state` last changed. */
   worker: Task | undefined;
   /** The number of failed starts on the current node since the guest last ran. */
   failedStarts: number;
-  /** The nodes where the guest has used up its restarts since it last ran. The manager avoids them. */
+  /**
+   * The nodes on which all start attempts have failed since the guest last ran. The HA manager avoids these
+   * nodes.
+   */
   failedNodes: readonly string[];
   /** When `state` last changed. */
   since: number;

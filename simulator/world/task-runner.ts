@@ -15,7 +15,7 @@ export interface TaskRequest {
 
 /** The tasks of the cluster, in the order of their start. */
 export interface Tasks {
-  /** Starts a task; `body` runs up to its first wait before this returns. */
+  /** Starts a task. `body` runs synchronously until its first `yield`. */
   start(request: TaskRequest, body: (task: Task) => Process): Task;
   find(upid: string): Task | undefined;
   /** Calls the listener with every new task, before the task does anything. */

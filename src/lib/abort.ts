@@ -11,7 +11,8 @@ export function whenAborted(signal: AbortSignal, listener: () => void): () => vo
 }
 
 /**
- * Settles like `promise`, or rejects with the signal's reason on an earlier abort. The work is not cancelled.
+ * Waits for `promise`. If the signal is aborted first, rejects with the signal's reason. The operation behind
+ * `promise` is not cancelled.
  */
 export async function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   const aborted = Promise.withResolvers<never>();
@@ -23,7 +24,9 @@ export async function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Pr
   }
 }
 
-/** The abort reason for all timers. It is shared, because each new error would capture a stack trace. */
+/**
+ * The abort reason for cancelled timers. One instance is reused to avoid capturing a stack trace each time.
+ */
 const WORK_ENDED = new Error('The work has ended.');
 
 export interface Timeout {
@@ -34,8 +37,8 @@ export interface Timeout {
 }
 
 /**
- * Runs `work` with a signal that is aborted on a timeout or when `signal` is aborted. `work` must honour that
- * signal, which no longer fires once `work` has settled.
+ * Runs `work` with a timeout. `work` receives a derived signal and must honour it. The derived signal is
+ * aborted when the timeout expires or the caller's `signal` is aborted, but never after `work` has settled.
  */
 export async function withTimeout<T>(
   { clock, milliseconds, reason }: Timeout,

@@ -23,8 +23,8 @@ export function listOf(value: unknown): readonly unknown[] {
 }
 
 /**
- * Returns a non-empty string, or undefined. Numbers and booleans are converted, because YAML may parse a name
- * or password as one.
+ * Returns a non-empty string, or undefined. Numbers and booleans are converted to strings, because YAML
+ * parses an unquoted name or password such as `1234` as a number.
  */
 export function textOf(value: unknown): string | undefined {
   if (typeof value === 'number' || typeof value === 'boolean') return String(value);

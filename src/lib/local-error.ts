@@ -1,6 +1,6 @@
 import { isOperatorError, type OperatorError } from './errors.ts';
 
-/** Whether an error concerns only one node or guest. Any other error concerns the whole cluster. */
+/** Whether a Proxmox API error is local, meaning that it affects one node or guest and not the cluster. */
 export function isLocalError(error: unknown): error is OperatorError {
   return isOperatorError(
     error,
@@ -23,7 +23,8 @@ export async function ifNodeResponds<T>(response: Promise<T>): Promise<T | undef
 }
 
 /**
- * Whether an error rules out only one guest as a migration candidate: a local error, or missing privileges.
+ * Whether an error is local (see `isLocalError`) or reports a missing privilege. Such an error excludes only
+ * the affected guest from migration.
  */
 export function isLocalOrForbidden(error: unknown): error is OperatorError {
   return isLocalError(error) || isOperatorError(error, 'Forbidden');

@@ -6,8 +6,8 @@ export function formatPercent(fraction: number | undefined, unknown = 'unknown')
 }
 
 /**
- * Formats a number with one decimal. Huge values, which a node without free memory can produce, use exponent
- * notation to stay within the length limits of the status.
+ * Formats a number with one decimal. Huge values use exponent notation, so that they fit the length limits of
+ * CRD status fields. Such values can occur if a node has no free memory.
  */
 export function oneDecimal(number: number): string {
   const text = number.toFixed(1);

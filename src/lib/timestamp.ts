@@ -3,7 +3,7 @@ export function formatTime(milliseconds: number): string {
   return `${new Date(milliseconds).toISOString().slice(0, 19)}Z`;
 }
 
-/** Like `formatTime`, but rounds up, so that a policy's interval does not end too early. */
+/** Like `formatTime`, but rounds up, so that an interval measured from this timestamp never ends early. */
 export function formatTimeAfter(milliseconds: number): string {
   return formatTime(Math.ceil(milliseconds / 1_000) * 1_000);
 }

@@ -4,8 +4,8 @@ import { FLAG, TEXT } from '../common/parameters.ts';
 import { type Call, get, post, type Route } from '../common/route.ts';
 
 /**
- * POST /access/ticket: login, its second step, and renewal (docs/development/proxmox-api.md §2.3, §2.5,
- * §2.6).
+ * POST /access/ticket: handles password login, second-factor verification and ticket renewal
+ * (docs/development/proxmox-api.md §2.3, §2.5, §2.6).
  */
 function createTicket(call: Call) {
   const { accounts, tickets, parameters } = call;

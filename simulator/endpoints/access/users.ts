@@ -94,7 +94,10 @@ function removeToken(call: Call) {
   return null;
 }
 
-/** Returns the user in the path. A missing user fails the permission check, which only root@pam skips. */
+/**
+ * Returns the user named by the URL's `{userid}`. If that user does not exist, root@pam gets a "no such user"
+ * error, and every other caller gets a 403.
+ */
 function tokenOwner({ userConfig, parameters, caller, hasPrivilege }: Call): User {
   const name = parameters.text('userid') ?? '';
   const user = userConfig.user(name);
@@ -148,7 +151,8 @@ function updateAcl(call: Call) {
 }
 
 /**
- * Takes the cluster-wide lock, which needs quorum. Returns a builder for errors that occur under the lock.
+ * Simulates locking user.cfg, which fails without quorum. Returns a function that builds errors whose message
+ * starts with `prefix`.
  */
 function lockUserConfig({ cluster }: Call, prefix: string): (reason: string) => ApiError {
   const failure = (reason: string) => serverError(`${prefix}: ${reason}`);

@@ -3,14 +3,14 @@ import { AUDIT, AUDIT_NODE, type Call, get, type Route } from '../common/route.t
 function status(call: Call) {
   const { cluster } = call;
   const nodes = [...cluster.nodes.values()];
-  // A node without quorum sees none of the others.
+  // Without quorum, the responding node reports all other nodes as offline.
   const isOnline = (name: string) =>
     cluster.node(name).online && (cluster.quorate || name === call.localNode.name);
   const entries = nodes.map((node) => ({
     type: 'node',
     id: `node/${node.name}`,
     name: node.name,
-    // A host outside any cluster has the number 0.
+    // A standalone node has the node ID 0.
     nodeid: nodes.length === 1 ? 0 : node.number,
     ip: node.ip,
     online: isOnline(node.name) ? 1 : 0,
@@ -75,7 +75,10 @@ function qdevice({ cluster, localNode }: Call) {
   };
 }
 
-/** GET /nodes/{node}/report, reduced to the host name, the members and the quorum section of corosync.conf. */
+/**
+ * GET /nodes/{node}/report. Only three parts are simulated: the host name, the member list from `pvecm
+ * status`, and corosync.conf's quorum section.
+ */
 function report({ cluster, node }: Call): string {
   const algorithm = cluster.nodes.size % 2 === 0 ? 'ffsplit' : 'lms';
   const device = `  device {\n    model: net\n    net {\n      algorithm: ${algorithm}\n    }\n  }\n`;

@@ -5,7 +5,10 @@ import { TEXT } from '../common/parameters.ts';
 import { type Call, get, post, put, type Route, remove } from '../common/route.ts';
 import { storageEntry } from './resources.ts';
 
-/** GET /pools: all pools, or one with its members (docs/development/proxmox-api.md §4.13). */
+/**
+ * GET /pools: lists all pools. With `poolid`, returns that pool and its members
+ * (docs/development/proxmox-api.md §4.13).
+ */
 function list(call: Call) {
   const poolid = call.parameters.text('poolid');
   if (poolid !== undefined) {
@@ -87,7 +90,10 @@ function removePool({ parameters, permissions, cluster: { pools, guests } }: Cal
 
 const TYPE = { type: 'string', values: ['qemu', 'lxc', 'storage'], optional: true } as const;
 
-/** Checks `Pool.Allocate` first. The pool's name may be in the path, the query or the form. */
+/**
+ * Wraps a handler with a check for the `Pool.Allocate` privilege. `poolid` may come from the URL path, the
+ * query string or the request body.
+ */
 function requirePoolAllocate(handle: Route['handle']): Route['handle'] {
   return (call) => {
     const path = `/pool/${call.parameters.text('poolid')}`;

@@ -2,7 +2,10 @@
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly status: number;
-  /** `Text` is plain text without a Content-Type, as in errors from below PVE's API layer. */
+  /**
+   * The body's format. `Text` is plain text without a Content-Type, which PVE's HTTP server sends if it
+   * rejects a request before calling an API method.
+   */
   readonly body: 'Json' | 'Text' | 'None';
   readonly errors: Readonly<Record<string, string>> | undefined;
   /** How long the response is delayed, in simulated time. */
@@ -33,7 +36,10 @@ export function permissionError(path: string, anyOf: readonly string[]): ApiErro
   return new ApiError(403, `Permission check failed (${path}, ${anyOf.join('|')})\n`);
 }
 
-/** Returns the response of a PVE method that dies with `text` (docs/development/proxmox-api.md §3.3). */
+/**
+ * Returns the 500 that PVE sends when an API method fails with the message `text`
+ * (docs/development/proxmox-api.md §3.3).
+ */
 export function serverError(text: string): ApiError {
   return new ApiError(500, `${text}\n`);
 }

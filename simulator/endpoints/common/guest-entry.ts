@@ -9,7 +9,8 @@ export function visibleGuests(call: Call): Guest[] {
 }
 
 /**
- * Returns a guest's list entry with its last statistics from pvestatd. Only `node` is always up to date
+ * Returns a guest's entry for resource lists. The `node` field is always current. The statistics may be
+ * stale, because they come from the last report of pvestatd, PVE's statistics daemon
  * (docs/development/proxmox-api.md §4.3).
  */
 export function guestEntry(call: Call, guest: Guest) {

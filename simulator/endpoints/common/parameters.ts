@@ -4,7 +4,7 @@ import { parameterError } from './api-error.ts';
 /** A parameter as an endpoint declares it. */
 export type Parameter = {
   readonly optional?: boolean;
-  /** Only releases with this feature know the parameter. */
+  /** If set, only PVE releases with this feature accept the parameter. */
   readonly feature?: Feature;
   /** Another parameter that is required if this one is given. */
   readonly requires?: string;
@@ -38,7 +38,7 @@ export const COUNT: Parameter = { type: 'integer', minimum: 0, optional: true };
 const UNKNOWN = 'property is not defined in schema and the schema does not allow additional properties';
 
 /**
- * Validates a request's parameters. Throws PVE's 400, which names all invalid ones
+ * Validates a request's parameters. Like PVE, throws a 400 that lists every invalid parameter
  * (docs/development/proxmox-api.md §3.2).
  */
 export function checkParameters(

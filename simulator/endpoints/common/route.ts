@@ -17,18 +17,18 @@ export interface Route {
   /** Only releases with this feature have the endpoint. Others return 501. */
   readonly feature?: Feature;
   /**
-   * The permission to check first, with path parameters substituted for `{name}`. If unset, `handle` does its
-   * own checks or filtering.
+   * The permission to check before `handle` runs. Placeholders such as `{vmid}` in the ACL path are filled in
+   * from the URL. If unset, `handle` does its own checks or filtering.
    */
   readonly permission?: { readonly path: string; readonly anyOf: readonly string[] };
   /**
-   * Whether the request is forwarded to the node in the path, and so fails if that node is unreachable
-   * (docs/development/proxmox-api.md §1.12, §1.15).
+   * Whether the request is forwarded to the node named by the URL's `{node}`. A forwarded request fails if
+   * that node is unreachable (docs/development/proxmox-api.md §1.12, §1.15).
    */
   readonly forwarded: boolean;
   /**
-   * Returns the response's `data`, a `Paged` or a `Delayed`. Undefined fields are omitted from the JSON.
-   * Throws `ApiError`.
+   * Handles the request. Returns the value for the response's `data` field, optionally wrapped in `Paged` or
+   * `Delayed`. Undefined fields are omitted from the JSON. Throws `ApiError`.
    */
   handle(call: Call): unknown;
 }
@@ -76,9 +76,9 @@ export interface Call {
   readonly parameters: Parameters;
   /** The node whose server received the request. */
   readonly localNode: Node;
-  /** The node that handles the request: the one in the path for forwarded routes, otherwise `localNode`. */
+  /** The node that handles the request: the URL's `{node}` for forwarded routes, otherwise `localNode`. */
   readonly node: Node;
-  /** Whether the path names the node as `localhost`. PVE passes that name to the method unchanged. */
+  /** Whether the URL's `{node}` is `localhost`. PVE passes that literal name on to the API method. */
   readonly isLocalhost: boolean;
   readonly certificates: CertificateInformation;
   /** Puts a list into random order, because PVE's lists have no order either. */

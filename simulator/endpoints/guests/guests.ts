@@ -12,8 +12,8 @@ export type GuestType = Guest['type'];
 export const GUEST_TYPES: readonly GuestType[] = ['qemu', 'lxc'];
 
 /**
- * The guest in the request's path. Throws PVE's 500 when the guest is not on that node
- * (docs/development/proxmox-api.md §4.7).
+ * Returns the guest named by the URL's `{vmid}`. Like PVE, throws a 500 if the guest is not on the node named
+ * by `{node}` (docs/development/proxmox-api.md §4.7).
  */
 export function guestOf(call: Call, type: GuestType): Guest {
   const vmid = call.parameters.number('vmid') ?? 0;

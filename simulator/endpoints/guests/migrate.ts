@@ -33,7 +33,7 @@ const PARAMETERS: Readonly<Record<GuestType, ParameterDeclarations>> = {
 };
 
 /**
- * POST .../migrate: runs PVE's checks in the same order, then starts the task
+ * POST .../migrate: runs the same checks as PVE, in PVE's order, and then starts the migration task
  * (docs/development/proxmox-api.md §6.2, §6.3).
  */
 function migrate(call: Call, type: GuestType): string {
@@ -68,7 +68,8 @@ export function checkLock(guest: Guest): void {
   if (guest.lock !== undefined) throw serverError(`${kindOf(guest)} is locked (${guest.lock})`);
 }
 
-// These options require a root@pam ticket. An API token of root@pam is not enough (§2.2).
+// Rejects the `ROOT_ONLY` options unless the caller has logged in as root@pam. An API token of root@pam is
+// not enough (§2.2).
 function checkRootOnly(call: Call): void {
   if (call.caller.id === 'root@pam') return;
   const { parameters } = call;
@@ -79,8 +80,8 @@ function checkRootOnly(call: Call): void {
 }
 
 /**
- * Checks the privileges for the target storage and returns it. Returns undefined if the disks keep their
- * storages.
+ * Returns the requested target storage after checking that the caller may use it. Returns undefined if each
+ * disk is to use the storage of the same name on the target node.
  */
 function checkTargetStorage(call: Call, name: string): string | undefined {
   const storage = call.parameters.text(name);

@@ -10,8 +10,9 @@ import { guestOf } from './guests.ts';
 import { checkLock, checkQuorum } from './migrate.ts';
 
 /**
- * GET .../qemu/{vmid}/migrate. Keys use underscores, and `not_allowed_nodes` has an empty object for each
- * allowed node (docs/development/proxmox-api.md §6.1).
+ * GET .../qemu/{vmid}/migrate: a VM's migration preconditions. The node lists have keys with underscores.
+ * Despite its name, `not_allowed_nodes` also lists the allowed nodes, each with an empty object
+ * (docs/development/proxmox-api.md §6.1).
  */
 function vmPreconditions(call: Call) {
   const { cluster } = call;
@@ -48,7 +49,10 @@ function vmPreconditions(call: Call) {
   };
 }
 
-/** GET .../lxc/{vmid}/migrate. Keys use dashes, and storage is not checked (§6.3). */
+/**
+ * GET .../lxc/{vmid}/migrate: a container's migration preconditions. Unlike the VM endpoint, it uses dashes
+ * in all keys and does not check storage (§6.3).
+ */
 function containerPreconditions(call: Call) {
   checkQuorum(call);
   const guest = guestOf(call, 'lxc');

@@ -10,7 +10,7 @@ import { NODE } from '../common/parameters.ts';
 import { AUDIT, type Call, get, post, type Route } from '../common/route.ts';
 
 /**
- * Returns a resource's configured settings, limited to those that the release supports
+ * Returns an HA resource's settings, omitting those that the node's PVE release does not support
  * (docs/development/proxmox-api.md §4.11).
  */
 export function settingsOf({ profile: { features }, cluster: { ha } }: Call, resource: HaResource) {
@@ -44,7 +44,7 @@ function list(call: Call) {
   return call.shuffle(entries.filter((each) => type === undefined || each.type === type));
 }
 
-/** Returns the HA resource that the request's path names as `vm:100` or `100`. */
+/** Returns the HA resource named by the URL's `{sid}`, which has the form `vm:100` or `100`. */
 function resourceOf(call: Call): HaGuest {
   const sid = call.parameters.text('sid') ?? '';
   const bare = call.cluster.guests.get(Number(sid));

@@ -9,8 +9,8 @@ function nodeList(nodes: ReadonlyMap<string, number>): string {
   return [...nodes].map(([node, priority]) => (priority === 0 ? node : `${node}:${priority}`)).join(',');
 }
 
-// Returns the HA rules. Any remaining HA groups are listed as rules too (docs/development/proxmox-api.md
-// §4.11).
+// Returns the HA rules. Legacy HA groups that PVE has not yet converted are also listed as rules
+// (docs/development/proxmox-api.md §4.11).
 function rules(call: Call) {
   return call.cluster.ha.rules.map((rule, index) => entry(call, rule, index + 1));
 }

@@ -6,7 +6,7 @@ import { digestOf } from '../common/digest.ts';
 import { AUDIT, type Call, get, type Route } from '../common/route.ts';
 import { settingsOf } from './ha-resources.ts';
 
-// The age of the HA daemons' timestamps, which they update every few seconds.
+// How old the simulated HA heartbeat timestamps are. Real HA daemons write a timestamp every few seconds.
 const REPORT_AGE_SECONDS = 3;
 
 function reportTime(cluster: Cluster, node: Node): number {
@@ -18,8 +18,8 @@ function masterOf(cluster: Cluster): Node | undefined {
 }
 
 /**
- * GET /cluster/ha/status/manager_status: the raw state of the manager and the agents
- * (docs/development/proxmox-api.md §4.11, §4.12).
+ * GET /cluster/ha/status/manager_status: the raw state of the HA manager (CRM) and of each node's HA agent
+ * (LRM) (docs/development/proxmox-api.md §4.11, §4.12).
  */
 function managerStatus(call: Call) {
   const { cluster } = call;
@@ -49,7 +49,7 @@ function managerStatus(call: Call) {
   };
 }
 
-// The manager keeps no state for an ignored resource.
+// Whether the HA manager tracks the guest. It does not track resources in the `ignored` state.
 function isProcessed(guest: HaGuest): boolean {
   return guest.service.resource.state !== 'ignored';
 }

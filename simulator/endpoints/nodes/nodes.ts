@@ -27,7 +27,8 @@ function status(call: Call) {
     uptime: uptimeSeconds(node.bootTime, cluster.now()),
     idle: 0,
     cpu: load.cpu,
-    // Each PVE worker measures I/O wait since its previous request, so a new worker reports 0.
+    // Report an I/O wait of 0, like a freshly started PVE API worker. Each worker measures I/O wait since the
+    // previous request that it served.
     wait: 0,
     loadavg: node.loadAverage.map((value) => value.toFixed(2)),
     kversion: `Linux ${node.kernel} ${kernelVersion}`,
@@ -69,7 +70,8 @@ function status(call: Call) {
 
 function certificates(call: Call) {
   const authority = describe('pve-root-ca.pem', call.certificates.authority);
-  // PVE looks for the node's files in /etc/pve/nodes/localhost, which does not exist.
+  // For the node name `localhost`, return only the CA. PVE looks for the node's certificates in
+  // /etc/pve/nodes/localhost, which does not exist.
   if (call.isLocalhost) return [authority];
   const custom = call.certificates.customOf(call.node.name);
   return [

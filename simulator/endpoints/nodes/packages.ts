@@ -22,7 +22,7 @@ function versions({ node }: Call) {
       ...installed('pve-manager', profile.version, 'Proxmox Virtual Environment Management Tools'),
       ManagerVersion: `${profile.version}/${profile.repositoryId}`,
     },
-    // PVE lists this package twice, because its name starts like a kernel's.
+    // PVE lists this package twice, because its name also matches the prefix of kernel packages.
     installed('proxmox-kernel-helper', `${major}.0.4`, 'Function for various kernel maintenance tasks.'),
     ...kernels,
     installed('proxmox-kernel-helper', `${major}.0.4`, 'Function for various kernel maintenance tasks.'),

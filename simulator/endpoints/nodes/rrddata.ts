@@ -30,7 +30,7 @@ const FRAMES_8: Readonly<Record<string, readonly [number, number]>> = {
   decade: [7 * 24 * HOUR, 570],
 };
 
-/** The rows' times, oldest first; the newest is up to one step old. */
+/** Returns the timestamps of the RRD rows, oldest first. The newest row is at most one step old. */
 function times(call: Call): number[] {
   const frames = call.profile.features.has('pressure') ? FRAMES_9 : FRAMES_8;
   const [step, rows] = frames[call.parameters.text('timeframe') ?? 'hour'] ?? [MINUTE, 60];
@@ -39,8 +39,9 @@ function times(call: Call): number[] {
 }
 
 /**
- * Returns a node's RRD rows. Each uses the previous minute's sample, or has only a time if there is none.
- * Rows between the node's boot and the start of the simulation repeat the first sample.
+ * Returns a node's load history as RRD rows. Each row shows the sample from the preceding minute. A row
+ * without a sample contains only `time`. Rows between the node's boot and the start of the simulation repeat
+ * the first sample.
  */
 function nodeRows(call: Call) {
   const node = call.cluster.nodes.get(call.parameters.text('node') ?? '');
@@ -77,7 +78,10 @@ function nodeRows(call: Call) {
   });
 }
 
-/** Returns a guest's RRD rows, computed from its demand. Rows before its first start have only a time. */
+/**
+ * Returns a guest's load history as RRD rows, computed from its simulated CPU and memory demand. Rows from
+ * before the guest's first start contain only `time`.
+ */
 function guestRows(call: Call, type: GuestType) {
   const { cluster } = call;
   const guest = cluster.guests.get(call.parameters.number('vmid') ?? 0);

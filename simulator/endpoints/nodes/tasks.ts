@@ -7,7 +7,7 @@ import { type Call, type Delayed, get, type Paged, paged, type Route, remove } f
 const CLUSTER_TASKS_PER_NODE = 25;
 
 /**
- * GET /cluster/tasks: per node all running tasks and the newest finished ones
+ * GET /cluster/tasks: lists all running tasks, plus each node's most recently finished tasks
  * (docs/development/proxmox-api.md §4.13).
  */
 function clusterTasks(call: Call) {
@@ -51,7 +51,7 @@ function owns(call: Call, task: Task): boolean {
   );
 }
 
-/** GET /nodes/{node}/tasks: newest first, running ones ahead of the archive (§7.4). */
+/** GET /nodes/{node}/tasks: lists running tasks, then finished tasks. Both are sorted newest first (§7.4). */
 function nodeTasks(call: Call): Paged {
   const { parameters, cluster, node } = call;
   const source = parameters.text('source') ?? 'archive';
@@ -94,7 +94,10 @@ function outcomeOf(task: Task): string {
   return task.exitStatus.startsWith('WARNINGS:') ? 'warning' : 'error';
 }
 
-/** Returns the task in the request's path. Throws the same 400 or 403 as PVE (§7.2). */
+/**
+ * Returns the task named by the URL's `{upid}`. Throws a 400 if the task is unknown, and a 403 if the caller
+ * may not access it (§7.2).
+ */
 function taskOf(call: Call, privilege: string): Task {
   const text = call.parameters.text('upid') ?? '';
   const parsed = parseUpid(text);

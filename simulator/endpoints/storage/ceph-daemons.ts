@@ -46,7 +46,7 @@ function metadata(call: Call) {
   return { node: {}, mgr: {}, mon: byId(monitors(call)), mds: byId(metadataServers(call)), osd };
 }
 
-/** Ceph's ok-to-stop for one daemon. */
+/** Reports whether one Ceph daemon can be stopped safely, like Ceph's `ok-to-stop` commands. */
 function commandSafety(call: Call) {
   const ceph = cephOf(call);
   const id = call.parameters.text('id');

@@ -66,7 +66,8 @@ function nodeStorages(call: Call) {
 }
 
 /**
- * GET /nodes/{node}/storage/{storage}/content. Only snippets are simulated, which need Datastore.Allocate.
+ * GET /nodes/{node}/storage/{storage}/content. Only snippet files are simulated. The caller needs
+ * Datastore.Allocate to see them.
  */
 function snippets(call: Call) {
   const name = call.parameters.text('storage');

@@ -1,6 +1,9 @@
 import type { Timeline } from './timeline.ts';
 
-/** Starts a wait and returns a cancel function. The wait calls `resume` once, and never synchronously. */
+/**
+ * Something that a simulated process can wait for, such as a delay. Calling it starts the wait and returns a
+ * cancel function. `resume` is called once when the wait ends, and never synchronously.
+ */
 export type Wait = (resume: () => void) => () => void;
 
 /** Work that takes simulated time. It is a generator that yields whatever it waits for. */

@@ -1,6 +1,6 @@
 /**
- * The simulated time, with actions that are due in the future. They run in order when the time is advanced.
- * There are no real timers, so the same scenario always gives the same events at the same simulated times.
+ * A simulated clock with a queue of scheduled actions. The actions run in order when the clock is advanced.
+ * There are no real timers, so the same scenario always produces the same events at the same simulated times.
  * All times are milliseconds since the epoch.
  */
 export interface Timeline {

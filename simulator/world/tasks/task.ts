@@ -31,9 +31,9 @@ export interface GuestMove {
 export class TaskFailure extends Error {
   override readonly name = 'TaskFailure';
   readonly exitStatus: string;
-  /** The task writes no last line into its log, because it was killed or its node crashed. */
+  /** Whether the log lacks the final status line, because the task was killed or its node crashed. */
   readonly silent: boolean;
-  /** The task ended normally but could not remove the guest's lock. */
+  /** Whether the guest stays locked even though the task was not killed. */
   readonly leavesLock: boolean;
 
   constructor(exitStatus: string, silent = false, leavesLock = false) {
@@ -44,7 +44,7 @@ export class TaskFailure extends Error {
   }
 }
 
-/** `user@realm` from `user@realm!token`. */
+/** Extracts `user@realm` from `user@realm!token`. */
 export function userOf(authenticated: string): string {
   return authenticated.split('!')[0] ?? authenticated;
 }

@@ -32,7 +32,7 @@ export interface ListOptions {
 export interface WatchOptions {
   readonly namespace?: string;
   readonly resourceVersion: string;
-  /** The server ends the stream after this time. If it does not, the client does so a little later. */
+  /** The server closes the watch after this time. As a fallback, the client closes it a little later. */
   readonly timeoutSeconds: number;
 }
 
@@ -141,7 +141,7 @@ export function createApiClient(options: ApiClientOptions) {
       return toObject(kind, await exchange.send({ method: 'PUT', path, body: object }, signal));
     },
 
-    /** A JSON merge patch. It can fail with `Conflict` only if it contains `metadata.resourceVersion`. */
+    /** Sends a JSON merge patch. A `Conflict` is possible only if `body` sets `metadata.resourceVersion`. */
     async patch<T extends KubernetesObject>(
       kind: ResourceKind,
       object: NamespacedName,

@@ -25,12 +25,13 @@ export interface RequestSummary {
 const MAX_MESSAGE_LENGTH = 2_000;
 
 /**
- * The error for a response that is not 2xx. Quotes the message in the server's `Status` object, or else the
- * whole text.
+ * Returns the error for a non-2xx response. If the body is a `Status` object, the error quotes its `message`.
+ * Otherwise the error quotes the body itself.
  */
 export function statusError(request: RequestSummary, status: number, body: string): ApiError {
   const isWrite = request.method !== 'GET';
-  // `ApiClient.get` handles the 404 of a missing object, so a 404 that users see means a missing CRD.
+  // If a read returns 404, suggest that the CRD is missing. A missing object never surfaces as this error,
+  // because `ApiClient.get` returns undefined in that case.
   const hint = status === 404 && !isWrite ? '; is its CustomResourceDefinition installed?' : '';
   const message = `${describe(request)} returned HTTP ${status}: ${statusMessage(body)}${hint}`;
   return new ApiError(codeOfStatus(status, isWrite), message, { status });

@@ -17,10 +17,10 @@ export type WatchEvent<T> =
   | { readonly type: 'Bookmark'; readonly resourceVersion: string };
 
 /**
- * Parses an object, validating only the fields common to all kinds. The API server ensures that the rest
- * matches the CRD, and therefore `T`.
+ * Parses an object, validating only the fields common to all kinds. The other fields are assumed to match
+ * `T`, because the API server validates them against the CRD.
  *
- * @throws ApiError ApiServerUnavailable if the response came from something else, such as a proxy
+ * @throws ApiError ApiServerUnavailable if the body is no Kubernetes object, such as a proxy's login page
  */
 export function toObject<T extends KubernetesObject>(kind: ResourceKind, response: ApiResponse): T {
   return asObject<T>(kind, response, toDocument(response));

@@ -42,13 +42,19 @@ export interface ApiClientOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly observer?: ApiClientObserver;
-  /** Reads a response's body, and may reject it. Default: reads all of it. Watches do not use it. */
+  /**
+   * A custom reader for response bodies, which may throw to reject a body. By default the whole body is read.
+   * Watches do not use this reader.
+   */
   readonly readBody?: (body: AsyncIterable<Uint8Array>) => Promise<string>;
 }
 
 type ConnectionParameters = Awaited<ReturnType<KubeConnection['prepare']>>;
 
-/** Sends requests to the API server. Throws an `ApiError`, or the signal's reason once it is aborted. */
+/**
+ * Sends requests to the API server. A failed request throws an `ApiError`. An aborted request throws the
+ * signal's reason.
+ */
 export type ApiTransport = ReturnType<typeof createApiTransport>;
 
 export function createApiTransport(options: ApiClientOptions) {
@@ -182,7 +188,7 @@ function toApiError(request: ApiRequest, error: unknown, signal: AbortSignal): u
   return signal.aborted ? signal.reason : transportError(request, error);
 }
 
-/** The lines of a stream without the empty ones. A last line without a line break counts too. */
+/** Yields the non-empty lines of a stream, including a final line that has no line break. */
 async function* readLines(stream: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, void> {
   const decoder = new TextDecoder();
   let rest = '';

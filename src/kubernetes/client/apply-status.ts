@@ -10,9 +10,9 @@ import { type ResourceKind, resourcePath } from './resource-kind.ts';
 /**
  * Writes a status with a forced server-side apply.
  *
- * An apply cannot remove fields that another manager owns, such as a tool that restored a backup. It leaves
- * them in place, or fails with 422 if the remainder is invalid. For kinds with `conditionTypes`, a merge
- * patch then removes them.
+ * Another field manager, such as a backup restore tool, may own some status fields. An apply cannot remove
+ * those fields: it keeps them, or fails with 422 if keeping them makes the status invalid. If the kind sets
+ * `conditionTypes`, this function then removes the leftover fields with a merge patch.
  */
 export async function applyStatus<T extends KubernetesObject>(
   exchange: ApiTransport,
@@ -50,7 +50,10 @@ export async function applyStatus<T extends KubernetesObject>(
   return (await removeLeftovers(applied, applied.metadata.resourceVersion)) ?? applied;
 }
 
-/** The merge patch from the stored status to the wanted one; undefined if it would remove nothing. */
+/**
+ * Returns a merge patch that turns the `stored` status into the `wanted` status. Returns undefined if nothing
+ * needs to be removed.
+ */
 function cleanupPatch({ conditionTypes }: ResourceKind, stored: Fields, wanted: Fields): Fields | undefined {
   if (!conditionTypes) return undefined;
   const conditions = listOf(wanted.conditions).map(fieldsOf);
@@ -60,7 +63,8 @@ function cleanupPatch({ conditionTypes }: ResourceKind, stored: Fields, wanted: 
     .filter(({ type }) => !conditions.some((condition) => condition.type === type));
   const target = {
     ...wanted,
-    // Keep the CRD's default value, which clients need until the first real value is written.
+    // If the new status has no `observedGeneration`, keep the stored value. Clients rely on the CRD's default
+    // for this field until the controller first sets it.
     observedGeneration: wanted.observedGeneration ?? stored.observedGeneration,
     ...(foreign.length > 0 && { conditions: [...conditions, ...foreign] }),
   };

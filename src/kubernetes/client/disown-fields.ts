@@ -20,7 +20,8 @@ export async function disownFields(
   const index = managedFields.findIndex((entry) => entry.manager === manager && entry.operation === 'Update');
   if (index < 0) return;
   const entry = `/metadata/managedFields/${index}`;
-  // Another client may have changed the list meanwhile.
+  // Test the entry before removing it, because another client may have changed `managedFields` since the
+  // read.
   const body = [
     { op: 'test', path: `${entry}/manager`, value: manager },
     { op: 'remove', path: entry },

@@ -34,7 +34,7 @@ export function objectKey(object: { readonly metadata: NamespacedName }): string
   return `${object.metadata.namespace}/${object.metadata.name}`;
 }
 
-/** The reverse of `objectKey`. Neither part can contain a slash. */
+/** Splits a `namespace/name` key. Namespaces and names cannot contain a slash. */
 export function parseKey(key: string): NamespacedName {
   const slash = key.indexOf('/');
   if (slash < 0) throw new TypeError(`object key '${key}' must be of the form namespace/name`);

@@ -23,7 +23,7 @@ interface SentSeries extends Series {
   isStored: boolean;
 }
 
-// The longest gap between identical events of one series.
+// Identical events are counted in the same Event series if they are at most this far apart.
 const SERIES_WINDOW_MS = 600_000;
 const BURST_PER_OBJECT = 25;
 const REFILL_MS = 5_000;
@@ -42,7 +42,7 @@ export type EventRecorder = ReturnType<typeof createEventRecorder>;
 export function createEventRecorder({ client, component, instance, clock, logger }: EventRecorderOptions) {
   const nextSuffix = createSuffixes(clock);
   const takeToken = createRateLimiter(clock);
-  // The series by object and event content, with the most recently seen one last.
+  // The recent series, keyed by object UID and event content. The most recently seen series comes last.
   const known = new Map<string, SentSeries>();
   const queue = new Set<SentSeries>();
   const stopping = new AbortController();
@@ -81,8 +81,8 @@ export function createEventRecorder({ client, component, instance, clock, logger
         logger.warn({ ...logFields(series), error: messageOf(error) }, 'Event was not stored');
       }
     }
-    // Nothing was awaited since the queue became empty, so no event is missed. The next one starts a new
-    // sender.
+    // Mark the sender as finished, so that the next `record` call starts a new sender. No event can be
+    // missed, because there is no `await` between the end of the loop and this line.
     sending = undefined;
   }
 
@@ -94,7 +94,8 @@ export function createEventRecorder({ client, component, instance, clock, logger
       } catch (error) {
         stopping.signal.throwIfAborted();
         if (isOperatorError(error, 'Conflict') && !series.isStored) {
-          // The name is ours, so an earlier attempt created the Event and its response was lost.
+          // Treat the conflict as success. Event names are unique, so an earlier attempt must have created
+          // this Event, and only the response was lost.
           series.isStored = true;
           return;
         }
@@ -167,7 +168,7 @@ function createRateLimiter(clock: Clock): (uid: string) => boolean {
 function createSuffixes(clock: Clock): () => string {
   let last = 0;
   return () => {
-    // In microseconds, so that the events of one millisecond keep their order too.
+    // Count in microseconds, so that events within the same millisecond also get increasing suffixes.
     last = Math.max(last + 1, Math.round(clock.now() * 1_000));
     return `${last.toString(16)}${randomUUID().slice(0, 3)}`;
   };

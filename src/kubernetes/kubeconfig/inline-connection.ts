@@ -5,7 +5,7 @@ export interface InlineCredentials {
   /** The PEM-encoded CA certificate. */
   readonly ca: string;
   readonly token: string | undefined;
-  /** The client certificate. It and its key are PEM-encoded. */
+  /** The PEM-encoded client certificate. `key` is its PEM-encoded private key. */
   readonly certificate: string | undefined;
   readonly key: string | undefined;
 }

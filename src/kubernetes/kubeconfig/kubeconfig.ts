@@ -44,10 +44,10 @@ export function parseKubeconfig(text: string, path: string): KubeConfig {
       .map(fieldsOf)
       .find((entry) => entry.name === name);
   const config = new KubeConfig();
-  // The loader expects YAML, of which JSON is a subset.
+  // Pass the document as JSON, which client-node's YAML loader also accepts.
   config.loadFromString(JSON.stringify(root), { onInvalidEntry: 'filter' });
   config.makePathsAbsolute(dirname(file));
-  // This merge only checks for duplicate names, on which it throws.
+  // Merge into a throwaway config to detect duplicate names: `mergeConfig` throws if it finds any.
   new KubeConfig().mergeConfig(config);
   // Inline data takes precedence over a file path.
   config.clusters = config.clusters.map((cluster) => ({
@@ -63,7 +63,7 @@ export function parseKubeconfig(text: string, path: string): KubeConfig {
       password: user.password ?? '',
       certFile: user.certData ? '' : (user.certFile ?? ''),
       keyFile: user.keyData ? '' : (user.keyFile ?? ''),
-      // This is also how client-node represents a pod's ServiceAccount token.
+      // Represent `tokenFile` as an auth-provider, as client-node does for a pod's ServiceAccount token.
       ...(tokenFile && { token: '', authProvider: { name: 'tokenFile', config: { tokenFile } } }),
       written: fields,
       file,

@@ -29,7 +29,8 @@ export function allowedPlugin(command: string, env: Environment): string {
 function readPreferences(file: string, mustExist: boolean): Fields {
   if (!mustExist && statSync(file, { throwIfNoEntry: false }) === undefined) return {};
   const text = readFileSync(file, 'utf8');
-  // Do not parse a file without a plugin policy, so that unrelated mistakes in it cause no error here.
+  // Skip parsing if the file has no plugin policy, so that an unrelated syntax error does not block the
+  // login.
   if (!text.includes('credentialPlugin')) return {};
   const preferences = parseAllDocuments(text)
     .filter(({ errors }) => errors.length === 0)
@@ -58,7 +59,10 @@ function findInAllowlist(entries: readonly Fields[], command: string, env: Envir
   throw new Error(`if you trust ${path}, add it to credentialPluginAllowlist`);
 }
 
-/** Finds a command on the PATH. Like kubectl, it does not resolve symbolic links or use relative entries. */
+/**
+ * Finds a command on the PATH. Like kubectl, it skips relative PATH entries and leaves symbolic links
+ * unresolved.
+ */
 function lookPath(command: string, { PATH = '' }: Environment): string | undefined {
   if (command.includes('/')) return command;
   return PATH.split(delimiter)

@@ -58,8 +58,8 @@ export function loadKubeConfig(
 }
 
 /**
- * Returns the kubeconfig files to load. The operator's `--kubeconfig` defaults to `KUBECONFIG`, so a value
- * equal to that variable is treated as a list of paths.
+ * Returns the kubeconfig files to load. `--kubeconfig` normally names one file. However, the operator
+ * defaults that flag to `$KUBECONFIG`, so if the two are equal, the value is split into a list of paths.
  */
 function filesOf({ kubeconfig }: KubeConfigSource, env: Environment): readonly string[] {
   if (kubeconfig !== undefined && kubeconfig !== env.KUBECONFIG) return [kubeconfig];

@@ -47,8 +47,9 @@ export function createLogin(settings: KubeConnectionSettings): Source<KubeCreden
 }
 
 /**
- * Returns the impersonation headers that client-node omits or joins into one value.
- * @throws Error if a UID, groups or extras are impersonated without a user
+ * Returns the headers that impersonate a UID, groups and extra fields. They are built here because
+ * client-node omits such headers or joins their values into one string.
+ * @throws Error if the kubeconfig sets `as-uid`, `as-groups` or `as-user-extra` without `as`
  */
 export function impersonationOf({ impersonateUser, written = {} }: KubeUser): PreparedRequest['headers'] {
   const uid = textOf(written['as-uid']);
@@ -81,7 +82,7 @@ function cached<T>(get: () => Promise<T>, isFresh: (value: T) => boolean): Sourc
       const asked = known;
       const value = await asked?.catch(() => undefined);
       if (value !== undefined && isFresh(value)) return value;
-      // Another request may have started a refresh in the meantime.
+      // If another request has started a refresh in the meantime, reuse that refresh.
       const next = known === undefined || known === asked ? get() : known;
       known = next;
       return next;

@@ -18,8 +18,8 @@ export function isValidToken(token: unknown): boolean {
 }
 
 /**
- * Gets a new id-token from the issuer, which may also rotate the refresh token, and writes both to the
- * kubeconfig.
+ * Gets a new id-token from the issuer. The issuer may also return a new refresh token. Both tokens are
+ * written to the kubeconfig.
  */
 export async function renewToken(config: Fields, settings: KubeConnectionSettings): Promise<Fields> {
   const server = trimEndOf(textOf(config['idp-issuer-url']) ?? '', '/');
@@ -89,9 +89,9 @@ async function requestJson(url: string, options: Parameters<typeof request>[1]):
 }
 
 /**
- * Writes the new tokens to the kubeconfig under kubectl's lock, because an issuer may accept a refresh token
- * only once.
- * @throws Error
+ * Writes the new tokens to the kubeconfig while holding kubectl's lock file. The tokens must be saved because
+ * some issuers accept each refresh token only once.
+ * @throws Error if the kubeconfig is locked or cannot be updated
  */
 async function storeTokens({ name, file = '' }: KubeUser, config: Fields): Promise<void> {
   const lock = `${file}.lock`;

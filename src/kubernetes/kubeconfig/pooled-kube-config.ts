@@ -44,7 +44,7 @@ export class PooledKubeConfig extends KubeConfig {
   }
 }
 
-/** Sends TCP keep-alives before a load balancer drops an idle connection, which some do after 60 s. */
+/** Sends TCP keep-alives after 30 s, because some load balancers drop connections that are idle for 60 s. */
 const KEEP_ALIVE = { keepAliveInitialDelay: 30_000 };
 
 function createPool(options: DispatcherOptions): Dispatcher {
@@ -61,6 +61,6 @@ function createPool(options: DispatcherOptions): Dispatcher {
  * Creates a pool that uses a SOCKS proxy. client-node's own SOCKS agent cannot reach a server on port 443.
  */
 function createSocksPool(uri: string, requestTls: buildConnector.BuildOptions): Dispatcher {
-  // With undici, `socks5` already resolves names on the proxy, as `socks5h` does elsewhere.
+  // Rewrite `socks5h:` to `socks5:`. In undici, `socks5:` already resolves host names on the proxy.
   return withoutWarnings(() => new Socks5ProxyAgent(uri.replace(/^socks5h:/, 'socks5:'), { requestTls }));
 }

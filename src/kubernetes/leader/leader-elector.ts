@@ -90,8 +90,8 @@ export function createLeaderElector(options: LeaderElectorOptions) {
 
   return {
     /**
-     * Aborted with `LeadershipLost` when the lease is lost: the process must then end. `release` does not
-     * abort it.
+     * A signal that is aborted with `LeadershipLost` when the lease is lost. The process must then exit.
+     * Calling `release` does not abort this signal.
      */
     lost: lost.signal,
 
@@ -121,8 +121,8 @@ export function createLeaderElector(options: LeaderElectorOptions) {
 
     /**
      * Whether the lease was renewed within the renew deadline, so that no other operator can have taken it
-     * yet. Both clocks must agree, because the monotonic clock stops while the machine is suspended and the
-     * wall clock can be set back.
+     * yet. The deadline is checked on both the monotonic clock and the wall clock. Neither is enough alone:
+     * the monotonic clock stops while the machine is suspended, and the wall clock can be set back.
      */
     isCertain(): boolean {
       if (!renewedAt) return false;
@@ -143,7 +143,7 @@ export function createLeaderElector(options: LeaderElectorOptions) {
       stopping.abort(new Error('the lease is being released'));
       await renewing;
       setRenewedAt(undefined);
-      // Even an aborted attempt to acquire the lease may have succeeded on the API server.
+      // Try to release the lease even if `acquire` was aborted, because its write may still have succeeded.
       if (!tried || wasLost) return;
       try {
         const timeout = { clock, milliseconds: RELEASE_TIMEOUT_MS };

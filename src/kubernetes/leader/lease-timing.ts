@@ -1,7 +1,7 @@
 import { formatDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
 
-/** How long a lease lasts without renewal, how long its holder tries to renew it, and how often. */
+/** The timing of leader election. The three fields have the same meaning as in client-go. */
 export interface LeaseTiming {
   readonly leaseDurationMs: number;
   readonly renewDeadlineMs: number;
@@ -19,8 +19,8 @@ export const DEFAULT_LEASE_TIMING: LeaseTiming = {
 export const RETRY_JITTER = 1.2;
 
 /**
- * Validates the timing. The holder must give up before others may take over, and must have time for more than
- * one renewal attempt.
+ * Validates the timing. A leader that cannot renew the lease must step down before the lease expires. The
+ * renew deadline must also leave time for more than one renewal attempt.
  *
  * @throws OperatorError Usage
  */

@@ -24,7 +24,10 @@ export interface Lease extends KubernetesObject {
 
 /** The result of an attempt to take or keep the lease. */
 export type Attempt =
-  /** `writtenAt` is taken before the write is sent, so an expiry computed from it is never too late. */
+  /**
+   * This process holds the lease. `writtenAt` is the time just before the write was sent, so the remaining
+   * lease time is never overestimated.
+   */
   | { readonly kind: 'Held'; readonly writtenAt: Moment }
   /** `holder` is undefined if the lease was released. */
   | { readonly kind: 'HeldByOther'; readonly holder: string | undefined };
@@ -57,7 +60,7 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
   let changedAt = 0;
 
   function observe(lease: Lease | undefined): void {
-    // Only the spec counts: other clients may change annotations and labels.
+    // Compare only the spec, so that a changed label or annotation is not mistaken for a renewal.
     if (!isDeepStrictEqual(seen?.spec, lease?.spec)) changedAt = clock.monotonic();
     seen = lease;
   }

@@ -80,8 +80,8 @@ export interface ControllerOptions {
 }
 
 /**
- * Runs reconciles until `signal` is aborted. Then it shuts the queue down and resolves once the running
- * reconciles have ended; they have the signal too and should end soon. Never rejects.
+ * Runs reconciles until `signal` is aborted. Then shuts the queue down and waits for the running reconciles,
+ * which are aborted by the same signal. Never rejects.
  */
 export async function runController(options: ControllerOptions): Promise<void> {
   const { queue, signal } = options;
@@ -96,8 +96,8 @@ async function work(options: ControllerOptions): Promise<void> {
     try {
       requeue(queue, key, await reconcileOnce(options, key));
     } catch (error) {
-      // `reconcileOnce` catches the reconciler's errors, so the observer or the logger failed. The worker
-      // must survive that.
+      // This error comes from the observer or the logger, because `reconcileOnce` catches the reconciler's
+      // errors. Log the error and requeue the key, so that the worker keeps running.
       options.logger.error(
         { controller: options.name, key, err: error },
         'Controller failed outside the reconciler',
@@ -162,7 +162,7 @@ function failureOf(
 function requeue(queue: WorkQueue, key: string, result: ReconcileResult): void {
   if (result.kind === 'Retry') {
     queue.addRateLimited(key);
-    // The queue keeps the earlier of the two timers, so this caps the backoff.
+    // Cap the backoff at `withinMs`: if a key is scheduled twice, the queue keeps the earlier time.
     if (result.withinMs !== undefined) queue.addAfter(key, result.withinMs);
     return;
   }

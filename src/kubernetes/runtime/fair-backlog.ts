@@ -1,8 +1,14 @@
 export interface Fairness {
   readonly workers: number;
-  /** The number of extra workers. They serve owners without a worker when all regular workers are busy. */
+  /**
+   * The number of extra workers for times when all regular workers are busy. Only an owner (see `ownersOf`)
+   * that currently has no worker can get an extra worker.
+   */
   readonly reserve: number;
-  /** The owners of a key, from the widest to the narrowest: a namespace, and a cluster in it. */
+  /**
+   * Returns the owners of a queue key. An owner is a tenant that competes for workers. Owners are nested and
+   * listed outermost first, for example a namespace and then a Proxmox cluster in that namespace.
+   */
   readonly ownersOf: (key: string) => readonly string[];
 }
 
@@ -17,12 +23,15 @@ interface Owner {
 }
 
 /**
- * Holds the keys that wait for a worker, and shares the workers fairly among their owners.
+ * Holds the keys that wait for a worker, and shares the workers fairly among the keys' owners.
  *
- * An owner gets another worker only if the free workers outnumber its own, so a slow owner cannot take them
- * all. With eight workers, the first owner gets at most four, the second two, and the others one each. The
- * eligible owner with the fewest workers goes first, and ties go to the one that has waited longest. If all
- * workers are busy, an owner that has none gets a reserve worker.
+ * An owner gets another worker only if more workers are free than the owner already uses. A slow owner
+ * therefore cannot occupy all workers. With eight workers, the first owner gets at most four, the second gets
+ * two, and the others get one each.
+ *
+ * The eligible owner with the fewest workers is served first. Among owners with equally many workers, the
+ * owner that has waited longest is served first. If all regular workers are busy, an owner without a worker
+ * gets a reserve worker.
  */
 export function createFairBacklog({ workers, reserve, ownersOf }: Fairness) {
   const root = newOwner();

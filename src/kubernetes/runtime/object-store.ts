@@ -39,7 +39,8 @@ export function createObjectStore<T extends KubernetesObject>() {
         objects.delete(key);
         changes.push({ kind: 'Deleted', object });
       }
-      // A list wins even if it is older: after etcd is restored from a backup, the old state is the truth.
+      // Store the listed objects even if the cached versions are newer, because resource versions go
+      // backwards when etcd is restored from a backup.
       for (const object of present) changes.push(...put(object));
       return changes;
     },
@@ -50,7 +51,7 @@ export function createObjectStore<T extends KubernetesObject>() {
       return known && isOlder(object, known) ? [] : put(object);
     },
 
-    /** Removes a deleted object, given in its last state. Changes nothing if the known version is newer. */
+    /** Removes a deleted object. Does nothing if the cached version is newer than `object`. */
     remove(object: T): ObjectChange<T>[] {
       const key = objectKey(object);
       const known = objects.get(key);

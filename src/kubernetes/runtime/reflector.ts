@@ -32,10 +32,12 @@ const BACKOFF_MS = { base: 800, cap: 30_000 } as const;
 const HEALTHY_MS = 10_000;
 
 /**
- * Keeps a local copy of all objects of a kind by listing and then watching them. After an API server or
- * network error, it resumes from the last version it saw, with exponential backoff. If that version is too
- * old (410), it lists again. Changes arrive in order, and each state at most once. States may be skipped, so
- * a handler must not rely on seeing every one.
+ * Keeps a local cache of all objects of a kind by listing and then watching them. After an API server or
+ * network error, the watch resumes from the last seen `resourceVersion`, with exponential backoff. If that
+ * version is too old (410), the reflector lists again.
+ *
+ * Handlers receive changes in order, and never receive the same version of an object twice. Intermediate
+ * versions may be skipped.
  */
 export type Reflector<T extends KubernetesObject> = ReturnType<typeof createReflector<T>>;
 
@@ -43,14 +45,15 @@ export function createReflector<T extends KubernetesObject>(options: ReflectorOp
   const { client, kind, namespace, clock, logger, random = Math.random, optional = false } = options;
   const store = createObjectStore<T>();
   const synced = Promise.withResolvers<void>();
-  // Without this, a rejection that is not awaited would end the process.
+  // Mark the promise as handled, because an unhandled rejection would crash the process.
   synced.promise.catch(() => undefined);
   const scope = namespace === undefined ? {} : { namespace };
   const fields = { kind: kind.kind, ...scope };
   const handlers: ((change: ObjectChange<T>) => void)[] = [];
   let hasSynced = false;
   let isServed = true;
-  // The version that the next watch starts from, or undefined if a list is due. Only a list may lower it.
+  // The `resourceVersion` that the next watch starts from, or undefined if the reflector must list first.
+  // Watch events only move this version forward, but a new list may move it back.
   let version: string | undefined;
 
   function deliver(changes: readonly ObjectChange<T>[], to = handlers): void {
@@ -190,8 +193,8 @@ export async function listAll<T extends KubernetesObject>(
   const items: T[] = [];
   let next: { readonly continue?: string } = {};
   for (;;) {
-    // No resourceVersion: the server then reads from etcd, not from a cache that may be older than what we
-    // know.
+    // Omit `resourceVersion` to get a consistent read. Otherwise the API server's cache could return older
+    // objects than we have already seen.
     const page: ObjectList<T> = await client.list<T>(kind, { limit: PAGE_SIZE, ...scope, ...next }, signal);
     signal.throwIfAborted();
     items.push(...page.items);

@@ -30,7 +30,7 @@ export interface StatusWrite<T extends KubernetesObject> {
 export async function writeStatus<T extends KubernetesObject>(options: StatusWrite<T>): Promise<T> {
   const { client, kind, object, status, fieldManager, signal } = options;
   const { name, namespace, uid, resourceVersion } = object.metadata;
-  // Only the resourceVersion guards the write. With an empty one we would overwrite what others wrote.
+  // Reject an empty `resourceVersion`, which would disable conflict detection and overwrite other writes.
   if (resourceVersion === '')
     throw new TypeError(`${kind.kind} ${namespace}/${name} must have a resourceVersion`);
   const body = {
@@ -55,7 +55,7 @@ export function statusEquals(left: unknown, right: unknown): boolean {
   return [...names].every((name) => statusEquals(left[name], right[name]));
 }
 
-/** A change to an object's status. Only the identity of `object` is used, so it may be stale. */
+/** A change to an object's status. `object` may be stale: only its namespace, name and UID are used. */
 export interface StatusChange<T extends KubernetesObject> extends Omit<StatusWrite<T>, 'status'> {
   /**
    * Returns the new status for the current object, or undefined when there is nothing left to store. May be
@@ -111,7 +111,8 @@ async function tryStatusChange<T extends KubernetesObject>(options: StatusChange
 /** Whether it makes sense to try again. */
 function isRetryable(error: unknown): boolean {
   if (isOperatorError(error, 'Conflict', 'ObjectGone', 'ApiServerUnavailable')) return true;
-  // Permissions and tokens may come back, and an API server that just started may not know them yet.
+  // Retry 401 and 403 too. A token or an RBAC permission may be restored, and an API server that has just
+  // started may briefly reject valid requests.
   return error instanceof ApiError && (error.status === 401 || error.status === 403);
 }
 

@@ -18,24 +18,25 @@ export interface WorkQueueOptions {
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly observer?: WorkQueueObserver;
-  /** Shares the workers among the owners of keys. Without it, the queue is first in, first out. */
+  /** Shares the workers fairly among tenants, such as namespaces. By default, the queue is FIFO. */
   readonly fairness?: Fairness;
 }
 
-/** The retry backoff. The cap bounds how long it takes to notice that the cause of a failure is gone. */
+/** The retry backoff. The cap ensures a retry within about a minute after a problem is fixed. */
 const BACKOFF_MS = { base: 1_000, cap: 60_000 } as const;
 
 /** Keys of objects that need work. Behaves like client-go's rate limiting work queue. */
 export type WorkQueue = ReturnType<typeof createWorkQueue>;
 
 export function createWorkQueue({ clock, random, observer, fairness = NO_FAIRNESS }: WorkQueueOptions) {
-  // Keys that need work. Invariant: `ready` holds exactly the keys of `dirty` that are not in `processing`,
-  // each once. So two workers never have the same key, and a key that is added while a worker has it is
-  // worked on once more.
+  // `dirty` holds the keys that need work, and `processing` holds the keys that workers have taken. `ready`
+  // holds each key that is in `dirty` but not in `processing`. As a result, two workers never process the
+  // same key concurrently. If a key is added during its processing, it is processed again afterwards.
   const dirty = new Set<string>();
   const processing = new Set<string>();
   const ready = createFairBacklog(fairness);
-  // Invariant: no worker waits while there is a key to take. A worker that receives undefined must exit.
+  // The callbacks of idle workers. A worker waits here only while no key can be taken. Passing undefined to a
+  // callback makes that worker exit.
   const waiters = new Set<(key: string | undefined) => void>();
   const timers = new Map<string, { readonly due: number; readonly controller: AbortController }>();
   const failures = new Map<string, number>();

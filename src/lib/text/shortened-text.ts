@@ -1,8 +1,8 @@
-/** Truncates text to a maximum length, which includes a trailing ellipsis. */
+/** Truncates text to `maxLength` characters, counting the ellipsis that is appended. */
 export function shorten(text: string, maxLength: number): string {
   if (text.length <= maxLength) return text;
-  // Never split a surrogate pair. The API server would replace the remaining half, so the stored status would
-  // never equal the computed one.
+  // Never split a surrogate pair. The Kubernetes API server replaces a lone surrogate, so a stored status
+  // with this text would never equal the status that the controller computes.
   return `${text.slice(0, maxLength - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
 }
 

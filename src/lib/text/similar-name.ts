@@ -1,6 +1,7 @@
 /**
- * Suggests the name that a misspelled one probably meant. Ignores case, separators, leading zeros, a domain
- * and one wrong letter. The digits must match: `pve4` is a different node, not a typo for `pve3`.
+ * Returns the entry of `names` that the user probably meant by `wanted`. Ignores case, separators, leading
+ * zeros, a domain suffix and one wrong letter. The digits must match: `pve4` is a different node, not a typo
+ * for `pve3`.
  */
 export function similarName(wanted: string, names: readonly string[]): string | undefined {
   const { letters, digits } = partsOf(wanted);

@@ -1,6 +1,6 @@
 /**
- * Removes the given characters from the end of a string. A regular expression such as `/x+$/` would take
- * quadratic time on a long run of them in the middle.
+ * Removes the given characters from the end of a string. Uses a loop, because a regular expression such as
+ * `/x+$/` takes quadratic time if the middle of the string has a long run of `x`.
  */
 export function trimEndOf(text: string, characters: string): string {
   let end = text.length;

@@ -25,7 +25,8 @@ export function printableJson(json: string): string {
   for (let index = 0; index < json.length; length += 1) {
     const width = unprintableWidth(json, index);
     if (width === 0 && json.charCodeAt(index) === BACKSLASH) {
-      // Copy the backslash together with the escaped character, which must not start another escape.
+      // Copy the backslash together with the next character, so that an escaped backslash is not mistaken for
+      // the start of another escape sequence.
       codes[length] = BACKSLASH;
       length += 1;
       index += 1;
@@ -36,7 +37,10 @@ export function printableJson(json: string): string {
   return Buffer.from(codes.buffer, 0, 2 * length).toString('utf16le');
 }
 
-/** Returns the length of the unprintable character or its escape at `index`, or 0 if there is none. */
+/**
+ * Returns the length of the unprintable character at `index`: 1 if it is literal, or 2 or 6 if it is an
+ * escape sequence. Returns 0 for a printable character.
+ */
 function unprintableWidth(json: string, index: number): number {
   const code = json.charCodeAt(index);
   // In JSON strings, control characters below 0x20 occur only as escapes.
