@@ -14,11 +14,15 @@ function listed(guests: readonly Pick<Guest, 'vmid'>[]): string {
   return `${countOf(guests.length, 'guest')} (${abbreviateList(guests.map(({ vmid }) => String(vmid)))})`;
 }
 
-/** Returns an `Unknown` problem for each kind of unreadable data that the placement depends on. */
+/**
+ * Returns an `Unknown` problem for each kind of unreadable data that could change where guests restart after
+ * a node failure.
+ */
 export function findDoubts(known: FailoverModel, placement: LossPlacement): readonly FailoverProblem[] {
   const { nodes, unreadable, ha, failoverFacts } = known.cluster;
   const { loss, restarts, migrations, unplaced } = placement;
-  // HA's choice depends on the guests of all nodes, and an unreadable node may have the missing capacity.
+  // Data from every node matters in two cases. If a guest is unplaced, an unreadable node might have capacity
+  // for it. If HA restarts a guest, HA's choice of node depends on the guests of all nodes.
   const allMatter = unplaced.length > 0 || restarts.some(({ by }) => by === 'HA');
   const matters = (node: string) => allMatter || loss.nodes.includes(node) || !known.index.node(node);
   const stale = nodes.find(({ name, availability }) => availability === 'Unknown' && matters(name));
@@ -119,8 +123,8 @@ function restartDoubt(
 }
 
 /**
- * Returns the guest's PCI and USB mappings, which may have only one device per node. Directory mappings can
- * be shared.
+ * Returns the guest's PCI and USB resource mappings. Guests can compete for these, because a node might have
+ * just one such device. Directory mappings are left out, because guests can share them.
  */
 function exclusiveMappings(guest: Guest): readonly string[] {
   const devices = examined(guest)?.mappedDevices?.devices ?? [];

@@ -41,7 +41,10 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
   ]).join(' ');
 }
 
-/** Describes one loss: its most severe problem, the outcome for its guests, and the remedy. */
+/**
+ * Describes one loss (a scenario in which some nodes fail): its most severe problem, the outcome for the
+ * affected guests, and the remedy.
+ */
 export function summarizeLoss(verdict: LossVerdict): string {
   const { loss, problems, guests, migrations } = verdict;
   const [problem] = problems;
@@ -97,7 +100,9 @@ function describeLosses(losses: readonly Loss[]): string {
   ]).join(' or ');
 }
 
-/** Counts the guests by outcome. A guest that several losses affect counts once, with its worst outcome. */
+/**
+ * Counts the guests by outcome. If a guest appears in several verdicts, only its worst outcome is counted.
+ */
 function countOutcomes(verdicts: readonly LossVerdict[]): string {
   const outcomes = new Map<number, string>();
   for (const { restarts } of verdicts) for (const { guest, by } of restarts) outcomes.set(guest.vmid, by);
@@ -115,7 +120,7 @@ function countOutcomes(verdicts: readonly LossVerdict[]): string {
 
 /**
  * Describes the worst CPU shortage after a loss, if there is one. A shortage slows guests down but does not
- * stop them, so it is only a note.
+ * stop them, so it does not fail the check.
  */
 export function describeCpuShortage({ online }: FailoverModel, { verdicts }: Failover): string | undefined {
   const shortages = verdicts

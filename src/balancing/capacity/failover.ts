@@ -12,12 +12,15 @@ import { placeAfterLoss } from './recovery/place-after-loss.ts';
 import { boundBy } from './recovery/restart.ts';
 import { describeShortage, findRemedy } from './remedy.ts';
 
-/** The result of checking a cluster against a list of losses. */
+/**
+ * The result of checking a cluster against a list of losses. A loss is a scenario in which one node, a pair
+ * of nodes or a failure domain fails.
+ */
 export interface Failover {
   readonly answer: FailoverAnswer;
   /** The verdict for each checked loss, in the order given. */
   readonly verdicts: readonly LossVerdict[];
-  /** The verdict that decides the answer. Undefined if the cluster survives every checked loss. */
+  /** The worst verdict, which determines `answer`. Undefined if the cluster survives every checked loss. */
   readonly worst: LossVerdict | undefined;
   /** The number of losses that were not checked. */
   readonly unchecked: number;
@@ -30,15 +33,18 @@ export interface Failover {
 export interface FailoverLimits {
   /** The timeout for the whole check. */
   readonly shouldStop?: TimeCheck;
-  /** Starts an additional timeout for the placement search of one loss. */
+  /**
+   * Starts a separate timeout for one loss, which limits the search for nodes on which its guests can
+   * restart.
+   */
   readonly startSearch?: () => TimeCheck;
-  /** Called before each loss is checked or searched, with the number of losses that are decided. */
+  /** Called before each evaluation of a loss. `decided` is the number of losses that have a final verdict. */
   readonly onProgress?: ((decided: number, total: number) => void) | undefined;
 }
 
 /**
- * Decides whether the guests of lost nodes run again, based on quorum, Ceph, Proxmox HA and the remaining
- * capacity. The commands, the condition `SurvivesNodeLoss` and the web UI all report this verdict.
+ * Decides whether the guests of lost nodes could restart elsewhere, based on quorum, Ceph, Proxmox HA and the
+ * remaining capacity. The CLI, the condition `SurvivesNodeLoss` and the web UI all report this result.
  */
 export function assessFailover(
   known: FailoverModel,
@@ -55,7 +61,8 @@ export function assessFailover(
     if (!verdict.isCutShort) decided += 1;
     return verdict;
   }
-  // Every loss is first checked without a search, so that one slow search cannot hide an obvious failure.
+  // First check every loss with a quick greedy placement only. Otherwise one slow search could use up the
+  // timeout before an obvious failure is found.
   const quick = new Map<Loss, LossVerdict>();
   for (const loss of byPriority(losses, known)) {
     if (shouldStop()) break;
@@ -83,8 +90,8 @@ export function assessFailover(
 }
 
 /**
- * Sorts losses by importance, in case the check times out. Single nodes and domains come first. Pairs follow
- * in descending order of used memory.
+ * Sorts losses by importance, in case the check times out. Single nodes and failure domains come first. Pairs
+ * of nodes follow in descending order of used memory.
  */
 function byPriority(losses: readonly Loss[], { online }: FailoverModel): readonly Loss[] {
   const used = new Map(online.map(({ name, stats }) => [name, stats.memoryUsedBytes]));
@@ -103,7 +110,10 @@ export function stopsCluster({ problems }: Pick<LossVerdict, 'problems'>): boole
   );
 }
 
-/** Returns the worst verdict: one that stops the cluster, or else the one with the most unplaced memory. */
+/**
+ * Returns the worst verdict. A loss that stops the cluster ranks worst, followed by the loss whose unplaced
+ * guests need the most memory.
+ */
 function worstOf(verdicts: readonly LossVerdict[]): LossVerdict | undefined {
   const missing = ({ unplaced }: LossVerdict) =>
     unplaced.reduce((sum, { guest }) => sum + requiredMemoryBytes(guest), 0);

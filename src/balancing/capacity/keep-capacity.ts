@@ -31,13 +31,14 @@ export function keepFailoverCapacity(
   const survives = (made: readonly PlannedMigration[]) =>
     findLostCapacity(withGuestsMoved(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
   if (migrations.length === 0 || survives(migrations)) return plan;
-  // Use `unmet.before`, because a plan may only prepare for a later plan that repairs a rule or drains a
-  // node.
+  // If a rule, a drain or a full node needs migrations, plan again without load balancing. Do not require the
+  // plan to lower `unmet`, because it might just free capacity for a later plan that does.
   if (plan.unmet.before > 0 || plan.fullNodes.length > 0) {
     const needed = replan({ ...cluster, unsettledLoad: CAPACITY_REASON }, settings);
     return needed.migrations.length > 0 ? needed : withoutBalancing(plan, shouldStop);
   }
-  // A binary search finds a prefix of the migrations that keeps the capacity and cannot be extended.
+  // Use a binary search to find how many of the plan's first migrations can run without losing failover
+  // capacity.
   let [kept, lost] = [0, migrations.length];
   while (lost - kept > 1) {
     const middle = Math.floor((kept + lost) / 2);
@@ -52,7 +53,7 @@ function withoutBalancing(plan: Plan, shouldStop: TimeCheck): Plan {
   return {
     ...withoutMigrations(plan),
     exhausted: plan.balanced === false ? CAPACITY_REASON : undefined,
-    // With more time, the failover check might have found enough capacity.
+    // Report a timeout of the failover check too, because with more time it might have found enough capacity.
     cutShort: plan.cutShort || shouldStop(),
   };
 }

@@ -19,13 +19,17 @@ import { placeAfterLoss } from './recovery/place-after-loss.ts';
 /** The failover capacity that a cluster has, and that a change should not use up. */
 export interface FailoverCapacity {
   readonly sizing: Sizing;
-  /** The guest placement for each loss that leaves enough memory. */
+  /**
+   * Where guests would restart after each loss (a scenario in which some nodes fail). Losses that leave too
+   * little memory are omitted.
+   */
   readonly placements: readonly LossPlacement[];
 }
 
 /**
- * Runs the failover check for a policy. `capacity` is defined if there is enough memory for every node loss.
- * That capacity is worth keeping even if the check fails for another reason.
+ * Runs the failover check for a policy. The returned `capacity` is defined if enough memory remains after
+ * every node loss. Plans should preserve that capacity even if the check fails for another reason, such as
+ * quorum.
  */
 export function evaluateNodeLoss(
   cluster: Cluster,
@@ -44,15 +48,15 @@ export function evaluateNodeLoss(
     isCutShort,
     nodes: nodeVerdicts(failover),
   };
-  // If the check timed out before it covered all pairs, plans still keep the capacity for single nodes and
-  // domains.
+  // If the check timed out, ignore the losses of node pairs. Plans then still preserve the capacity to lose a
+  // single node or a failure domain.
   const kept = unchecked > 0 ? losses.filter((loss) => !isPair(loss)) : losses;
   const checked = unchecked > 0 ? verdicts.filter(({ loss }) => !isPair(loss)) : verdicts;
   if (checked.length < kept.length) return { nodeLoss, capacity: undefined };
   const capacity = capacityOf(checked, {});
   if (capacity || known.resized.length === 0) return { nodeLoss, capacity };
-  // Booting guests were counted at their configured memory. Retry with their actual usage, or one guest's
-  // reboot would let plans use up the failover capacity.
+  // Booting guests were counted at their configured memory, so retry with their actual usage. Otherwise a
+  // single guest reboot could leave `capacity` undefined, and plans would stop preserving it.
   const sizing = { configured: 'None' } as const;
   const current = buildFailoverModel(cluster, settings, sizing);
   const placements = kept.flatMap((loss) =>
@@ -71,7 +75,10 @@ function capacityOf(all: readonly LossPlacement[], sizing: Sizing): FailoverCapa
     : undefined;
 }
 
-/** Returns the first loss for which a change to the cluster may leave additional guests unplaced. */
+/**
+ * Returns the first loss for which the `changed` cluster may be unable to restart a guest that could restart
+ * before the change.
+ */
 export function findLostCapacity(
   changed: Cluster,
   settings: BalanceSettings,
@@ -87,7 +94,7 @@ export function findLostCapacity(
   )?.loss;
 }
 
-/** Returns the verdict for each node whose loss was checked by itself. */
+/** Returns the verdicts for the losses of single nodes, leaving out node pairs and failure domains. */
 export function nodeVerdicts({ verdicts }: Pick<Failover, 'verdicts'>): readonly NodeVerdict[] {
   return verdicts
     .filter(({ loss }) => !isPair(loss) && !isDomain(loss))

@@ -9,7 +9,8 @@ import { openNodes, staticObstacle } from './recovery/quick-placement.ts';
 import { asRestarted, boundBy } from './recovery/restart.ts';
 
 /**
- * Returns the cheapest known fix for the unplaced guests. Changing a setting is preferred to adding memory.
+ * Returns the cheapest known fix for guests that could not restart anywhere after a node failure. Changing a
+ * setting is preferred to adding memory.
  */
 export function findRemedy(known: FailoverModel, placement: LossPlacement): string {
   const { loss, unplaced, restarts, migrations } = placement;

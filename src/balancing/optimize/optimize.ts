@@ -41,9 +41,9 @@ import {
 } from './state/spread.ts';
 
 /**
- * Plans the cheapest migrations that repair rules, drain nodes, relieve full nodes and bring all weighted
- * resources within the tolerance. Unless it times out, the plan is deterministic and independent of the order
- * of the input lists.
+ * Plans the cheapest migrations that fix rule violations, drain nodes, relieve full nodes and bring the
+ * imbalance of each weighted resource within the tolerance. Unless planning times out, the plan is
+ * deterministic and independent of the order of the input lists.
  *
  * @param shouldStop Polled during the search. Once it returns true, the best plan so far is returned.
  */
@@ -105,7 +105,8 @@ function planOnce(
   const now = assessed(currentAssignment(problem));
   const migrations = found?.migrations ?? [];
   const after = found === undefined ? now : assessed(found.reached);
-  // The end state includes the migrations beyond `maxMigrations`, because the next run may make them.
+  // `end` also includes the migrations that `maxMigrations` cut from the plan, because the next balancing run
+  // may execute them.
   const end = found === undefined ? now : assessed(found.whole);
   const evensOut = migrations.length > 0 && relieved.length === 0 && isTooUneven(now, settings);
   const isCpuIgnored = !now.idle && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
@@ -149,7 +150,8 @@ function planOnce(
     if (cluster.unsettledLoad !== undefined && now.imbalance.value !== undefined) {
       return { ...plan, undecided: cluster.unsettledLoad, balanced: undefined, exhausted: undefined };
     }
-    // An impossible drain must not count as balanced, because a user may power off the node on that signal.
+    // Do not report the cluster as balanced if a drain is impossible. A user may take `balanced` as the
+    // signal to power off the node.
     const exhausted = whyDrainImpossible(plan.problems);
     return { ...plan, balanced: exhausted === undefined, exhausted };
   }
@@ -162,11 +164,11 @@ function withContended(full: readonly FullNode[], contended: readonly FullNode[]
   return [...full, ...others].sort((left, right) => compareNames(left.name, right.name));
 }
 
-/** An assignment with its imbalance and score. */
+/** An assignment of guests to nodes, together with its imbalance and its score. */
 interface AssessedAssignment {
   readonly assignment: Assignment;
   readonly imbalance: Imbalance;
-  /** The imbalance without a transient CPU spread. */
+  /** The imbalance, leaving out CPU if the difference in CPU load between nodes is only transient. */
   readonly lasting: Imbalance;
   /** The score, including the guests that should leave their node but cannot move. */
   readonly score: Score;
@@ -190,7 +192,7 @@ function isAcceptable({ lasting, score, idle }: AssessedAssignment): boolean {
   return (idle || isWithinTolerance(lasting)) && score.unmet === 0 && score.overfull === 0;
 }
 
-/** Whether the spreads alone are reason enough for a plan. */
+/** Whether the load imbalance alone justifies a plan, regardless of rules, drains and full nodes. */
 function isTooUneven({ lasting, idle }: AssessedAssignment, settings: BalanceSettings): boolean {
   const tolerance = settings.continues ? settings.targetSpread : settings.tolerance;
   return !idle && !isWithinTolerance({ ...lasting, tolerance });

@@ -17,14 +17,16 @@ export interface Solution {
   readonly problem: Problem;
   /** The search result, or undefined if no migration is worth making. */
   readonly found: FoundAssignment | undefined;
-  /** The contended nodes, if relieving them is the plan's only purpose. */
+  /** The nodes with CPU contention that the plan relieves. Only set if the plan has no other purpose. */
   readonly relieved?: readonly FullNode[];
-  /** The explanation, if the best migrations gain less than `minimumGain`. */
+  /** Explains why the plan is empty. Only set if the best migrations gain less than `minimumGain`. */
   readonly slightGain?: string;
 }
 
 export interface SolveOptions {
-  /** Builds the problem. `measureOvercommitment` explains `isStrictMode`. */
+  /**
+   * Builds the input of the search. Strict mode has tighter overcommit limits (see `measureOvercommitment`).
+   */
   readonly createProblem: (isStrictMode: boolean) => Problem;
   readonly settings: BalanceSettings;
   readonly cpu: CpuAssessment | undefined;
@@ -33,12 +35,12 @@ export interface SolveOptions {
 
 /**
  * Finds the migrations for the most urgent goal. With steady CPU load, one search covers all goals. With
- * bursty load, the order is:
+ * bursty CPU load, the goals are tried in this order:
  *
- * 1. rules, drains and memory shortage;
- * 2. CPU contention;
- * 3. the memory spread;
- * 4. lasting CPU gaps.
+ * 1. Fix rule violations, drain nodes and relieve memory shortages.
+ * 2. Relieve CPU contention.
+ * 3. Balance memory utilisation.
+ * 4. Reduce long-lasting differences in CPU load between nodes.
  */
 export function solve(options: SolveOptions): Solution {
   const { createProblem, settings, cpu, isTimeUp } = options;
@@ -69,7 +71,10 @@ export function solve(options: SolveOptions): Solution {
   return searched.found ? searched : (narrow() ?? searched);
 }
 
-/** Whether migrations are needed for a rule, a drain, a memory shortage or an explicit policy threshold. */
+/**
+ * Whether migrations are needed because of a rule violation, a drain, a memory shortage, or a node that
+ * exceeds a threshold set explicitly in the policy.
+ */
 function isUrgent(present: Assignment, { contentionThreshold }: BalanceSettings): boolean {
   const isContention = ({ resource, pressure }: FullNode) =>
     resource === 'cpu' && pressure === undefined && contentionThreshold !== undefined;
@@ -77,8 +82,9 @@ function isUrgent(present: Assignment, { contentionThreshold }: BalanceSettings)
 }
 
 /**
- * Searches under bursty CPU load. Small guests move only if the larger ones are not enough, because the next
- * relief would undo any fine-tuning.
+ * Searches for migrations in a cluster with bursty CPU load. Small guests move only if moving the larger ones
+ * is not enough. Fine-tuning the balance is pointless, because the next migration that relieves CPU
+ * contention would undo it.
  */
 function searchAmongBursts(options: SolveOptions, timeline: Timeline): Solution {
   const createProblem = (isStrictMode: boolean) => withPeaks(options.createProblem(isStrictMode), timeline);
@@ -92,8 +98,8 @@ function searchAmongBursts(options: SolveOptions, timeline: Timeline): Solution 
 }
 
 /**
- * The fraction of the planning timeout for the strict problem. The remainder is for the relaxed problem, in
- * case the strict one has no solution.
+ * The fraction of the planning timeout that is spent searching with strict overcommit limits. If that search
+ * finds no solution, the remaining time is spent searching with the normal limits.
  */
 const STRICT_TIME_FRACTION = 0.6;
 
@@ -106,7 +112,7 @@ function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
   const initial = createProblem(true);
   const strict = attempt(initial, initial.isStrict ? STRICT_TIME_FRACTION : 1);
   const isEnough = isSatisfied(scoreOf(strict.found?.whole ?? currentAssignment(strict.problem)));
-  // A search that the timeout has cut short does not replace one that was completed.
+  // If the retry times out, keep the result of the earlier search.
   const retry = (earlier: Solution, problem: () => Problem): Solution => {
     if (earlier.found && isStopped()) return earlier;
     const later = attempt(problem());
@@ -118,8 +124,8 @@ function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
 }
 
 /**
- * Finds the best assignment. If that misses its target spreads, searches for a cheaper one with relaxed
- * targets.
+ * Finds the best assignment of guests to nodes. If even that assignment does not reach `targetSpread`,
+ * searches again with a higher `targetSpread`, which may need fewer migrations.
  */
 function findPlan(
   problem: Problem,
@@ -136,7 +142,7 @@ function findPlan(
   return cheaper === undefined || cheaper.isPartial ? closest : cheaper;
 }
 
-/** Drops the migrations if they only improve the balance, and by less than `minimumGain`. */
+/** Drops the migrations if their only benefit is to lower the imbalance by less than `minimumGain`. */
 function withoutSlightGain(solution: Solution, { minimumGain }: BalanceSettings): Solution {
   const { problem, found } = solution;
   if (found === undefined || found.isPartial) return solution;

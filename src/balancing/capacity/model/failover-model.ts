@@ -12,7 +12,7 @@ import { type HaCounting, type HaNode, toHaNode } from './ha-scheduler.ts';
 import { type Sizing, withSizing } from './sizing.ts';
 import { spillOver } from './spill-over.ts';
 
-/** The precomputed cluster data that the checks of all losses share. */
+/** Cluster data that the failover check computes once and reuses for every failure scenario. */
 export type FailoverModel = ReturnType<typeof buildFailoverModel>;
 
 export function buildFailoverModel(given: Cluster, settings: BalanceSettings, sizing: Sizing = {}) {
@@ -20,7 +20,8 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
     withSwappedMemory(withoutZfsCache(sortCluster(given), settings)),
     sizing,
   );
-  // Temporary blocks, such as locks and cooldowns, are cleared because they do not affect capacity.
+  // Clear whatever blocks migrations only temporarily, such as locks and cooldowns, because it does not
+  // affect capacity.
   const unblocked: Cluster = {
     ...sized,
     unsettledLoad: 'loads do not matter',
@@ -52,15 +53,18 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
     freeMemory: new Map(
       online.map((node) => [node.name, availableMemoryBytes(node, index, settings.placement)]),
     ),
-    /** The guests that are counted with more memory than they use now. */
+    /** The guests for which `sizing` assumes more memory than they use now. */
     resized,
-    /** The migrations that keep growing guests from overfilling their nodes. `cluster` includes them. */
+    /**
+     * The migrations that keep nodes from running out of memory if guests grow by `sizing.growth`. They are
+     * already applied to `cluster`.
+     */
     migrations,
-    /** The nodes that cannot hold their own resized guests. */
+    /** The nodes that lack memory for their own guests once `sizing` is applied. */
     overfull: online.filter(
       ({ name, stats }) => grown.has(name) && stats.memoryUsedBytes > stats.memoryTotalBytes,
     ),
-    /** The guests of offline nodes. They are down already, and no placement includes them. */
+    /** The guests of offline nodes. They are down already, so the check does not look for nodes for them. */
     offlineGuests: cluster.nodes
       .flatMap(({ name, availability }) => (availability === 'Offline' ? (guests.get(name) ?? []) : []))
       .filter(({ template }) => !template),
@@ -68,7 +72,7 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
     hasGuestsOutsideHa: cluster.guests.some(
       ({ ha, status }) => status === 'running' && ha?.state !== 'started',
     ),
-    /** The nodes that HA may use, before any loss. */
+    /** Returns the nodes that HA may use, in their state before any simulated failure. */
     haNodes(scheduler: HaSchedulerName, counting: HaCounting) {
       const key = scheduler + counting;
       const view =
@@ -92,7 +96,10 @@ export function runningOn({ guests, index }: FailoverModel, nodes: readonly stri
   return running;
 }
 
-/** Returns the guest without its temporary blocks. Most guests have none, and are not copied. */
+/**
+ * Returns the guest without locks, cooldowns and other temporary migration blockers. Most guests have no
+ * blocker and are returned without being copied.
+ */
 function withoutTemporaryBlocks(guest: Guest): Guest {
   const { cooldownUntil, hardToMigrateUntil, leftNodes, lock, activeTask, settling } = guest;
   if (!settling && (cooldownUntil ?? hardToMigrateUntil ?? leftNodes ?? lock ?? activeTask) === undefined)

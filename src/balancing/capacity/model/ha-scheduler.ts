@@ -63,7 +63,8 @@ export type HaScheduler = (guest: Guest, allowed?: ReadonlySet<string>) => HaNod
 /**
  * Creates a model of the named HA scheduler.
  *
- * @param nodes Sorted by name. The scheduler sees later changes to their usage.
+ * @param nodes The candidate nodes, sorted by name. They are not copied, so later calls of `addUsage` affect
+ *   the scheduler's choices.
  */
 export function createHaScheduler(name: HaSchedulerName, nodes: readonly HaNode[]): HaScheduler {
   const rated = name === 'basic' ? nodes : nodes.filter(({ isMeasured }) => isMeasured);
@@ -84,13 +85,14 @@ export function createHaScheduler(name: HaSchedulerName, nodes: readonly HaNode[
   };
 }
 
-/** The weights of the mean and the peak load. */
+/** The weights that HA gives to the mean node load and to the highest node load, in that order. */
 const CPU_WEIGHTS = [1, 2] as const;
 const MEMORY_WEIGHTS = [5, 10] as const;
 
 /**
- * Scores each node with TOPSIS, by the cluster's load if the guest ran there. A score of 0 is best. A large
- * cluster needs a million scores, so the arrays are reused.
+ * Creates a function that scores each node by the load that the cluster would have if the guest ran there.
+ * Like HA, it uses the multi-criteria ranking method TOPSIS. A score of 0 is best. A large cluster needs a
+ * million scores, so the arrays are reused.
  */
 function createTopsis(nodes: readonly HaNode[]): (guest: Guest) => Float64Array {
   const count = nodes.length;
@@ -106,7 +108,7 @@ function createTopsis(nodes: readonly HaNode[]): (guest: Guest) => Float64Array 
       squares += load * load;
       if (load > peak) peak = load;
     }
-    // HA adds one to each criterion.
+    // Add 1 to the mean and to the peak, as Proxmox HA does.
     for (let node = 0; node < count; node += 1) {
       const load = now[node] ?? 0;
       const then = after[node] ?? 0;
@@ -131,7 +133,7 @@ function createTopsis(nodes: readonly HaNode[]): (guest: Guest) => Float64Array 
     addResource(cpu, cpuAfter, CPU_WEIGHTS);
     addResource(memory, memoryAfter, MEMORY_WEIGHTS);
     for (let node = 0; node < count; node += 1) {
-      // Squared distances give the same order as the distances themselves.
+      // Skip the square roots, because squared distances rank the nodes in the same order.
       const distance = toBest[node] ?? 0;
       scores[node] = distance === 0 ? 0 : distance / (distance + (toWorst[node] ?? 0));
     }
@@ -139,7 +141,11 @@ function createTopsis(nodes: readonly HaNode[]): (guest: Guest) => Float64Array 
   };
 }
 
-/** Adds each node's squared distance from the best and from the worst value of one normalised criterion. */
+/**
+ * Accumulates the TOPSIS distances for one criterion, after normalising its values. Each node's squared
+ * distance from the best value is added to `toBest`. Its squared distance from the worst value is added to
+ * `toWorst`.
+ */
 function addDistances(
   values: Float64Array,
   weight: number,

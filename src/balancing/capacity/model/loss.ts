@@ -3,9 +3,9 @@ import type { Cluster } from '../../model/cluster.ts';
 import { compareNames } from '../../model/order.ts';
 import type { Placement } from '../../model/placement.ts';
 
-/** Nodes that are lost together. */
+/** A failure scenario: a set of nodes that fail at the same time. */
 export interface Loss {
-  /** The name of the node, the pair of nodes or the domain. */
+  /** The name of the node, the pair of nodes or the failure domain. */
   readonly name: string;
   readonly nodes: readonly string[];
 }
@@ -29,7 +29,7 @@ function twoNodes(cluster: Pick<Cluster, 'nodes'>): readonly Loss[] {
   );
 }
 
-/** Returns one loss for each of the policy's domains. */
+/** Returns one loss for each of the policy's failure domains. */
 export function wholeDomains(
   { nodes }: Pick<Cluster, 'nodes'>,
   { domains = [] }: Pick<Placement, 'domains'>,
@@ -42,8 +42,9 @@ export function wholeDomains(
 }
 
 /**
- * Returns the losses to check for a policy. Single nodes are always checked. Setting `failures` adds the
- * domains, and `failures: 2` adds all pairs. A domain that covers the whole cluster is left out.
+ * Returns the losses to check for a policy. The loss of each single node is always checked. If
+ * `placement.failures` is set, each failure domain is checked too, unless it covers the whole cluster. With
+ * `failures: 2`, every pair of nodes is checked as well.
  */
 export function policyLosses(cluster: Pick<Cluster, 'nodes'>, placement: Placement): readonly Loss[] {
   if (placement.failures === undefined) return singleNodes(cluster);

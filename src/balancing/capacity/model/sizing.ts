@@ -18,7 +18,7 @@ export interface Sizing {
 /** The time after boot during which a guest may still be allocating its memory. */
 const BOOTING_SECONDS = 600;
 
-/** Whether the guest has just booted. A live migration also resets a VM's uptime, but does not count. */
+/** Whether the guest has just booted. A live migration also resets a VM's uptime, but is not a boot. */
 function isBooting({ uptimeSeconds, arrivedLive }: Guest): boolean {
   return uptimeSeconds < BOOTING_SECONDS && !arrivedLive;
 }
@@ -29,7 +29,8 @@ export function withSizing(cluster: Cluster, { configured = 'Booting', growth = 
   const countsInFull = (guest: Guest) =>
     (configured === 'All' || (configured === 'Booting' && isBooting(guest))) &&
     requiredMemoryBytes(guest) < guest.memoryMaxBytes &&
-    // A container limit above the node's total memory means "unlimited", so it is not used as a size.
+    // If a container's memory limit is at least the node's total memory, the container is effectively
+    // unlimited. Do not use such a limit as its size.
     (guest.type === 'qemu' || guest.memoryMaxBytes < (totals.get(guest.node) ?? 0));
   const resized: Guest[] = [];
   const added = new Map<string, number>();

@@ -8,8 +8,9 @@ import type { PriorMigration } from './verdict.ts';
 import { withGuestsMoved } from './what-if.ts';
 
 /**
- * Migrates guests off the nodes that they have outgrown, each to the node with the most free memory. Guests
- * with rules stay, because migrations are checked one at a time and could break a rule together.
+ * Simulates migrations off the nodes whose guests need more memory than the node has. Each guest goes to the
+ * node with the most free memory. Guests that are subject to a rule are not moved: each migration is checked
+ * in isolation, so two of them could together violate the rule.
  */
 export function spillOver(cluster: Cluster, settings: BalanceSettings) {
   const index = indexCluster(cluster, settings);

@@ -23,7 +23,7 @@ export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, s
     if (target === undefined) return guest;
     add(guest.node, -memoryDemandBytes(guest));
     add(target, memoryDemandBytes(guest));
-    // Proxmox reverses a replication job if the guest moves to its target.
+    // If a guest moves to its replication target, Proxmox reverses the direction of the replication job.
     const replicationTargets = guest.replicationTargets?.map((name) => (name === target ? guest.node : name));
     return { ...guest, node: target, replicationTargets };
   });
@@ -34,8 +34,9 @@ export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, s
 }
 
 /**
- * Returns the cluster with one more node, or undefined if no node is online. Apart from its size, the new
- * node copies the largest one. It has one vote, all shared storages and no Ceph daemon.
+ * Returns the cluster with one more node, or undefined if no node is online. The new node is a copy of the
+ * largest online node, but with the given memory and CPUs. The new node has one quorum vote, all shared
+ * storages and no Ceph daemon.
  */
 export function withNode(cluster: Cluster, { memoryBytes, cpus }: NewNode): Cluster | undefined {
   const [like] = onlineNodes(cluster).toSorted(

@@ -18,17 +18,18 @@ import { boundObstacle, type StartObstacle, startObstacle } from './start-obstac
 export type HaRecovery =
   /** HA moves the guest to the node, where it starts unless there is an obstacle. */
   | { readonly kind: 'Moved'; readonly node: string; readonly obstacle: Obstacle | undefined }
-  /** Every remaining node runs a guest that an HA rule keeps apart from this one. */
+  /** The guest stays down, because HA anti-affinity rules forbid every remaining node. */
   | { readonly kind: 'KeptApart' }
-  /** HA has no node for the guest. */
+  /** HA finds no eligible node for the guest. */
   | { readonly kind: 'Stranded'; readonly obstacle: Obstacle };
 
-/** HA leaves guests in these states where they are. */
+/** The HA states in which HA does not recover a guest from a failed node. */
 const UNRECOVERED_STATES: readonly (string | undefined)[] = ['error', 'freeze', 'disabled', 'ignored'];
 
 /**
- * Predicts HA's recovery. HA assigns all guests in the order of their IDs, and then relocates those that fail
- * to start (docs/development/proxmox-api.md §10.2). Guests that HA ignores are not in the result.
+ * Predicts how HA recovers the guests of lost nodes. HA assigns a node to each guest in the order of their
+ * service IDs, and then relocates the guests that fail to start (docs/development/proxmox-api.md §10.2).
+ * Guests that HA ignores are not in the result.
  */
 export function recoverByHa(
   known: FailoverModel,
@@ -67,7 +68,7 @@ export function recoverByHa(
     guest,
     tried: [],
   }));
-  // The loop also visits the relocations that it adds.
+  // `attempts` is a queue: the loop appends an entry for each guest that HA relocates after a failed start.
   for (const { guest, tried } of attempts) {
     const source = places.get(guest.vmid);
     const node = choose(guest, candidatesFor(guest, tried));
@@ -112,7 +113,7 @@ function obstacleOn(guest: Guest, name: string, index: ClusterIndex): StartObsta
 /**
  * Explains why HA finds no node for the guest.
  *
- * @param taken The nodes of the guests that HA keeps apart from this one.
+ * @param taken The nodes that HA anti-affinity rules forbid for the guest.
  */
 function withoutNode(
   { vmid }: Guest,
@@ -149,8 +150,8 @@ function preferredNodes(vmid: number, online: ReadonlySet<string>, index: Cluste
 }
 
 /**
- * Narrows the nodes to the one that runs the most affinity partners. Returns all nodes if none runs a
- * partner.
+ * Returns only the node that runs the most partners, which are the other guests in the guest's positive
+ * resource affinity rules. Returns all nodes if no node runs a partner.
  */
 function preferPartnerNode(
   nodes: readonly string[],

@@ -26,10 +26,11 @@ import { asRestarted, boundBy } from './restart.ts';
 import { searchPlacement } from './search-placement.ts';
 
 /**
- * Finds where the guests of lost nodes would start: first the HA guests, then those that an admin starts. The
- * result is optimistic about unreadable data, so use `assessFailover` for a verdict.
+ * Finds where the guests of failed nodes would restart. HA-managed guests are placed first, then the guests
+ * that an admin has to start. The result assumes that unreadable data hides no problem, so use
+ * `assessFailover` for a reliable verdict.
  *
- * @param shouldStop Limits the search, which only nearly full clusters need.
+ * @param shouldStop The timeout for `searchPlacement`, which is only needed if the cluster is nearly full.
  */
 export function placeAfterLoss(
   known: FailoverModel,
@@ -46,8 +47,9 @@ export function placeAfterLoss(
 }
 
 /**
- * Returns the ways in which HA may count load. Proxmox VE 9.2 counts all running guests, and older releases
- * count only HA guests. In 9.1 it depends on the installed updates, so both are checked.
+ * Returns the ways in which this cluster's HA scheduler might count a node's load. Proxmox VE 9.2 counts all
+ * running guests, and releases before 9.1 count only HA-managed guests. The behaviour of 9.1 depends on the
+ * installed updates, so both ways are returned for it.
  */
 function countingsOf(known: FailoverModel, loss: Loss): readonly HaCounting[] {
   if (!known.hasGuestsOutsideHa || !loss.nodes.some((node) => known.guests.get(node)?.some(({ ha }) => ha)))
@@ -64,7 +66,10 @@ function countingsOf(known: FailoverModel, loss: Loss): readonly HaCounting[] {
     : ['Services', 'Guests'];
 }
 
-/** Groups the running guests by the outcome of HA's recovery. An admin has to start the `others`. */
+/**
+ * Groups the running guests of the lost nodes by the outcome of HA's recovery. The group `others` holds the
+ * guests that an admin has to start manually.
+ */
 function followHa(known: FailoverModel, loss: Loss, scheduler: HaSchedulerName, counting: HaCounting) {
   const running = new Set(runningOn(known, loss.nodes));
   const recoveries = recoverByHa(known, loss.nodes, scheduler, counting);
@@ -138,7 +143,7 @@ function placeOthers(
 }
 
 /**
- * Returns the cluster after HA's recovery. The lost nodes keep only the guests that still need a node.
+ * Returns the cluster after HA's recovery. Only the guests in `others` remain on the lost nodes.
  *
  * @param others The guests that an admin has to start.
  */
@@ -150,8 +155,8 @@ function afterHa(
 ): Cluster {
   const arrived = restarts.map(({ guest, node }) => ({ ...guest, node }));
   const loads = arrived.map((guest) => ({ ...guest, memoryBytes: memoryDemandBytes(guest) }));
-  // The planner ignores guests on nodes without statistics. If a lost node has none, copy the statistics of
-  // another node.
+  // If a lost node has no statistics, copy them from another node. Otherwise the planner would ignore the
+  // lost node's guests.
   const isKnown = (node: ClusterNode) => node.availability === 'Online' && hasCapacity(node);
   const template = onlineNodes({ nodes }).find(hasCapacity);
   const measurable = (node: ClusterNode): ClusterNode =>

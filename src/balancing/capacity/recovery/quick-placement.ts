@@ -16,7 +16,7 @@ export function openNodes({ open }: FailoverModel, lost: readonly string[]): rea
   return open.filter(({ name }) => !lost.includes(name));
 }
 
-/** Returns what keeps a restarted guest off a node, regardless of where other guests run. */
+/** Returns what prevents a guest from restarting on a node, regardless of where other guests run. */
 export function staticObstacle(guest: Guest, node: OnlineNode, index: ClusterIndex): Obstacle | undefined {
   const pin = ruleForbidding(guest.vmid, node.name, index);
   if (pin === undefined) return startObstacle(guest, node, index);
@@ -25,11 +25,11 @@ export function staticObstacle(guest: Guest, node: OnlineNode, index: ClusterInd
 }
 
 /**
- * Places guests greedily: the largest first, each on the node with the most free memory. This is conclusive
- * for clusters with plenty of memory, and for those with too little in total.
+ * Places guests greedily: the largest first, each on the node with the most free memory. The result is
+ * conclusive if all guests fit, or if they need more memory than all remaining nodes have free.
  *
  * @param guests The guests as `asRestarted` returns them.
- * @param freeMemory The free bytes after HA's restarts, by node name.
+ * @param freeMemory The free bytes of each node after HA has restarted the HA-managed guests.
  */
 export function placeQuickly(
   guests: readonly Guest[],

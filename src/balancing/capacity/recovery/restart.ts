@@ -5,12 +5,15 @@ import type { GuestVolume } from '../../model/guest-examination.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import type { BoundBy } from '../model/verdict.ts';
 
-/** The local resources that block a live migration but not a restart, because every node can provide them. */
+/**
+ * The local resources that block a live migration, but do not keep a guest from restarting on another node.
+ * Every node can provide these resources.
+ */
 const ONLY_BLOCK_MIGRATION = ['clipboard=vnc', 'ivshmem', 'virtiofs'];
 
 /**
- * Returns the local resource that keeps the guest from starting on any other node, if there is one. A guest
- * that was not examined is assumed to have none.
+ * Returns the local resource that keeps the guest from starting on any other node, if there is one. If the
+ * guest's configuration has not been read, the guest is assumed to need no local resource.
  */
 export function boundBy(
   { examination, replicationTargets }: Guest,
@@ -42,7 +45,7 @@ function neededVolumes(volumes: readonly GuestVolume[]): readonly GuestVolume[] 
  */
 export function asRestarted(guest: Guest, index: ClusterIndex): Guest {
   const examination = examined(guest);
-  // A container's memory is only a limit, so it starts on a smaller node too.
+  // A container's configured memory is only a limit, so the container can start on a node with less memory.
   const memoryMaxBytes = guest.type === 'lxc' ? 0 : guest.memoryMaxBytes;
   if (examination === undefined) return { ...guest, memoryMaxBytes, examination };
   const { cpu, mappedDevices } = examination;
@@ -69,8 +72,8 @@ export function asRestarted(guest: Guest, index: ClusterIndex): Guest {
 }
 
 /**
- * Returns a storage that the guest needs and the credentials cannot see. `asRestarted` assumes that such a
- * storage is available on every node.
+ * Returns a storage that the guest needs but that is not visible with the Proxmox credentials in use.
+ * `asRestarted` assumes that such a storage is available on every node.
  */
 export function hiddenStorage(guest: Guest, index: ClusterIndex): string | undefined {
   return neededVolumes(examined(guest)?.volumes ?? []).find((volume) => isHidden(volume, index))?.storage;

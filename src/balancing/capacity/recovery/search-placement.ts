@@ -16,23 +16,27 @@ import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
 import { isExclusive, keepsTogether } from '../../rules/rule-types.ts';
 import type { PriorMigration, Restart } from '../model/verdict.ts';
 
-/** What the search found for the guests of lost nodes. */
+/** The result of searching for nodes on which the guests of failed nodes can restart. */
 export interface PlacementResult {
   readonly restarts: readonly Restart[];
   readonly migrations: readonly PriorMigration[];
   /** The guests for which no node was found. */
   readonly unplaced: readonly Guest[];
-  /** Whether the result is certain, so that no further search could place all guests. */
+  /** Whether the result is conclusive. If false, a longer search might still place all guests. */
   readonly isProven: boolean;
-  /** The guests that a required anti-affinity keeps down because too few nodes or domains remain. */
+  /**
+   * The guests that stay down because too few nodes or failure domains remain to satisfy their required
+   * anti-affinity rule.
+   */
   readonly keptApart: readonly Guest[];
 }
 
 /**
- * Finds a node for each guest of the lost nodes. If the guests do not fit, it searches for migrations of
- * other guests that free enough capacity, as it would for a drain.
+ * Finds a node for each guest of the lost nodes. If the guests do not fit, it tries to free capacity by
+ * migrating other guests, as the planner does for a drain.
  *
- * @param cluster Includes the lost nodes, which must hold only the guests to place.
+ * @param cluster The cluster, including the lost nodes. The only guests on the lost nodes must be those that
+ *   need a new node.
  */
 export function searchPlacement(
   cluster: Cluster,
@@ -73,7 +77,10 @@ export function searchPlacement(
   return { ...direct, ...(isBetter && best), isProven: every !== undefined && !search.isStopped() };
 }
 
-/** Returns the settings after a failure: only required rules and memory count, and lost nodes are drained. */
+/**
+ * Returns the settings for planning after a failure. Lost nodes are treated as drained, and the only
+ * constraints are required rules and free memory.
+ */
 function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): BalanceSettings {
   const { memoryOvercommitRatio: _, cpuOvercommitRatio: __, ...placement } = settings.placement;
   return {
@@ -135,8 +142,8 @@ export function joinUnits(guests: readonly Guest[], index: ClusterIndex): readon
 }
 
 /**
- * Returns the guests of required anti-affinities that outnumber the remaining nodes or domains. The largest
- * guests are the ones that stay down.
+ * Returns the guests that must stay down because their required anti-affinity rule has more guests than there
+ * are remaining nodes or failure domains. The largest guests are chosen to stay down.
  */
 function findExcessMembers(
   cluster: Cluster,

@@ -6,7 +6,8 @@ import type { BoundBy, Obstacle } from '../model/verdict.ts';
 
 export interface StartObstacle extends Obstacle {
   /**
-   * Whether the start certainly fails and HA can then relocate the guest, which requires access to its disks.
+   * Whether the start is certain to fail in a way that lets HA relocate the guest to another node. HA can
+   * relocate a guest only from a node that has access to the guest's disks.
    */
   readonly allowsRelocation?: boolean;
   /** Whether Proxmox also rejects a migration to the node. */
@@ -59,7 +60,8 @@ export function startObstacle(
         ? { why, remedy: `add a Pin for ${guest.vmid} to the policy`, isUncertain: true }
         : { why, remedy, allowsRelocation: true };
     case 'QemuTooOld':
-      // The VM can still start with an older QEMU unless its machine version is pinned.
+      // The obstacle is uncertain, because an older QEMU can still start the VM unless the VM's machine
+      // version is pinned.
       return { why, remedy: `upgrade ${name}`, isUncertain: true };
     default:
       return { why, remedy };
@@ -73,7 +75,10 @@ export const BOUND_REASONS: Readonly<Record<BoundBy, string>> = {
   Passthrough: 'it uses devices of its node',
 };
 
-/** The obstacle for a guest that HA takes away from the only node on which it can run. */
+/**
+ * Returns the obstacle for a guest that HA moves to another node although the guest needs a local resource of
+ * the failed node.
+ */
 export function boundObstacle({ vmid }: Guest, bound: BoundBy): Obstacle {
   const fixes: Readonly<Record<BoundBy, string>> = {
     LocalDisk: `replicate the disks of ${vmid}`,

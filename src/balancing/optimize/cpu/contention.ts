@@ -6,12 +6,15 @@ import { isRestarted } from '../search/needless-restarts.ts';
 import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
- * Weighs the benefit of a migration against its cost (docs/development/decisions/cpu-bursts.md). Both are
- * measured in contended intervals. One contended interval equals a node spending five minutes at
- * `SEVERE_LOAD`.
+ * Weighs the CPU contention that a migration prevents against the migration's price
+ * (docs/development/decisions/cpu-bursts.md). Contention and prices use the same scale: 1 equals one node
+ * spending one five-minute interval at `SEVERE_LOAD`.
  */
 
-/** Guests start to wait for CPU time above this load, because a five-minute average hides shorter peaks. */
+/**
+ * The CPU utilisation above which guests start to wait for CPU time. It is well below 100 %, because a
+ * five-minute average hides shorter peaks.
+ */
 const HARMLESS_LOAD = 0.8;
 const SEVERE_LOAD = 0.95;
 
@@ -22,16 +25,23 @@ const WEIGHTS = {
   day: 0.5,
 };
 
-/** The contention that migrating a small VM must prevent to pay off. */
+/**
+ * The price of migrating a small VM. The migration pays off only if it prevents more contention than this.
+ */
 const BASE_PRICE = 4;
-/** Copying this many bytes adds one `BASE_PRICE`. */
+/** Copying this many bytes adds one `BASE_PRICE` to a migration's price. */
 export const BYTES_PER_BASE_PRICE = 32 * 2 ** 30;
 /** The price of the migrations that even out the memory again after a large guest has moved. */
 export const FOLLOW_UP_PRICE = 2 * BASE_PRICE;
-/** The price of a container's downtime, which only long contention justifies. */
+/**
+ * The extra price of restarting a container. It is high, so that only long contention justifies the downtime.
+ */
 const RESTART_PRICE = 10 * BASE_PRICE;
 
-/** Returns the change in the node's past contention if these guests are added (1) or removed (-1). */
+/**
+ * Returns how the node's past contention would have differed with the CPU usage `use` added (`sign` is 1) or
+ * removed (`sign` is -1).
+ */
 export function contentionChange({ day, capacity }: NodeTimeline, use: CpuUse, sign: 1 | -1): number {
   let sum = 0;
   for (let age = 0; age < day.length; age += 1) {
@@ -44,8 +54,8 @@ export function contentionChange({ day, capacity }: NodeTimeline, use: CpuUse, s
 }
 
 /**
- * Returns the contention at a load. It grows quadratically up to `SEVERE_LOAD` and then linearly, so that no
- * single peak dominates.
+ * Returns the contention of one interval with the given CPU utilisation. Contention grows quadratically up to
+ * `SEVERE_LOAD`. Above that it grows only linearly, so that no single peak dominates.
  */
 function contentionAt(load: number): number {
   if (load <= HARMLESS_LOAD) return 0;
@@ -53,18 +63,18 @@ function contentionAt(load: number): number {
   return excess < 1 ? excess * excess : 2 * excess - 1;
 }
 
-/** Returns how much contention the unit's migration must avoid to pay off. */
+/** Returns the price of migrating a unit (a group of guests that migrate together). */
 export function migrationPrice(problem: Problem, unit: number): number {
   const bytes = at(problem.migrationCost, unit) - MIGRATION_COST_BYTES;
   return BASE_PRICE * (1 + bytes / BYTES_PER_BASE_PRICE) + (isRestarted(problem, unit) ? RESTART_PRICE : 0);
 }
 
-/** The fraction of a node's capacity below which added load is ignored. */
+/** Added load is ignored if it is below this fraction of the node's capacity. */
 const NEGLIGIBLE_LOAD = 0.005;
 
 /**
- * Whether the target can take the guests: it has capacity for their present load, and their peaks add less
- * contention than a migration costs.
+ * Whether the target node can take guests with the CPU usage `use`. The node must have capacity for their
+ * current load, and their peaks must add less contention than `BASE_PRICE`.
  */
 export function absorbsPeaks(use: CpuUse, source: NodeTimeline, target: NodeTimeline): boolean {
   const added = at(use.day, 0) / target.capacity;

@@ -7,14 +7,12 @@ import { absorbsPeaks, BYTES_PER_BASE_PRICE } from './contention.ts';
 import { findLastingGaps, hasPersistentGap } from './lasting-gaps.ts';
 import { buildTimeline, type Timeline } from './timeline.ts';
 
-/** The classification of the current CPU spread, based on the CPU history. */
+/** Classifies the current CPU spread (highest minus lowest node utilisation), based on the CPU history. */
 export interface CpuAssessment {
   readonly timeline: Timeline;
-  /** Whether the spread calls for migrations, and has lasted. */
+  /** Whether the spread is wide enough, and has lasted long enough, to justify migrations. */
   readonly isLasting: boolean;
-  /**
-   * Whether the average loads are reliable enough for the search to even them out, as it does with memory.
-   */
+  /** Whether CPU load is steady enough for the search to balance it by its averages, like memory. */
   readonly isSteady: boolean;
 }
 
@@ -37,7 +35,8 @@ export function assessCpu(cluster: Cluster, settings: BalanceSettings): CpuAsses
 }
 
 /**
- * The extra migration cost of a guest whose bursts use a whole node. Smaller bursts cost proportionally less.
+ * The extra migration cost of a guest whose bursts use all CPUs of its node. Smaller bursts cost
+ * proportionally less.
  */
 const BURST_COST_BYTES = 8 * BYTES_PER_BASE_PRICE;
 

@@ -13,7 +13,10 @@ import { absorbsPeaks, contentionChange, FOLLOW_UP_PRICE, migrationPrice } from 
 import { findLastingGaps, isHot, type LastingGap } from './lasting-gaps.ts';
 import { type CpuUse, latestLoad, type NodeTimeline, type Timeline, withUse } from './timeline.ts';
 
-/** Chooses migrations for bursty CPU load one by one, by the effect that each would have had in the past. */
+/**
+ * Chooses migrations for a cluster with bursty CPU load, one at a time. Each candidate is rated by replaying
+ * the CPU history as if the guest had run on the target node.
+ */
 
 export interface CpuSearch {
   readonly problem: Problem;
@@ -40,7 +43,10 @@ interface Move extends Candidate {
   readonly purpose: string;
 }
 
-/** Returns the nodes above `contentionThreshold` in the last interval, busiest first. */
+/**
+ * Returns the contended nodes, busiest first. A node is contended if its CPU utilisation exceeded
+ * `contentionThreshold` in the last five-minute interval.
+ */
 export function contendedNodes(
   { nodes }: Timeline,
   { contentionThreshold = Number.POSITIVE_INFINITY }: BalanceSettings,
@@ -50,7 +56,10 @@ export function contendedNodes(
     .sort((left, right) => latestLoad(right) - latestLoad(left));
 }
 
-/** Finds migrations off contended nodes that avoid more contention than they cost. */
+/**
+ * Finds migrations that relieve contended nodes. The contention that each migration prevents must outweigh
+ * its `migrationPrice`.
+ */
 export function relieveContention(search: CpuSearch): (FoundAssignment & Relieved) | undefined {
   const { problem, timeline, settings } = search;
   const found = chooseMoves(search, (state) => contendedNodes(state.timeline, settings), bestRelief);
@@ -74,7 +83,7 @@ interface Relieved {
   readonly relieved: readonly FullNode[];
 }
 
-/** Finds migrations that narrow lasting gaps to the target spread. */
+/** Finds migrations that narrow lasting gaps in CPU utilisation between nodes, aiming for `targetSpread`. */
 export function narrowLastingGaps(search: CpuSearch): FoundAssignment | undefined {
   const { targetSpread, tolerance, continues } = search.settings;
   const threshold = continues ? targetSpread : tolerance;
@@ -85,7 +94,10 @@ export function narrowLastingGaps(search: CpuSearch): FoundAssignment | undefine
   return chooseMoves(search, gapsOf, bestNarrowing);
 }
 
-/** Repeatedly makes the best move for the first contended node or gap that a move can improve. */
+/**
+ * Chooses moves one at a time. `needsOf` lists what should be fixed: contended nodes, or load gaps between
+ * nodes. Each step makes the best move for the first entry that can be improved.
+ */
 function chooseMoves<Need>(
   { problem, timeline, settings, isTimeUp }: CpuSearch,
   needsOf: (state: State) => readonly Need[],
@@ -126,7 +138,7 @@ function chooseMoves<Need>(
 function bestRelief(state: State, source: NodeTimeline): Move | undefined {
   const { assignment, timeline } = state;
   const purpose = `relieves CPU contention on ${assignment.problem.nodes[source.node]?.name} (${formatPercent(Math.min(1, latestLoad(source)))} in the last 5m)`;
-  // Among targets without contention, the one with the lowest peak wins.
+  // Sort the targets by peak load, so that the lowest peak wins if several targets have the same score.
   const targets = timeline.nodes
     .filter((node) => node !== source)
     .map((node) => ({ node, peak: Math.max(...node.day) / node.capacity }))
@@ -168,12 +180,12 @@ function bestNarrowing(state: State, gap: LastingGap): Move | undefined {
   return best;
 }
 
-/** The cap on the result of `minGainFor` for a node that is close to contention. */
+/** If the busy node is close to contention, `minGainFor` returns at most this value. */
 const HOT_NODE_GAIN = 0.08;
 
 /**
- * Returns the minimum gain of a move. It keeps small guests from moving to offset a large guest's surge,
- * because they would have to return when the surge ends.
+ * Returns the minimum amount by which a move must narrow the gap. The minimum keeps small guests from moving
+ * to offset a large guest's load surge, because they would have to move back when the surge ends.
  */
 function minGainFor({ busy, period }: LastingGap): number {
   if (period === 'day') return 0;
@@ -181,7 +193,10 @@ function minGainFor({ busy, period }: LastingGap): number {
   return isHot(busy) ? Math.min(halfSurge, HOT_NODE_GAIN) : halfSurge;
 }
 
-/** Returns by how much a move narrows the gap. The root mean square favours guests with steady load. */
+/**
+ * Returns by how much a move narrows the gap. The gap is measured as a root mean square over time, which
+ * favours moving guests with steady load.
+ */
 function narrowingBy(use: CpuUse, { busy, idle, period }: LastingGap): number {
   const gapWith = (moved: 0 | 1) => {
     const squares = use[period].reduce((sum, cpus, age) => {
@@ -193,7 +208,7 @@ function narrowingBy(use: CpuUse, { busy, idle, period }: LastingGap): number {
   return gapWith(0) - gapWith(1);
 }
 
-/** Returns the units on the node that the plan has not moved yet. */
+/** Returns the node's units (groups of guests that migrate together) that the plan has not moved yet. */
 function candidatesOn({ assignment, timeline }: State, { node }: NodeTimeline): readonly Candidate[] {
   const { problem, place } = assignment;
   return problem.units.flatMap((moved, unit) =>
@@ -204,14 +219,17 @@ function candidatesOn({ assignment, timeline }: State, { node }: NodeTimeline): 
 }
 
 /**
- * The maximum memory utilisation of the target after a migration for CPU load. If the source's utilisation
- * was higher, that is the limit instead.
+ * A migration for CPU load may raise the target's memory utilisation up to this value, or up to the source's
+ * memory utilisation before the migration, whichever is higher.
  */
 const MAX_TARGET_MEMORY = 0.85;
 
 /**
- * Returns what the choice of this target adds to a migration's price. That is infinite for a forbidden
- * target, and the price of further migrations if the memory has to be evened out afterwards.
+ * Returns the extra price of migrating to this particular target:
+ *
+ * - Infinity if the target is not allowed.
+ * - `FOLLOW_UP_PRICE` if further migrations would be needed to rebalance memory.
+ * - 0 otherwise.
  */
 function surcharge(assignment: Assignment, unit: number, target: number): number {
   const isAllowed = mayMigrate(assignment, unit, target) && unpreferredChange(assignment, unit, target) <= 0;

@@ -13,14 +13,19 @@ export interface LastingGap {
   readonly size: number;
 }
 
-/** A node that stays above this load is one burst away from contention. */
+/** The CPU utilisation at which a node counts as hot: one more burst would cause CPU contention. */
 const HOT_LOAD = 0.75;
-/** The fraction of intervals that are ignored as outliers when measuring an all-day gap. */
+/**
+ * The fraction of five-minute intervals that are ignored as outliers when measuring a gap over a whole day.
+ */
 const MAX_EXCEPTIONS = 0.1;
 /** The minimum history length for detecting a gap that lasts all day. */
 const MIN_DAY_INTERVALS = 12 * HOUR_INTERVALS;
 
-/** Whether two nodes have been more than `threshold` apart in every recent interval. */
+/**
+ * Whether the CPU utilisation of some pair of nodes differed by more than `threshold` in every recent
+ * interval.
+ */
 export function hasPersistentGap(nodes: readonly NodeTimeline[], threshold: number): boolean {
   return nodes.some((busy) =>
     nodes.some((idle) => Math.min(...differences(busy, idle, 'recent')) > threshold),
@@ -28,11 +33,12 @@ export function hasPersistentGap(nodes: readonly NodeTimeline[], threshold: numb
 }
 
 /**
- * Finds the gaps above `threshold` among nodes with bursty guests, widest first. Some pair of such nodes is
- * nearly always far apart, so a gap counts only if it lasted nearly all day or the busy node is a hot spot.
+ * Finds the lasting gaps that exceed `threshold`, widest first. With bursty guests, there is nearly always a
+ * momentary gap between some two nodes. A gap therefore counts only if it lasted nearly all day, or if the
+ * busy node is a hot spot.
  *
- * A hot spot was above `HOT_LOAD` in every recent interval, or exceeded the average of the other nodes by
- * more than a burst explains.
+ * A node is a hot spot if it was above `HOT_LOAD` in every recent interval. It is also a hot spot if it
+ * stayed so far above the other nodes' average that a burst cannot explain the difference.
  */
 export function findLastingGaps(nodes: readonly NodeTimeline[], threshold: number): readonly LastingGap[] {
   const idlestFirst = nodes

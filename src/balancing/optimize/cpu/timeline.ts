@@ -15,21 +15,31 @@ import { cpuSpeedOf } from '../problem/resource-load.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Unit, unitGuests } from '../problem/unit.ts';
 
-/** The combined CPU history of some guests, in CPUs of speed 1. Arrays have the newest interval first. */
+/**
+ * The combined CPU history of a set of guests. Values are busy CPUs, multiplied by the node's speed factor
+ * from `cpuSpeeds`. Arrays have one value per five-minute interval, newest first.
+ */
 export interface CpuUse {
-  /** The usage over the whole history. Intervals before a guest's first sample are filled with its mean. */
+  /**
+   * The usage over the whole history. Intervals before a guest's first sample use that guest's mean usage.
+   */
   readonly day: Float64Array;
   /** The usage in the last `LASTING_INTERVALS`. Intervals before a guest's first sample count as 0. */
   readonly recent: Float64Array;
-  /** The largest burst of any guest. A guest whose history was not read yet may burst with all its CPUs. */
+  /**
+   * The largest burst (a temporary rise in load) of any guest. If a guest's history has not been read yet,
+   * its bursts are assumed to use all its CPUs.
+   */
   readonly burst: number;
-  /** The largest current surge of any guest (see `SeriesSummary.surge`). */
+  /**
+   * The largest surge of any guest. A surge is a rise in load that is ongoing (see `SeriesSummary.surge`).
+   */
   readonly surge: number;
   /** The largest surge that is expected to end, because the same guest has had bursts of that size before. */
   readonly passingSurge: number;
 }
 
-/** The CPU use that a node would have had with the guests that it has now. */
+/** The CPU history that a node would have if its current guests had always run on it. */
 export interface NodeTimeline extends CpuUse {
   /** The node's position in `Problem.nodes`. */
   readonly node: number;
@@ -104,7 +114,7 @@ export function buildTimeline(cluster: Cluster, history: CpuHistory, settings: B
   };
 }
 
-/** Returns the node after guests have arrived (1) or left (-1). */
+/** Returns the node's timeline with the CPU usage `use` added (`sign` is 1) or removed (`sign` is -1). */
 export function withUse(node: NodeTimeline, use: CpuUse, sign: 1 | -1): NodeTimeline {
   return {
     ...node,

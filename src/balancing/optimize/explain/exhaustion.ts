@@ -22,7 +22,7 @@ export function describeExhaustion(
   if (cutShort) {
     return `Planning timed out before Optimize found a migration that helps, although ${wanting.join(' and ')}`;
   }
-  // Templates cause no load, so they are never the obstacle.
+  // Leave out templates: they cause no load, so skipping them never explains an empty plan.
   const reasons = mostFrequent(skipped.filter(({ block }) => block !== 'Template'));
   const why = reasons.length === 0 ? '' : `; of the guests: ${abbreviateList(reasons)}`;
   return `Optimize finds no migration that helps, although ${wanting.join(' and ')}${why}`;

@@ -35,7 +35,10 @@ export function describeMigrations(problem: Problem, migrations: readonly Migrat
   });
 }
 
-/** Describes the purpose of a migration that is a detour, repairs a required rule or drains a node. */
+/**
+ * Describes the purpose of a migration that goes to a temporary node, fixes a violation of a required rule,
+ * or drains a node. Returns undefined for any other migration.
+ */
 function restoredBy(
   before: Assignment,
   end: Assignment,
@@ -56,7 +59,7 @@ function restoredBy(
   const ended = rulesOf(end.rules.affinities, unit);
   const affinity = rulesOf(before.rules.affinities, unit).find((counted, position) => {
     const then = ended[position] ?? counted;
-    // The rule counts only if the plan gathers its guests on this target.
+    // Name an Affinity rule as the purpose only if the plan gathers the rule's guests on this target.
     return countBroken(then) < countBroken(counted) && Math.max(...then.counts) === at(then.counts, target);
   });
   if (affinity === undefined) return undefined;
@@ -80,7 +83,7 @@ function preferredBy(before: Assignment, end: Assignment, { unit }: Migration): 
   return kept && `${kept.rule.title} prefers it elsewhere`;
 }
 
-/** Whether the migration narrows the gap between source and target for any resource. */
+/** Whether the migration brings the utilisations of source and target closer together for any resource. */
 function isEvening(before: Assignment, after: Assignment, { source, target }: Migration): boolean {
   const distances = (assignment: Assignment) => {
     const there = utilizationOf(assignment, target);

@@ -19,14 +19,18 @@ import { rulesOf } from '../state/counted-rules.ts';
 import { fullNodes } from '../state/full-nodes.ts';
 import { utilizationOf } from '../state/spread.ts';
 
-/** The maximum number of units to explain. Each explanation checks every node. */
+/**
+ * The maximum number of units (groups of guests that migrate together) that get an explanation. The number is
+ * limited because each explanation checks every node.
+ */
 const MAX_EXPLAINED = 1_000;
 
 /**
- * Explains why movable guests stay on hot nodes, or stay although a rule or `drainNodes` wants them
- * elsewhere. Each reason is the block on the guest's best target.
+ * Explains why the plan leaves movable guests in place. It covers guests on overloaded nodes, and guests that
+ * should move because of a rule or `drainNodes`. Each reason states what keeps the guest off its best target
+ * node.
  *
- * @param reached The assignment after the plan.
+ * @param reached The assignment of guests to nodes after the plan.
  */
 export function explainStayingGuests(
   cluster: Cluster,
@@ -70,7 +74,7 @@ interface Situation {
 
 interface Target {
   readonly node: ClusterNode;
-  /** The node's index in the problem, or -1 if it takes no part. */
+  /** The node's index in `Problem.nodes`, or -1 if the node is not part of the search. */
   readonly position: number;
 }
 
@@ -114,7 +118,7 @@ function whyItStays(
   const unmet = isUnmet(reached, unit);
   const others = targets.filter(({ node }) => node.name !== guest.node);
   const receiving = others.filter(({ position }) => reached.problem.mayReceive[position] === true);
-  // If no other node accepts guests, check all of them to report why.
+  // If no other node accepts guests, check those nodes anyway, to report why they accept none.
   const blocks = (receiving.length === 0 ? others : receiving).map(({ node, position }) => ({
     ...{ node, position },
     block:
@@ -151,8 +155,8 @@ interface BlockedTarget extends Target {
 }
 
 /**
- * Sorts targets by how many of the unit's Affinity partners they host. Nodes that a Pin or HA forbids come
- * last.
+ * Sorts the target nodes so that those with the most guests of the unit's Affinity rules come first. Nodes
+ * that a Pin rule or an HA node affinity forbids come last.
  */
 function mostWantedFirst(
   blocks: readonly BlockedTarget[],
@@ -181,13 +185,14 @@ function hotNodes(reached: Assignment): ReadonlySet<number> {
   return new Set(nodes.flatMap(({ name }, node) => (full.has(name) || isUneven(node) ? [node] : [])));
 }
 
-/** Whether a required rule or `drainNodes` wants the unit elsewhere. */
+/** Whether the unit should leave its node because of a required rule or `drainNodes`. */
 function isUnmet(reached: Assignment, unit: number): boolean {
   const node = at(reached.place, unit);
   return (
     isMisplaced(reached, unit) ||
     brokenSeparation(reached, unit) !== undefined ||
-    // An Affinity wants the unit elsewhere unless its node has more members than any other node.
+    // Under an Affinity rule, the unit should move if another node hosts at least as many of the rule's
+    // guests.
     rulesOf(reached.rules.affinities, unit).some(({ counts }) =>
       counts.some((count, other) => other !== node && count >= Math.max(1, at(counts, node))),
     )

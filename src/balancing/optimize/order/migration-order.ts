@@ -6,7 +6,10 @@ import { mayMigrate } from '../state/may-move.ts';
 import type { Search } from '../state/search-context.ts';
 import { createPendingUnits } from './pending-units.ts';
 
-/** A unit's move between two nodes. All three fields are indexes into the problem. */
+/**
+ * The move of a unit (a group of guests that migrate together) between two nodes. The fields are indexes into
+ * `Problem.units` and `Problem.nodes`.
+ */
 export interface Step {
   readonly unit: number;
   readonly source: number;
@@ -17,7 +20,9 @@ export interface Step {
 export interface Migration extends Step {
   /** Whether the target is temporary: the move frees capacity, and the unit migrates again later. */
   readonly detour: boolean;
-  /** What the migration is for, if the average loads do not show that. */
+  /**
+   * The reason to show to the user. It is only set if the nodes' average loads do not explain the migration.
+   */
   readonly purpose?: string;
 }
 
@@ -27,18 +32,18 @@ export interface MigrationOrder {
   readonly reached: Assignment;
   /** Whether every unit has reached its desired node. */
   readonly complete: boolean;
-  /** Whether the timeout truncated the list of useful migrations. */
+  /** Whether useful migrations are missing from the list because planning timed out. */
   readonly isPartial?: boolean;
 }
 
 /**
- * Orders the migrations that lead to `wanted`, so that each target has capacity at each step and no rule
- * breaks on the way. Relief of full nodes comes first, then rules and drains, then the largest gains in
- * balance.
+ * Orders the migrations that lead to `wanted`, so that no step overfills its target or violates a rule.
+ * Migrations off full nodes come first, then those for rules and drains, then those that improve the balance
+ * most.
  *
- * If the remaining units block each other, one makes a detour. Units that cannot reach their node are
- * omitted. A timeout truncates the list, but only after the first migration, so that a huge cluster still
- * gets a plan.
+ * If the remaining units block each other, one of them makes a detour via a temporary node. Units that cannot
+ * reach their desired node are omitted. A timeout truncates the list, but only after the first migration, so
+ * that a huge cluster still gets a plan.
  *
  * @param wanted The desired node of each unit.
  */

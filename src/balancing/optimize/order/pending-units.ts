@@ -5,15 +5,19 @@ import { relievedBy, staysWithinThresholds } from '../state/full-nodes.ts';
 import { type BalancingState, reliefOf } from '../state/load-goal.ts';
 import { mayMigrate } from '../state/may-move.ts';
 
-/** The units that have not reached their desired node yet, with the current effect of migrating each. */
+/**
+ * The units (groups of guests that migrate together) that have not reached their desired node yet. Each unit
+ * is stored with the effect that migrating it now would have.
+ */
 export interface PendingUnits {
   readonly units: ReadonlyMap<number, MoveEffect>;
   /**
-   * Returns the most useful unit that can migrate now: relief comes first, then rules and drains, then
-   * balance. If that unit would push its target above a threshold, a unit that leaves the target goes first.
+   * Returns the most useful unit that can migrate now. Relieving a full node ranks highest, then rules and
+   * drains, then load balance. If the best unit would push its target node above a threshold, a unit that is
+   * waiting to leave that node is returned instead.
    */
   next(): number | undefined;
-  /** Records that a unit has migrated, to its desired node or on a detour. */
+  /** Records that a unit has migrated, either to its desired node or to a temporary one. */
   migrated(unit: number, source: number, target: number): void;
 }
 
@@ -21,14 +25,14 @@ interface MoveEffect {
   readonly possible: boolean;
   /** How much the unit's departure relieves a full node. */
   readonly relieved: number;
-  /** How much the migration lowers `unmet`. */
+  /** How much the migration lowers the number of guests that violate a required rule or must be drained. */
   readonly restored: number;
   readonly relief: number;
 }
 
 /**
  * Creates the queue of pending units. After a migration it re-evaluates only the affected units, because a
- * large plan has thousands.
+ * large plan has thousands of units.
  *
  * @param wanted The desired node of each unit.
  */
@@ -72,7 +76,7 @@ export function createPendingUnits(balancing: BalancingState, wanted: Int16Array
 
   function migrated(unit: number, source: number, target: number): void {
     if (target === at(wanted, unit)) units.delete(unit);
-    // A move affects every unit that shares a rule with the moved unit, on any node.
+    // Also re-evaluate the units that share a rule with the moved unit, whichever node they are on.
     const rules = [...rulesOf(reached.rules.affinities, unit), ...rulesOf(reached.rules.separations, unit)];
     const related = new Set(rules.flatMap(({ rule }) => rule.units));
     const isChanged = (node: number) => node === source || node === target;

@@ -9,14 +9,17 @@ import { dependsOnOtherGuests, forbidsNode } from '../../rules/rule-types.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
 /**
- * The nodes to which each unit may go, regardless of where other units are. This depends on HA node
- * affinities, required Pins, storages and hardware. A large cluster has a million unit-node pairs, so results
- * are computed lazily and cached.
+ * The nodes to which each unit (a group of guests that migrate together) may move, regardless of where other
+ * units are. The allowed nodes depend on HA node affinities, required Pin rules, storages and hardware. A
+ * large cluster has a million unit-node pairs, so results are computed lazily and cached.
  */
 export interface AllowedTargets {
   /** Whether the unit may move from its current node to `node`. */
   allows(unit: number, node: number): boolean;
-  /** Whether the unit may move on to `node` from an intermediate `source`, whose CPU also matters. */
+  /**
+   * Whether the unit may move to `node` after first migrating to `source`. The result can differ from
+   * `allows`, because CPU compatibility depends on the source node.
+   */
   allowsFrom(unit: number, source: number, node: number): boolean;
 }
 
@@ -61,8 +64,8 @@ export function findAllowedTargets(
 }
 
 /**
- * Returns a cache row for each unit, with one entry for each node. Ordinary guests on the same node share a
- * row if they have the same `targetProfile`.
+ * Returns a cache row for each unit, with one entry for each node. Units that pass `isOrdinary` share a row
+ * if they are on the same node and have the same `targetProfile`.
  */
 function rowsOf(
   units: readonly Unit[],
@@ -83,7 +86,7 @@ function rowsOf(
   });
 }
 
-/** Whether only the unit's node and its `targetProfile` decide where it may go. */
+/** Whether the unit's allowed targets depend only on its current node and its `targetProfile`. */
 function isOrdinary({ guest, companions }: Unit, index: ClusterIndex): boolean {
   return (
     companions.length === 0 &&
@@ -93,7 +96,7 @@ function isOrdinary({ guest, companions }: Unit, index: ClusterIndex): boolean {
   );
 }
 
-/** Whether the rule allows its guests only on some nodes. */
+/** Whether the rule restricts its guests to a subset of the nodes. */
 function confines(rule: BoundRule): boolean {
   return !dependsOnOtherGuests(rule) || rule.acrossDomains || rule.possibleMembers.length > 0;
 }

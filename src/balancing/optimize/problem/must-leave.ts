@@ -6,7 +6,10 @@ import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { haNodeBlock } from '../../rules/ha-placement.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
-/** Returns how many guests of the unit must leave their node because of a drain or a rule. */
+/**
+ * Counts the guests of a unit (a group of guests that migrate together) that must leave their node because of
+ * a drain or a rule.
+ */
 export function countMisplaced(unit: Unit, index: ClusterIndex, { placement }: BalanceSettings): number {
   const guests = unitGuests(unit);
   if (isDrained(unit.guest.node, placement)) return guests.length;
@@ -37,8 +40,8 @@ function ruleAgainstGuest(guest: Guest, index: ClusterIndex): string | undefined
 }
 
 /**
- * Counts the guests that must leave their node because of a drain or a Pin, but cannot move. They keep the
- * drain incomplete or the rule broken, whatever the search finds. Templates do not count.
+ * Counts the guests that must leave their node because of a drain or a Pin rule, but cannot move. Because of
+ * these guests, no plan can complete the drain or satisfy the rule. Templates do not count.
  *
  * @param units The movable units.
  */

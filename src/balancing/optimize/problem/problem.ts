@@ -19,9 +19,12 @@ import { migrationCostBytes, sumsOf, type Unit, unitGuests } from './unit.ts';
 /**
  * The input of the search. Nodes and units are identified by their indexes in `nodes` and `units`, and most
  * other data is in typed arrays.
+ *
+ * A unit is a group of guests that migrate together. The spread of a resource is the difference between the
+ * highest and the lowest node utilisation.
  */
 export interface Problem {
-  /** Whether the overcommit limits are stricter than necessary (see `measureOvercommitment`). */
+  /** Whether the tighter overcommit limits of strict mode apply (see `measureOvercommitment`). */
   readonly isStrict: boolean;
   /** The online nodes that are not excluded, sorted by name. */
   readonly nodes: readonly OnlineNode[];
@@ -30,39 +33,44 @@ export interface Problem {
   readonly units: readonly Unit[];
   /** The initial node of each unit. */
   readonly origin: Int16Array;
-  /** How many guests of each unit must leave its origin. */
+  /** For each unit, the number of its guests that must leave their initial node. */
   readonly misplaced: Int16Array;
-  /** The display name of the rule that forbids each unit's origin, if there is one. */
+  /** For each unit, the display name of the rule that forbids its initial node, if any rule does. */
   readonly forbiddenBy: readonly (string | undefined)[];
   /** The migration cost of each unit, in bytes. */
   readonly migrationCost: Float64Array;
-  /** 1 for each unit that must stay because its migration would hardly help. */
+  /** A flag for each unit. 1 means that the unit must not move, because its migration would hardly help. */
   readonly held: Uint8Array;
   readonly memoryBudget: MemoryBudget;
   readonly copiedDisks: CopiedDisks;
   readonly committedMemory: Commitments;
   readonly committedCpus: Commitments;
   readonly resources: readonly CountedResource[];
-  /** The capacity by node and resource, interleaved. Every value is positive. */
+  /** The capacity, indexed by `node * resources.length + resource`. Every value is positive. */
   readonly capacity: Float64Array;
   /** The total usage by node and resource. */
   readonly used: Float64Array;
   /** The usage by unit and resource. */
   readonly demand: Float64Array;
-  /** The usage above which a node is relieved even if balanced, by node and resource. It may be Infinity. */
+  /**
+   * The usage threshold by node and resource, or Infinity if there is none. Guests are moved off a node above
+   * its threshold even if the cluster is balanced.
+   */
   readonly threshold: Float64Array;
   /**
-   * The excess pressure by node and resource. A node under pressure takes guests only for a rule or a drain.
+   * The pressure stall (PSI) readings that exceed their limit, by node and resource. A node under pressure
+   * accepts guests only if a rule or a drain requires the migration.
    */
   readonly pressure: readonly (ExcessPressure | undefined)[];
   /**
-   * Spreads are ignored if every node's utilisation is below this value. It is 0 if a node currently exceeds
-   * the policy's `ignoreBelow`, because moving that node just below the threshold would not be a lasting fix.
+   * Spreads are ignored if every node's utilisation is below this value. If a node currently exceeds the
+   * policy's `ignoreBelow`, this value is 0. Otherwise the search could settle for bringing that node just
+   * below `ignoreBelow`, which would not be a lasting fix.
    */
   readonly ignoreBelow: number;
   /**
-   * The limit to which a spread may widen beyond its target, so that balancing one resource does not
-   * unbalance the other.
+   * The upper limit for any spread that exceeds its `targetSpread`. The limit keeps the search from
+   * unbalancing one resource in order to balance the other.
    */
   readonly ceiling: number;
   readonly tolerance: number;
@@ -82,17 +90,20 @@ export interface Problem {
 
 /** A resource whose weight is not 0. */
 export interface CountedResource extends Pick<ResourceLoad, 'name' | 'share'> {
-  /** Whether the search only keeps the spread from widening. */
+  /** Whether the resource is left out of balancing. The search then only keeps its spread from widening. */
   readonly isIgnored: boolean;
   /** The desired spread (see `wantedSpreads`). */
   readonly wanted: number;
-  /** The target spread: `wanted`, or slightly above the lowest reachable spread if that is higher. */
+  /**
+   * The spread that the search aims for. It equals `wanted` if that looks reachable. Otherwise it is slightly
+   * above the lowest reachable spread.
+   */
   readonly targetSpread: number;
 }
 
 /** The memory that nodes have available and that units need, in bytes. */
 export interface MemoryBudget {
-  /** The available memory of each node. It is negative if the node is using its reserve. */
+  /** The available memory of each node. It is negative if the node is already using its reserved memory. */
   readonly free: Float64Array;
   /** The memory that must be free on a target before each unit arrives. */
   readonly demand: Float64Array;
@@ -102,7 +113,10 @@ export interface MemoryBudget {
   readonly stopped: readonly boolean[];
 }
 
-/** The memory in bytes, or the CPUs, committed to running guests (see `Overcommitment`). */
+/**
+ * The amount of one resource that is committed to running guests (see `Overcommitment`). Memory is in bytes,
+ * and CPU is a number of CPUs.
+ */
 export interface Commitments {
   /** The amount that each node may still commit, or Infinity without a limit. */
   readonly left: Float64Array;
@@ -199,7 +213,7 @@ function ignoredLoad(
   return fractions.flat().every((share) => share < ignoreBelow) ? ignoreBelow : 0;
 }
 
-/** Returns the nodes of `Problem.nodes`. */
+/** Returns the nodes that take part in the search, which become `Problem.nodes`. */
 export function countedNodes({ nodes }: Cluster, { exclusions }: BalanceSettings): readonly OnlineNode[] {
   return nodes
     .filter((node) => node.availability === 'Online')
@@ -213,7 +227,8 @@ export function hasCapacity({ stats }: OnlineNode): boolean {
 }
 
 /**
- * The margin above the lowest reachable spread. Perfect balance is expensive, and any load change undoes it.
+ * The margin that is added to the lowest reachable spread to get a target. Perfect balance takes many
+ * migrations, and any load change undoes it.
  */
 const TARGET_SPREAD_SLACK = 0.005;
 
@@ -222,13 +237,18 @@ export function reachableTarget(smallest: number, tolerance: number): number {
   return Math.max(tolerance, smallest + TARGET_SPREAD_SLACK);
 }
 
-/** An ignored spread may widen by this much, because holding it constant would need extra migrations. */
+/**
+ * How much the spread of a resource that is left out of balancing may widen. Holding that spread constant
+ * would need extra migrations.
+ */
 const IGNORED_SPREAD_SLACK = 0.03;
 
 /**
- * Returns the desired spread of each resource. If any spread exceeds the tolerance, the plan should bring all
- * of them well within it, and lower the widest by at least `minimumGain`. Otherwise spreads trigger no plan,
- * and a plan for a rule or a drain only avoids widening them.
+ * Returns the desired spread of each resource.
+ *
+ * If any spread exceeds the tolerance, the plan should lower all spreads to `targetSpread`, and lower the
+ * widest one by at least `minimumGain`. If all spreads are within the tolerance, they trigger no new
+ * balancing run. A plan for a rule or a drain then only avoids widening them.
  */
 function wantedSpreads(
   fractions: readonly (readonly number[])[],

@@ -6,7 +6,10 @@ import type { BalanceSettings, Resource } from '../../model/plan.ts';
 import { at, interleaved } from './typed-arrays.ts';
 import { sumsOf, type Unit } from './unit.ts';
 
-/** The capacity and usage of one resource. Memory is in bytes, and CPU in logical CPUs of speed 1. */
+/**
+ * The capacity and usage of one resource. Memory is in bytes. CPU is in logical CPUs, multiplied by the
+ * node's speed factor from `cpuSpeeds`.
+ */
 export interface ResourceLoad {
   readonly name: Resource;
   /** The resource's weight as a fraction of the total weight. */
@@ -15,7 +18,7 @@ export interface ResourceLoad {
   readonly capacity: Float64Array;
   /** The total usage of each node. */
   readonly used: Float64Array;
-  /** The usage of each unit. */
+  /** The usage of each unit (a group of guests that migrate together). */
   readonly demand: Float64Array;
 }
 
@@ -50,15 +53,17 @@ export function resourceLoads(
 }
 
 /**
- * The fraction of its capacity that a node under pressure should shed. The right amount is not known in
- * advance, so a later plan moves more guests if the pressure persists.
+ * How much load to move off a node with high pressure stall (PSI) readings, as a fraction of the node's
+ * capacity. The right amount is not known in advance, so a later plan moves more guests if the pressure
+ * persists.
  */
 const PRESSURE_RELIEF = 0.05;
 
 /**
- * Returns each node's threshold: the usage above which guests should leave, or Infinity without a limit.
+ * Returns each node's threshold, which is the usage above which guests should leave the node. A node without
+ * a threshold gets Infinity.
  *
- * @param pressures The excess pressure of each node.
+ * @param pressures Each node's PSI reading, if it exceeds the limit.
  */
 export function reliefThresholds(
   { name, capacity, used }: ResourceLoad,

@@ -6,14 +6,18 @@ import { at } from './typed-arrays.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
 /**
- * The rules that the search respects, grouped by how it handles them. `AllowedTargets` handles required Pins.
+ * The placement rules that the search respects, grouped by how it handles them. Required Pin rules are not
+ * included, because `AllowedTargets` enforces them.
  */
 export interface Rules {
-  /** Required AntiAffinities and Spreads of the policy, and negative resource affinities of HA. */
+  /**
+   * The rules that keep guests apart: the policy's required AntiAffinity and Spread rules, and HA's negative
+   * resource affinity rules.
+   */
   readonly separations: RuleGroup;
   /**
-   * The required Affinities with movable guests. These are all broken, because the guests of a satisfied
-   * Affinity cannot move.
+   * The required Affinity rules that have movable guests. All of these rules are currently violated, because
+   * the guests of a satisfied Affinity rule are not movable.
    */
   readonly affinities: RuleGroup;
   readonly preferred: RuleGroup;
@@ -21,28 +25,32 @@ export interface Rules {
 
 export interface RuleGroup {
   readonly rules: readonly Rule[];
-  /** The indexes of the rules that apply to each unit. */
+  /** For each unit (a group of guests that migrate together), the indexes of the rules that apply to it. */
   readonly ofUnit: readonly (readonly number[])[];
 }
 
 /**
- * A rule that counts its guests by domain. A domain is a single node or one of the policy's failure domains.
+ * A rule that is evaluated by counting its guests in each domain. A domain is either a single node or one of
+ * the policy's failure domains.
  */
 export interface Rule {
   readonly behavior: RuleBehavior;
   /** The display name, such as `rule 'db'` or `HA rule 'db'`. */
   readonly title: string;
-  /** Whether the search should repair the rule. An HA rule is repaired only if all its guests are movable. */
+  /**
+   * Whether the search should fix violations of the rule. For an HA rule, this is true only if all its guests
+   * are movable.
+   */
   readonly restore: boolean;
-  /** The maximum difference between the guest counts of two domains of a Spread. */
+  /** For a Spread rule, the maximum difference between the guest counts of any two domains. */
   readonly maxSkew: number;
-  /** A phrase for each domain, such as `on pve1` or `in room-a`. */
+  /** The phrase that names each domain in messages, such as `on pve1` or `in room-a`. */
   readonly domains: readonly string[];
   /** The domain index of each node, or -1 if the node's guests are not counted. */
   readonly domainOf: Int16Array;
   /** The units that contain at least one of the rule's guests. */
   readonly units: readonly number[];
-  /** The number of the rule's guests in each unit that contains more than one. */
+  /** Maps a unit to the number of the rule's guests in it. Units with just one such guest have no entry. */
   readonly memberCounts: ReadonlyMap<number, number>;
   /** The number of immovable guests that are in each domain or migrating into it. */
   readonly fixed: Int16Array;
@@ -80,7 +88,10 @@ export function findRules(units: readonly Unit[], nodeNames: readonly string[], 
   };
 }
 
-/** Whether HA may be managing the guest, so that HA rules apply. This is assumed for an unreadable guest. */
+/**
+ * Whether HA may be managing the guest, in which case HA rules apply. A guest that could not be read is
+ * assumed to be managed by HA.
+ */
 function mayBeManaged(vmid: number, index: ClusterIndex): boolean {
   const guest = index.guest(vmid);
   return guest === undefined || guest.ha !== undefined;
@@ -96,10 +107,11 @@ function ruleFinder(
   const unitOf = new Map(
     units.flatMap((unit, position) => unitGuests(unit).map(({ vmid }) => [vmid, position] as const)),
   );
-  // Rules with the same domain map share its numbering, because there may be hundreds of rules and nodes.
+  // Cache the domain indexes for each `domainOf` map, because there may be hundreds of rules and nodes.
   const known = new Map<DomainOfNode, ReturnType<typeof numberDomains>>();
   return ({ type, vmids, domainOf, maxSkew }, title) => {
-    // Nodes that take no part in the plan matter only to a rule that compares domains.
+    // Include nodes outside the search, such as offline ones, only if the rule compares guest counts between
+    // domains.
     const counted = comparesDomains({ type }) ? [...domainOf.keys()] : nodeNames;
     const numbered = known.get(domainOf) ?? numberDomains(domainOf, nodeNames, counted);
     known.set(domainOf, numbered);
@@ -116,7 +128,8 @@ function ruleFinder(
         if (domain !== undefined) fixed[domain] = at(fixed, domain) + 1;
       }
     }
-    // An exclusive rule cannot separate guests that HA keeps together, so they count as one.
+    // If the rule allows only one guest per domain, count each unit as one guest. The rule cannot separate
+    // guests that HA keeps together.
     const memberCounts = isExclusive({ type }) ? [] : [...members].filter(([, count]) => count > 1);
     const found = { units: [...members.keys()], memberCounts: new Map(memberCounts), fixed };
     return { behavior: RULE_TYPES[type], title, restore: true, maxSkew, ...domains, ...found };

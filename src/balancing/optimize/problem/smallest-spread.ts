@@ -10,13 +10,17 @@ interface Bounds {
   readonly highest: number;
 }
 
-/** How many of the largest units are treated as indivisible. A single large unit can keep the spread wide. */
+/**
+ * How many of the largest units (groups of guests that migrate together) are treated as indivisible. A single
+ * large unit can make an even distribution impossible.
+ */
 const INDIVISIBLE_UNITS = 3;
 const BISECTIONS = 30;
 
 /**
- * Returns a lower bound for the spread of any plan, by treating movable load as freely divisible. The bound
- * accounts for immovable guests, nodes that accept no guests, and the largest units.
+ * Returns a lower bound for the spread (highest minus lowest node utilisation) that any plan can reach.
+ * Movable load is treated as freely divisible, except for the largest units. The bound also accounts for
+ * immovable guests and for nodes that accept no guests.
  *
  * @param counts Whether each node counts towards the spread.
  * @param mayReceive Whether each node accepts guests.
@@ -60,7 +64,8 @@ function spreadWith(bounds: readonly Bounds[], total: number, amount: number): n
 }
 
 /**
- * Returns a node's usage at a level. This is the innermost loop, and comparisons are faster than `Math.min`.
+ * Returns the node's usage at the utilisation `level`, clamped to the node's bounds. This runs in the
+ * innermost loop, so it uses comparisons, which are faster than `Math.min`.
  */
 function amountAt({ capacity, lowest, highest }: Bounds, level: number): number {
   const amount = level * capacity < lowest ? lowest : level * capacity;

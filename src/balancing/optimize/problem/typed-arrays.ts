@@ -1,6 +1,6 @@
 /**
- * A typed array of the search, indexed by node or by unit. If it has a value for each resource, the index is
- * `node * resources.length + resource`.
+ * A typed array that is indexed by node or by unit (a group of guests that migrate together). If the array
+ * has a value for each resource, the index is `node * resources.length + resource`.
  */
 export type NumberArray = Float64Array | Int16Array;
 

@@ -4,7 +4,10 @@ import type { Guest } from '../../model/cluster.ts';
 import { compareGuests } from '../../model/order.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 
-/** The guests that one migration moves: a guest and the companions that Proxmox HA moves along. */
+/**
+ * The guests that migrate together: one guest, plus any companions that Proxmox HA moves with it because of a
+ * resource affinity rule.
+ */
 export interface Unit {
   /** The guest for which the migration is requested. */
   readonly guest: Guest;
@@ -12,7 +15,8 @@ export interface Unit {
 }
 
 /**
- * Groups the guests that Proxmox HA moves together. If one of them is movable, all are (see `guestBlock`).
+ * Groups the guests that Proxmox HA moves together. `movable` always contains whole groups, because
+ * `guestBlock` blocks either all guests of a group or none.
  */
 export function formUnits(movable: readonly Guest[], index: ClusterIndex): readonly Unit[] {
   const byVmid = new Map(movable.map((guest) => [guest.vmid, guest]));
@@ -32,10 +36,13 @@ export function unitGuests({ guest, companions }: Unit): readonly Guest[] {
   return companions.length === 0 ? [guest] : [guest, ...companions];
 }
 
-/** The cost of a migration in addition to the bytes that it copies (docs/guides/policy.md, Optimize). */
+/** The fixed cost of each migration, added to the bytes to copy (docs/guides/policy.md, Optimize). */
 export const MIGRATION_COST_BYTES = 4 * 2 ** 30;
 
-/** The cost of a container's downtime. The search prefers to move a VM that is up to this much larger. */
+/**
+ * The extra cost of migrating a running container, which has to restart. The search therefore prefers moving
+ * a VM, unless the VM is larger than the container by more than this amount.
+ */
 const RESTART_COST_BYTES = 4 * 2 ** 30;
 
 /** Whether the guest is down while it migrates. */

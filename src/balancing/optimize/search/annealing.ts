@@ -7,26 +7,31 @@ import type { Search } from '../state/search-context.ts';
 import { changeAtRandom, movedUnits, type Walk } from './random-change.ts';
 
 /**
- * The initial temperature of each run, as a multiple of the mean migration cost. Hot runs find a promising
- * region, and the cool run refines the result. A large cluster only has time for the cool run.
+ * The initial temperature of each simulated annealing run, as a multiple of the mean migration cost. The two
+ * hot runs explore widely, and the final cool run refines the result. For a large cluster, there is only time
+ * for the cool run.
  */
 const RUNS = [1, 1, 0.25];
 const COOL_RUN = [0.25];
 /** The final temperature of each run. */
 const FINAL_TEMPERATURE = 0.05;
-/** The budget of random changes for each unit-node pair, shared by all runs. */
+/**
+ * The number of random changes to try for each pair of a node and a unit (a group of guests that migrate
+ * together). This budget is divided among the runs.
+ */
 const CHANGES_PER_PAIR = 2_000;
 const MAX_CHANGES = 500_000;
 /** If the budget allows fewer changes per pair than this, only the cool run is made. */
 const MIN_CHANGES_FOR_HOT_RUNS = 200;
-/** The number of changes between updates of the temperature and the penalty price. */
+/** The number of random changes between updates of `Walk.temperature` and `Walk.penaltyPrice`. */
 const STRIDE = 100;
 
 /**
- * Improves an assignment in place by simulated annealing. It accepts some random changes for the worse, with
- * decreasing probability, to escape local optima.
+ * Improves an assignment of units to nodes in place, by simulated annealing. To escape local optima, it
+ * sometimes accepts a change that makes the assignment worse. The probability of doing so decreases during
+ * each run.
  *
- * @param held 1 for each unit that must keep its assigned node.
+ * @param held A flag for each unit. 1 means that the unit must keep its assigned node.
  */
 export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, search: Search): void {
   const { problem } = best;
@@ -39,7 +44,7 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
   const penaltyPrice = 3 / Math.min(...goal.weight);
   const present = scoreOf(currentAssignment(problem));
   let score = scoreOf(best);
-  // The cost of moving the units that must leave their nodes is a lower bound for any plan.
+  // No plan can cost less than migrating just the units that must leave their nodes.
   const least = problem.misplaced.reduce(
     (sum, count, unit) => (count > 0 ? sum + at(problem.migrationCost, unit) : sum),
     0,
@@ -63,7 +68,7 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
         if (search.isStopped()) return;
         walk.temperature =
           meanCost * initialTemperature * (FINAL_TEMPERATURE / initialTemperature) ** (change / changes);
-        // The price of loads outside the goal rises until all loads are within it.
+        // Keep raising `penaltyPrice` while any node's load is outside its desired range.
         walk.penaltyPrice =
           totalPenalty(walk) > 1e-9
             ? walk.penaltyPrice * 1.05
@@ -75,8 +80,8 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
       score = found;
       copyAssignment(assignment, best);
     }
-    // The gain is too small for a plan, so further runs are unlikely to help. Stop early, because the
-    // operator repeats this search every few minutes.
+    // If the gain so far is too small to justify a plan, further runs are unlikely to help. Skip them to save
+    // CPU time, because the operator repeats this search every few minutes.
     if (!isWorthwhile(score, present, problem)) return;
   }
 }

@@ -5,7 +5,10 @@ import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '.
 import { mayMigrate } from '../state/may-move.ts';
 import type { Search } from '../state/search-context.ts';
 
-/** The maximum number of unit-node pairs. Above it, the beam search takes too long. */
+/**
+ * The maximum problem size, as the number of nodes times the number of units (groups of guests that migrate
+ * together). For larger problems, the beam search takes too long.
+ */
 const MAX_PAIRS = 1_000;
 const MAX_STEPS = 10;
 /** The beam width: how many paths are kept at each step. */

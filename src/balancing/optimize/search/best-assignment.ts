@@ -14,21 +14,22 @@ import { redistributeStoppedGuests } from './stopped-guests.ts';
 const MAX_ROUNDS = 8;
 
 export interface FoundAssignment {
-  /** The migrations that lead to the best assignment, truncated to `maxMigrations`. */
+  /** The migrations that lead to the best assignment of guests to nodes, truncated to `maxMigrations`. */
   readonly migrations: readonly Migration[];
   /** The assignment after `migrations`. */
   readonly reached: Assignment;
   /** Whether `migrations` is the complete list. */
   readonly isWhole: boolean;
-  /** Whether the timeout ended the search before it had found all migrations that obviously help. */
+  /** Whether the search timed out so early that clearly useful migrations may be missing. */
   readonly isPartial: boolean;
   /** The assignment after the complete list of migrations. */
   readonly whole: Assignment;
 }
 
 /**
- * Searches for the best assignment and the migrations that lead to it. Returns undefined if it finds none
- * better than the current one. After the migrations, the next plan should be empty.
+ * Searches for the best assignment and the migrations that lead to it. Returns undefined if it finds no
+ * assignment better than the current one. The result should be stable: planning again after these migrations
+ * should find nothing to do.
  */
 export function findBestAssignment(
   problem: Problem,
@@ -50,9 +51,11 @@ export function findBestAssignment(
 type SearchResult = Pick<FoundAssignment, 'migrations' | 'reached' | 'isPartial'>;
 
 /**
- * Tries to replace container restarts with live migrations. Restarts with marginal gains are removed after
- * the search, so the result may miss its target spread. If so, the search runs up to twice more: first
- * allowing only the remaining restarts, then only the unavoidable ones.
+ * Tries to replace container migrations, which need a restart, with live migrations of VMs.
+ *
+ * `searchInRounds` drops container migrations that gain little, so its result may miss `targetSpread`. In
+ * that case, the search is repeated up to twice. In the first retry, a running container may move only if it
+ * is still in the plan. In the second retry, it may move only if it must leave its node.
  */
 function withLiveMigrations(problem: Problem, first: SearchResult, isTimeUp: TimeCheck): SearchResult {
   let best = first;
@@ -96,8 +99,8 @@ function searchInRounds(problem: Problem, isTimeUp: TimeCheck): SearchResult | u
 }
 
 /**
- * Combines the migrations of two rounds. Returns a direct route to the second round's result if there is one,
- * and otherwise both lists in sequence.
+ * Combines the migrations of two search rounds. If possible, returns migrations that lead directly from the
+ * initial assignment to the second round's result. Otherwise concatenates the two lists.
  */
 function joinRounds(
   problem: Problem,
@@ -127,8 +130,8 @@ function startingFrom(
 }
 
 /**
- * Recomputes the target spreads without the load of units that are still on drained nodes, since those units
- * may be unable to leave. Returns the same object if nothing changes.
+ * Recomputes each resource's `targetSpread`, leaving out the load of guests that are still on drained nodes,
+ * since those guests may be unable to leave. Returns the same object if nothing changes.
  */
 function withoutUndrained(problem: Problem): Problem {
   const { capacity, used, demand, resources, isCounted, mayReceive, origin } = problem;
@@ -155,8 +158,8 @@ function withoutUndrained(problem: Problem): Problem {
 
 /**
  * Truncates the migrations to the policy's limit, and drops trailing ones that only prepare for later
- * migrations. If all of them are preparatory, they are kept, because otherwise no plan would ever make
- * progress.
+ * migrations. If every migration within the limit is preparatory, none is dropped, because otherwise no plan
+ * would ever make progress.
  */
 function truncateMigrations(
   problem: Problem,
@@ -165,7 +168,7 @@ function truncateMigrations(
 ): readonly Migration[] {
   const goal = findLoadGoal(problem);
   const assignment = currentAssignment(problem);
-  // The units that are in the middle of a detour.
+  // The units (groups of guests) that are on a temporary node and have to migrate again.
   const halfway = new Set<number>();
   const measure = () => [
     assignment.unmet,

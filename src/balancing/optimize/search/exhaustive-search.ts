@@ -14,7 +14,7 @@ import { mayMigrate } from '../state/may-move.ts';
 import { isBetter, isSatisfied, scoreOf } from '../state/objective.ts';
 import type { Search } from '../state/search-context.ts';
 
-/** The maximum number of assignments for an exhaustive search. */
+/** The exhaustive search is skipped if there are more possible assignments of guests to nodes than this. */
 const MAX_ASSIGNMENTS = 20_000;
 
 /** A sequence of migrations from the current assignment to another one. */
@@ -22,7 +22,7 @@ interface Path {
   /** The key of the resulting assignment (see `choicesOf`). */
   readonly key: number;
   readonly migrations: readonly Step[];
-  /** The cost of all migrations. Unlike `Assignment.cost`, it includes detours. */
+  /** The cost of all migrations. Unlike `Assignment.cost`, it includes migrations to temporary nodes. */
   readonly cost: number;
 }
 
@@ -48,7 +48,8 @@ export function searchExhaustively(
   // The array is a queue: the loop appends to it while iterating.
   for (const path of paths) {
     if (search.isStopped()) {
-      // Fall back to the greedy search, which finds one migration even after the timeout.
+      // If nothing was found, return undefined so that the caller falls back to the greedy search. That
+      // search finds one migration even after the timeout.
       if (best.migrations.length === 0) return undefined;
       break;
     }
@@ -72,21 +73,25 @@ export function searchExhaustively(
     }
   }
   const end = reachedBy(problem, best.migrations);
-  // The same migrations may be possible in an order that helps sooner.
+  // Try to reorder the migrations so that the most useful ones come first.
   const order = orderMigrations(problem, end.place, goal, search);
   const itsCost = order.migrations.reduce((sum, { unit }) => sum + at(problem.migrationCost, unit), 0);
   return order.complete && itsCost <= best.cost + 1 ? order : orderOf(best.migrations, end);
 }
 
-/** A unit with several possible nodes. `keys` maps each node to its term in the assignment's key. */
+/**
+ * A unit (a group of guests that migrate together) that has several possible nodes. `keys` maps each node to
+ * the number that is added to the assignment's key if the unit is on that node.
+ */
 interface Choice {
   readonly unit: number;
   readonly keys: ReadonlyMap<number, number>;
 }
 
 /**
- * Assigns a number to each possible node of each unit. The numbers of an assignment add up to a unique key,
- * which is 0 for the current assignment. Returns undefined if there are too many assignments.
+ * Gives each possible node of each unit a number. Adding up the numbers of the nodes that an assignment
+ * chooses yields a unique key for that assignment. The current assignment has the key 0. Returns undefined if
+ * there are too many assignments.
  */
 function choicesOf(start: Assignment): readonly Choice[] | undefined {
   const { units, nodes, origin, allowedTargets, held } = start.problem;
@@ -105,7 +110,7 @@ function choicesOf(start: Assignment): readonly Choice[] | undefined {
   return choices;
 }
 
-/** Whether moving the unit would break a satisfied Affinity. */
+/** Whether moving the unit would violate an Affinity rule that is currently satisfied. */
 function isInKeptAffinity(start: Assignment, unit: number): boolean {
   return rulesOf(start.rules.affinities, unit).some(
     (counted) => countBroken(counted) === 0 && Math.max(...counted.counts) > guestsOf(counted.rule, unit),

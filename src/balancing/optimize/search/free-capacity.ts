@@ -3,10 +3,13 @@ import { type Assignment, cloneAssignment, copyAssignment, moveUnit } from '../s
 import { isAllowedIgnoringMemory } from '../state/may-move.ts';
 import type { GreedyState } from './greedy-move.ts';
 
-/** Smaller amounts of memory are treated as rounding errors. */
+/** Amounts of memory below this value are treated as rounding errors. */
 const MIN_BYTES = 2 ** 20;
 
-/** Places a unit that has to move but fits on no node, by moving other units out of the way. */
+/**
+ * Moves other guests out of the way to place a unit (a group of guests that migrate together) that has to
+ * move but fits on no node.
+ */
 export function placeByFreeingCapacity(state: GreedyState, unit: number): boolean {
   const target = targetWithMostMemory(state.assignment, unit);
   return target !== undefined && gatherByFreeingCapacity(state, [unit], target);
@@ -14,8 +17,8 @@ export function placeByFreeingCapacity(state: GreedyState, unit: number): boolea
 
 /**
  * Moves units to a target that lacks memory for them, then moves other units until everything fits. This
- * helps if free memory is fragmented across nodes. It reverts all moves and returns false if it fails, or if
- * the result helps no rule or drain.
+ * helps if free memory is fragmented across nodes. Reverts all moves and returns false if the units cannot be
+ * made to fit, or if the result neither fixes a rule violation nor advances a drain.
  */
 export function gatherByFreeingCapacity(
   state: GreedyState,
@@ -66,14 +69,14 @@ function mostCrowdedNode(assignment: Assignment): number | undefined {
   return crowded;
 }
 
-/** A unit that leaves a crowded node, optionally swapped with a smaller `partner`. */
+/** A unit's move off a node that is short of memory. A smaller `partner` unit may move the opposite way. */
 interface Exchange {
   readonly unit: number;
   readonly target: number;
   readonly partner: number | undefined;
 }
 
-/** Returns the exchange with the best ratio of relief to cost for the crowded node. */
+/** Returns the exchange that reduces the memory shortage of the `crowded` node most, relative to its cost. */
 function bestExchange({ assignment, held }: GreedyState, crowded: number): Exchange | undefined {
   const { problem, free, place } = assignment;
   const { taken } = problem.memoryBudget;
@@ -103,7 +106,10 @@ function bestExchange({ assignment, held }: GreedyState, crowded: number): Excha
   return best;
 }
 
-/** Returns the cost of moving the unit. A unit that has already moved adds no migration, so it costs less. */
+/**
+ * Returns the cost of moving the unit. The cost is lower if the search has already moved the unit, because
+ * changing its target adds no migration to the plan.
+ */
 function addedCost({ problem, place }: Assignment, unit: number): number {
   const cost = at(problem.migrationCost, unit);
   return at(place, unit) === at(problem.origin, unit) ? cost : cost / 4;

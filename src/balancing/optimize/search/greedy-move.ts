@@ -8,25 +8,32 @@ import type { Search } from '../state/search-context.ts';
 /** The state of a greedy search. */
 export interface GreedyState extends BalancingState {
   readonly search: Search;
-  /** 1 for each unit that must keep its assigned node. */
+  /**
+   * A flag for each unit (a group of guests that migrate together). 1 means that the unit must keep its
+   * assigned node.
+   */
   readonly held: Uint8Array;
-  /** Whether moves may break preferred rules, to bring spreads within the tolerance. */
+  /** Whether moves may violate preferred rules in order to bring the imbalance within the tolerance. */
   readonly mayBreakPreferred?: boolean;
 }
 
 export interface ScoredMove {
   readonly unit: number;
   readonly target: number;
-  /** The move's relief relative to its cost. */
+  /**
+   * The move's relief divided by its cost. Relief measures how much closer the move brings its source and
+   * target nodes to their desired load ranges.
+   */
   readonly score: number;
 }
 
-/** Less relief than this is a rounding error. */
+/** A relief below this value is treated as a rounding error. */
 const RELIEF_EPSILON = 1e-9;
 
 /**
- * Makes the move with the best ratio of relief to cost for the node that is furthest from its goal. If no
- * move helps that node, it tries the next one. Returns false if no move helps any node.
+ * Picks the node that is furthest from its desired load range, and makes the highest-scoring move onto or off
+ * that node. If no move helps that node, the next furthest node is tried. Returns false if no move helps any
+ * node.
  */
 export function makeBestMove(state: GreedyState): boolean {
   const { assignment } = state;
@@ -43,7 +50,7 @@ export function makeBestMove(state: GreedyState): boolean {
   return false;
 }
 
-/** Returns the best move off a node that is above its goal, or onto a node that is below its goal. */
+/** Returns the best move off the node if its load is too high, or onto the node if its load is too low. */
 function bestMoveAt(state: GreedyState, penalties: Float64Array, node: number): ScoredMove | undefined {
   const { assignment, goal, held, mayBreakPreferred } = state;
   const { place, problem } = assignment;
@@ -63,7 +70,8 @@ function bestMoveAt(state: GreedyState, penalties: Float64Array, node: number): 
     if (held[unit] === 1 || !(leaves ? above : below)) continue;
     const relief = penalty - penaltyWith(state, node, unit, leaves ? -1 : 1);
     if (!leaves && relief <= RELIEF_EPSILON) continue;
-    // There are millions of moves, so skip units whose upper bound cannot beat the best move.
+    // There are millions of moves, so skip a unit if even its maximum relief cannot beat the best move so
+    // far.
     const most = relief + maxReliefOf(state, unit);
     if (most <= RELIEF_EPSILON || most <= (best?.score ?? 0) * minCost(assignment, unit)) continue;
     if (!leaves) {

@@ -14,9 +14,9 @@ import { placeByFreeingCapacity } from './free-capacity.ts';
 import { type GreedyState, makeBestMove, type ScoredMove } from './greedy-move.ts';
 
 /**
- * Improves an assignment with greedy moves. It moves guests off forbidden nodes, separates guests that must
- * be apart, follows preferred rules and then balances the load. It breaks a preferred rule only to get within
- * the tolerance.
+ * Improves an assignment of guests to nodes with greedy moves. It moves guests off forbidden nodes, separates
+ * guests that must be apart, applies preferred rules and then balances the load. It violates a preferred rule
+ * only if that is needed to bring the imbalance within the tolerance.
  */
 export function searchGreedily(state: GreedyState): void {
   moveMisplaced(state);
@@ -55,8 +55,9 @@ function followPreferences(state: GreedyState): void {
 }
 
 /**
- * Moves the units that must leave their nodes, largest first, because those fit on the fewest nodes. If
- * freeing capacity fails for a unit, it is tried again only for units of at most half that size.
+ * Moves the units (groups of guests that migrate together) that must leave their nodes. The largest units go
+ * first, because they fit on the fewest nodes. Once `placeByFreeingCapacity` has failed for a unit, it is
+ * only called for units of at most half that size.
  */
 function moveMisplaced(state: GreedyState): void {
   const { assignment, held } = state;
@@ -75,7 +76,7 @@ function moveMisplaced(state: GreedyState): void {
   }
 }
 
-/** Moves the guests of each separating rule until the rule holds, or no move helps. */
+/** Moves the guests of each anti-affinity or Spread rule until the rule is satisfied or no move helps. */
 function restoreSeparations(state: GreedyState): void {
   const { assignment, held } = state;
   assignment.problem.rules.separations.rules.forEach(({ restore, units }) => {
@@ -123,8 +124,8 @@ function bestTarget(
 }
 
 /**
- * Converts a cost in bytes to relief: the gain of moving that much memory from a node above its goal to a
- * node below its goal.
+ * Converts a migration cost in bytes to the scale of `reliefOf`, so that the two can be compared. The result
+ * is the gain of moving that many bytes of memory from an overloaded node to an underloaded one.
  */
 function costAsRelief({ assignment, goal }: GreedyState, cost: number): number {
   const memory = assignment.problem.resources.findIndex(({ name }) => name === 'memory');

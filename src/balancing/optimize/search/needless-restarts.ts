@@ -7,8 +7,9 @@ import { isBetterIgnoringCost, scoreOf } from '../state/objective.ts';
 import { isWithinTolerance, searchedImbalance } from '../state/spread.ts';
 
 /**
- * Removes migrations of running containers that only improve spreads within the tolerance, which is not worth
- * the downtime. A restart is kept if the plan would fall below `minimumGain` without it.
+ * Removes the container migrations that are not worth their downtime, since a running container has to
+ * restart to migrate. A migration is removed if it only lowers an imbalance that is already within the
+ * tolerance. However, it is kept if the plan needs it to reach `minimumGain`.
  */
 export function withoutNeedlessRestarts(
   problem: Problem,
@@ -32,7 +33,10 @@ export function withoutNeedlessRestarts(
   return kept;
 }
 
-/** Adds all running containers to `Problem.held`, except those in `allowed` and those that must leave. */
+/**
+ * Returns a copy of `Problem.held` that also marks running containers as immovable. A container stays movable
+ * if it has a migration in `allowed` or must leave its node.
+ */
 export function holdContainers(problem: Problem, allowed: readonly Migration[]): Uint8Array {
   const free = new Set(allowed.map(({ unit }) => unit));
   return problem.held.map((value, unit) =>

@@ -5,28 +5,37 @@ import { type LoadGoal, reliefOf, setLevel, totalPenalty } from '../state/load-g
 import { mayMoveUnit } from '../state/may-move.ts';
 import { type Random, randomBelow } from '../state/search-context.ts';
 
-/** The probabilities of a level change and of an exchange. All other changes move a single unit. */
+/**
+ * The probabilities that a random change is a `changeLevel` or an `exchange`. The remaining changes move a
+ * single unit (a group of guests that migrate together).
+ */
 const LEVEL_CHANGE_PROBABILITY = 0.02;
 const EXCHANGE_PROBABILITY = 0.3;
-/** The probability of gathering the guests of an Affinity, if any Affinity is broken. */
+/** The probability of moving all guests of an Affinity rule to one node, if any such rule is violated. */
 const GATHER_PROBABILITY = 0.1;
 
-/** The state of a random walk over assignments. Prices are in bytes, like migration costs. */
+/**
+ * The state of a random walk over assignments of units to nodes. Prices weigh other goals against the
+ * migration cost, so they are in bytes too.
+ */
 export interface Walk {
   readonly assignment: Assignment;
-  /** The load goal. The walk also varies its levels, because the best level is not known in advance. */
+  /**
+   * The desired load range of each node. The walk also shifts the ranges up and down, because the best
+   * `level` is not known in advance.
+   */
   readonly goal: LoadGoal;
-  /** 1 for each unit that must keep its assigned node. */
+  /** A flag for each unit. 1 means that the unit must keep its assigned node. */
   readonly held: Uint8Array;
-  /** The units that are not held. `moved` is the subset that has left its origin. */
+  /** The units that may move. `moved` lists those that have left their initial node. */
   readonly units: readonly number[];
   readonly moved: UnitList;
   readonly random: Random;
   /** The price of a guest that breaks a rule or must leave its node. */
   readonly unmetPrice: number;
-  /** The price of loads outside of the goal. */
+  /** The factor that converts load outside the desired ranges into a price. */
   penaltyPrice: number;
-  /** How much worse an accepted change typically is. */
+  /** The annealing temperature: the typical cost increase that the walk still accepts. */
   temperature: number;
 }
 
@@ -51,7 +60,7 @@ function drawFrom(units: readonly number[], random: Random): number {
   return units[randomBelow(units.length, random)] ?? 0;
 }
 
-/** Whether to accept a change with this additional cost. Always accepts one that costs less. */
+/** Decides at random whether to accept a change that adds this cost. A saving is always accepted. */
 function accepts({ random, temperature }: Walk, cost: number): boolean {
   return cost <= 0 || random() < Math.exp(-cost / temperature);
 }
@@ -72,7 +81,7 @@ function changeLevel(walk: Walk): void {
     setLevel(problem, goal, resource, level);
 }
 
-/** Tries to move the unit to a random node, with a bias towards its origin. */
+/** Tries to move the unit to a random node, with a bias towards its initial node. */
 function migrate(walk: Walk, unit: number): boolean {
   const { assignment, random } = walk;
   const { problem, place } = assignment;
@@ -99,7 +108,10 @@ function priceOf(walk: Walk, unit: number, target: number): number {
   );
 }
 
-/** Tries to move all units of an Affinity to one node, since single moves could make the rule worse. */
+/**
+ * Tries to move all units of an Affinity rule to one node in a single step. Moving them one at a time could
+ * temporarily add violations.
+ */
 function gather(walk: Walk, units: readonly number[]): boolean {
   const { problem, place } = walk.assignment;
   const target = randomBelow(problem.nodes.length, walk.random);
@@ -109,7 +121,7 @@ function gather(walk: Walk, units: readonly number[]): boolean {
   );
 }
 
-/** The maximum number of random draws to find enough units to swap with a large unit. */
+/** The maximum number of random draws when collecting small units to swap for one large unit. */
 const MAX_DRAWS = 30;
 
 /** Tries to swap a unit with another unit, or with several units of a similar total size. */
@@ -154,7 +166,10 @@ function moveTogether(walk: Walk, moves: readonly Step[]): boolean {
   return false;
 }
 
-/** Whether the unit's move from `source` to its assigned node is allowed, with all other units in place. */
+/**
+ * Whether the unit's move from `source` to its assigned node is allowed, assuming that all other units have
+ * already moved.
+ */
 function isAllowed(assignment: Assignment, unit: number, source: number): boolean {
   const target = at(assignment.place, unit);
   if (target === source) return true;
@@ -167,11 +182,11 @@ function isAllowed(assignment: Assignment, unit: number, source: number): boolea
 /** A set of units that supports random draws. */
 export interface UnitList {
   readonly units: readonly number[];
-  /** Adds or removes the unit, after it has moved. */
+  /** Updates the set after the unit has moved. The unit is removed if it is back on its initial node. */
   update(unit: number): void;
 }
 
-/** Tracks the units that are not at their origin. */
+/** Tracks the units that have left their initial node. */
 export function movedUnits({ problem, place }: Assignment, among: readonly number[]): UnitList {
   const units: number[] = [];
   const positions = new Int32Array(problem.units.length).fill(-1);

@@ -7,13 +7,18 @@ import { EPSILON, spreadOf } from '../state/spread.ts';
 
 /** Functions that relax a problem's goals, to avoid migrations that gain little. */
 
-/** How far a spread may exceed the best one found to save migrations, as a fraction of the tolerance. */
+/**
+ * How much worse than the best result a spread (highest minus lowest node utilisation) may be if that saves
+ * migrations. The value is a fraction of the tolerance.
+ */
 const RELAXATION_FRACTION = 0.1;
 
 /**
- * Raises each target spread that the plan missed, provided that the spread is within the tolerance. Returns
- * undefined if no target changes. Marginal gains below the tolerance are not worth a migration each, and with
- * a few large guests a target may be unreachable.
+ * Raises a resource's `targetSpread` if the plan missed it but still got within the tolerance. Returns
+ * undefined if no target changes.
+ *
+ * Within the tolerance, marginal gains are not worth extra migrations. The original target may also be
+ * unreachable, for example if the cluster has only a few large guests.
  */
 export function withRelaxedTargets(problem: Problem, reached: Assignment): Problem | undefined {
   const { tolerance } = problem;
@@ -28,14 +33,14 @@ export function withRelaxedTargets(problem: Problem, reached: Assignment): Probl
 }
 
 /**
- * The minimum relief that justifies a migration off a node that stays too full, as a fraction of its
- * capacity.
+ * If a node stays too full after the plan, each migration off it must free at least this fraction of the
+ * node's capacity.
  */
 const MIN_RELIEF = 0.01;
 
 /**
- * Holds small guests in place on nodes that the plan leaves too full anyway. Many small migrations are still
- * allowed if together they bring a node below its thresholds.
+ * Marks small guests as immovable if their node would still be too full after the plan. Small guests stay
+ * movable if their migrations together bring the node below its thresholds.
  *
  * @param whole The assignment after all migrations of the plan.
  */
@@ -57,10 +62,13 @@ export function withoutSlightRelief(problem: Problem, whole: Assignment): Proble
   return held.some((value, unit) => value !== problem.held[unit]) ? { ...problem, held } : problem;
 }
 
-/** A guest is small if it uses less than these fractions of its node. */
+/** A guest is small if it uses less than these fractions of its node's capacity. */
 const SMALL_GUEST = { cpu: MIN_RELIEF, memory: 0.02 };
 
-/** Holds small guests in place. If the load is already even, spreads may widen up to the tolerance. */
+/**
+ * Marks small guests as immovable. If the load is already balanced, also raises each `targetSpread` to the
+ * tolerance.
+ */
 export function withoutSmallGuests(problem: Problem): Problem {
   const { origin, resources, demand, capacity, tolerance } = problem;
   const count = resources.length;

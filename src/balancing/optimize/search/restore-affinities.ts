@@ -8,16 +8,17 @@ import { gatherByFreeingCapacity } from './free-capacity.ts';
 import type { GreedyState } from './greedy-move.ts';
 
 /**
- * Gathers as many guests of each broken Affinity as possible on the cheapest node. The gathered guests are
- * then held, because single moves could only separate them again. Guests that are alone on their node may
- * still move.
+ * For each violated Affinity rule, gathers as many of its guests as possible on one node, at the lowest
+ * migration cost. The gathered guests are then marked as immovable (`held`), because moving one of them would
+ * violate the rule again. Guests that could not be gathered may still move.
  */
 export function restoreAffinities(state: GreedyState): void {
   const { assignment, held, search } = state;
   const waiting = new Set(assignment.rules.affinities.rules);
   while (waiting.size > 0) {
     const [first] = waiting;
-    // Rules that share guests are handled consecutively.
+    // Prefer a rule that already has immovable guests, so that rules that share guests are handled
+    // consecutively.
     const affinity = [...waiting].find((each) => isAnchored(each, held)) ?? first;
     if (affinity === undefined) return;
     waiting.delete(affinity);
@@ -32,7 +33,7 @@ export function restoreAffinities(state: GreedyState): void {
   }
 }
 
-/** Gathers all guests of the Affinity on a node that lacks memory for them, by moving other guests away. */
+/** Gathers all of the rule's guests on a node that lacks memory for them, by moving other guests away. */
 function gatherOnFullNode(state: GreedyState, affinity: CountedRule): void {
   const { assignment, held } = state;
   const { units } = affinity.rule;
@@ -51,10 +52,10 @@ function isAnchored({ rule: { units, fixed } }: CountedRule, held: Uint8Array): 
   return fixed.some((count) => count > 0) || units.some((unit) => held[unit] === 1);
 }
 
-/** A node where guests of an Affinity can come together. */
+/** A candidate node for co-locating the guests of an Affinity rule. */
 interface CommonNode {
   readonly node: number;
-  /** The units that move to the node. */
+  /** The units (groups of guests that migrate together) that move to the node. */
   readonly units: readonly number[];
   /** The number of the rule's guests on the node after the moves. */
   readonly together: number;
@@ -70,7 +71,7 @@ function bestCommonNode(state: GreedyState, affinity: CountedRule): CommonNode |
   let best: CommonNode | undefined;
   for (const node of hostsFirst(affinity)) {
     if (best !== undefined && state.search.isStopped()) break;
-    // Skip a node with so few members that the first move to it would make the rule worse.
+    // Skip a node that hosts so few of the rule's guests that the first move to it would add a violation.
     if (at(counts, node) < most - largest) continue;
     if (best !== undefined && !mayBeBetter(state, rule, node, best)) continue;
     const found = commonNodeAt(state, rule, node);
@@ -79,15 +80,18 @@ function bestCommonNode(state: GreedyState, affinity: CountedRule): CommonNode |
   return best;
 }
 
-/** Returns all nodes, starting with those that already host members, which are usually the cheapest. */
+/**
+ * Returns all nodes. Those that already host some of the rule's guests come first, because they usually need
+ * the fewest migrations.
+ */
 function hostsFirst({ counts }: CountedRule): readonly number[] {
   const nodes = [...counts.keys()];
   return [...nodes.filter((node) => at(counts, node) > 0), ...nodes.filter((node) => at(counts, node) === 0)];
 }
 
 /**
- * Whether the node could beat `best` if all units that are not held could move there. This bound is cheaper
- * than checking each unit.
+ * Whether the node could beat `best`, assuming that all of the rule's movable units fit on it. This
+ * optimistic estimate is faster than checking each unit.
  */
 function mayBeBetter(
   { assignment: { problem, place }, held }: GreedyState,

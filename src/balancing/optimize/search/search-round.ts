@@ -14,11 +14,15 @@ import { searchExhaustively } from './exhaustive-search.ts';
 import { searchGreedily } from './greedy-search.ts';
 import { restoreAffinities } from './restore-affinities.ts';
 
-/** The maximum number of attempts in a round. Each retry holds the units that could not reach their node. */
+/**
+ * The maximum number of attempts in a search round. If a unit (a group of guests that migrate together)
+ * cannot reach its desired node, the next attempt treats it as immovable.
+ */
 const MAX_ATTEMPTS = 4;
 
 /**
- * Runs one search round and returns its migrations, or undefined if the result is no better than the start.
+ * Runs one search round and returns its migrations. Returns undefined if they do not improve on the initial
+ * assignment of units to nodes.
  */
 export function searchRound(original: Problem, search: Search): MigrationOrder | undefined {
   const before = scoreOf(currentAssignment(original));
@@ -33,8 +37,9 @@ export function searchRound(original: Problem, search: Search): MigrationOrder |
 }
 
 /**
- * Whether an assignment is closer to the goal than the start. If several nodes are equally busy, the first
- * migrations make progress without lowering the spread.
+ * Whether the nodes are closer to their desired load ranges in `reached` than they were initially. This
+ * detects progress that the score misses: if several nodes are equally busy, relieving just one of them does
+ * not lower the imbalance.
  */
 function isCloser(reached: Assignment, goal: LoadGoal): boolean {
   const start = currentAssignment(reached.problem);
@@ -44,14 +49,20 @@ function isCloser(reached: Assignment, goal: LoadGoal): boolean {
   );
 }
 
-/** Falls back to a beam search if some guests must leave their node and `order` leaves requirements unmet. */
+/**
+ * Falls back to a beam search if `order` does not complete all drains and satisfy all required rules. The
+ * fallback is used only if the problem has guests that must leave their node.
+ */
 function orBeamSearch(problem: Problem, order: MigrationOrder, search: Search): MigrationOrder {
   if (!problem.misplaced.some((count) => count > 0) || order.reached.unmet === 0) return order;
   const other = beamSearch(problem, search);
   return other !== undefined && other.reached.unmet < order.reached.unmet ? other : order;
 }
 
-/** Caps all spreads at the currently largest one, unless rules or drains require migrations. */
+/**
+ * Sets `Problem.ceiling` so that no resource becomes more imbalanced than the worst one is now. No ceiling is
+ * set if rules or drains require migrations.
+ */
 function withCeiling(problem: Problem): Problem {
   const start = currentAssignment(problem);
   if (start.unmet > 0) return problem;
@@ -60,9 +71,10 @@ function withCeiling(problem: Problem): Problem {
 }
 
 /**
- * Searches for an assignment that migrations can reach. If units cannot reach their node or need a detour, it
- * holds them and retries. If a rule or a drain is affected, it first retries without the `relieveAbove`
- * thresholds.
+ * Searches for an assignment that a valid sequence of migrations can reach. If some units cannot reach their
+ * desired node, or only by a detour via a temporary node, the search is repeated with those units immovable.
+ * If the blocked units have to move for a rule or a drain, the search is first repeated without the
+ * `relieveAbove` thresholds.
  */
 function searchWithinReach(original: Problem, goal: LoadGoal, search: Search): MigrationOrder {
   const held = Uint8Array.from(original.held);
@@ -143,7 +155,11 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
   if (best) moveUnit(assignment, best.unit, best.target);
 }
 
-/** Runs the greedy search and annealing, then orders the migrations. `held` is 1 for units that must stay. */
+/**
+ * Runs the greedy search and simulated annealing, then orders the migrations.
+ *
+ * @param held A flag for each unit. 1 means that the unit must keep its assigned node.
+ */
 function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: Search): Found {
   const greedy = currentAssignment(problem);
   const together = Uint8Array.from(held);
@@ -153,8 +169,8 @@ function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: 
   const wasInterrupted = search.isStopped() && !isSatisfied(scoreOf(greedy));
   const best = cloneAssignment(greedy);
   anneal(best, held, goal, search);
-  // Annealing is guided by the load goal, so it can miss a move that relieves a full node but makes the loads
-  // less even.
+  // If annealing moved nothing, try to relieve a full node directly. Annealing aims for even loads, so it can
+  // miss a move that relieves a full node but makes the loads less even.
   if (best.cost === 0) relieveOne(best, held);
   const orderTo = (wanted: Assignment): Found => {
     const order = orderMigrations(problem, wanted.place, goal, search);
@@ -162,7 +178,8 @@ function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: 
   };
   const found = orderTo(best);
   if (found.order.complete || search.isOver()) return found;
-  // The greedy assignment was built move by move, so it may be reachable even if the cheaper one is not.
+  // The annealed assignment is unreachable, so try the greedy one. It was built move by move, so a valid
+  // migration order is more likely to exist.
   const other = orderTo(greedy);
   return isBetter(scoreOf(other.order.reached), scoreOf(found.order.reached)) ? other : found;
 }

@@ -6,8 +6,9 @@ import { mayMoveUnit } from '../state/may-move.ts';
 import { utilizationOf } from '../state/spread.ts';
 
 /**
- * Redirects stopped guests to the nodes that would have the most headroom if all stopped guests were running.
- * The search itself has no preference, because stopped guests use no resources.
+ * Chooses better targets for the stopped guests that the plan migrates. Each goes to the node that would have
+ * the most headroom if all stopped guests were running. The main search picks their targets arbitrarily,
+ * because stopped guests use no resources.
  */
 export function redistributeStoppedGuests(
   problem: Problem,

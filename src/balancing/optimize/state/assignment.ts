@@ -11,22 +11,28 @@ import {
   rulesOf,
 } from './counted-rules.ts';
 
-/** The node of every unit, and the resulting loads and rule counts. `moveUnit` updates it in place. */
+/**
+ * A mapping of every unit (a group of guests that migrate together) to a node, with the resulting node loads
+ * and guest counts per rule. `moveUnit` updates an assignment in place.
+ */
 export interface Assignment {
   readonly problem: Problem;
   /** The node of each unit. */
   readonly place: Int16Array;
   /** The usage by node and resource, laid out like `Problem.used`. */
   readonly used: Float64Array;
-  /** The memory available to guests on each node. It is negative if the node is using its reserve. */
+  /**
+   * The memory available to guests on each node. It is negative if the node is already using its reserved
+   * memory.
+   */
   readonly free: Float64Array;
   /** The memory that each node may still commit to guests. */
   readonly uncommittedBytes: Float64Array;
   /** The CPUs that each node may still commit to guests. */
   readonly uncommittedCpus: Float64Array;
-  /** The guest counts for `Problem.rules`. */
+  /** For each rule in `Problem.rules`, the number of its guests on each node or in each failure domain. */
   readonly rules: Readonly<Record<keyof Rules, CountedRules>>;
-  /** The total migration cost of all units that are not at their origin, in bytes. */
+  /** The total migration cost of all units that have left their initial node, in bytes. */
   cost: number;
   /** The number of guests that still must leave their node or that break required rules. */
   unmet: number;
@@ -122,7 +128,9 @@ export function unmetChange({ problem, place, rules }: Assignment, unit: number,
   );
 }
 
-/** Returns the change in the number of guests that break preferred rules if the unit moves to the target. */
+/**
+ * Returns how moving the unit to the target would change the number of guests that violate preferred rules.
+ */
 export function unpreferredChange({ place, rules }: Assignment, unit: number, target: number): number {
   return allBrokenChange(rules.preferred, unit, at(place, unit), target);
 }
@@ -132,12 +140,15 @@ export function isMisplaced({ problem, place }: Assignment, unit: number): boole
   return mustLeave(problem, unit) && at(place, unit) === at(problem.origin, unit);
 }
 
-/** Whether the unit must leave its origin. */
+/** Whether the unit must leave its initial node. */
 export function mustLeave({ misplaced }: Problem, unit: number): boolean {
   return at(misplaced, unit) > 0;
 }
 
-/** Returns a repairable separation rule that has too many guests in the unit's domain, if there is one. */
+/**
+ * Returns an anti-affinity or Spread rule of the unit that has too many guests on the unit's node or in its
+ * failure domain. Only rules that the search should fix (`Rule.restore`) are considered.
+ */
 export function brokenSeparation(assignment: Assignment, unit: number): Rule | undefined {
   const node = at(assignment.place, unit);
   return rulesOf(assignment.rules.separations, unit).find(

@@ -2,18 +2,21 @@ import { moveCount } from '../../rules/skew.ts';
 import type { Rule, RuleGroup } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
 
-/** A group of rules with their guest counts under an assignment. */
+/** A group of placement rules, with counts of where each rule's guests are currently assigned. */
 export interface CountedRules extends Pick<RuleGroup, 'ofUnit'> {
   readonly rules: readonly CountedRule[];
 }
 
 export interface CountedRule {
   readonly rule: Rule;
-  /** The number of the rule's guests in each domain. */
+  /** The number of the rule's guests in each domain. A domain is a single node or a failure domain. */
   readonly counts: Int16Array;
 }
 
-/** Counts each rule's guests by domain. `place` holds the node of each unit. */
+/**
+ * Counts each rule's guests by domain. `place` holds the node of each unit (a group of guests that migrate
+ * together).
+ */
 export function countRules({ rules, ofUnit }: RuleGroup, place: Int16Array): CountedRules {
   const counted = rules.map((rule) => ({ rule, counts: Int16Array.from(rule.fixed) }));
   for (const { rule, counts } of counted) {
@@ -52,7 +55,10 @@ export function countBroken({ rule, counts }: CountedRule): number {
   return rule.behavior.countBroken(counts, rule.maxSkew);
 }
 
-/** Returns the change in `countBroken` over all repairable rules if the unit moves between two nodes. */
+/**
+ * Returns the sum of `brokenChange` over the unit's rules. Only rules that the search should fix
+ * (`Rule.restore`) are included.
+ */
 export function allBrokenChange(
   { rules, ofUnit }: CountedRules,
   unit: number,
@@ -75,7 +81,10 @@ export function brokenChange({ rule, counts }: CountedRule, unit: number, from: 
   return rule.behavior.brokenChange(counts, rule.maxSkew, { guests: guestsOf(rule, unit), source, target });
 }
 
-/** Whether the separation rules allow the unit's move. A unit may return to a node outside of all domains. */
+/**
+ * Whether the anti-affinity and Spread rules allow the unit's move. A target that belongs to no domain is
+ * allowed, so that the search can move a unit back to such a node.
+ */
 export function keepsApart({ rules, ofUnit }: CountedRules, unit: number, from: number, to: number): boolean {
   for (const position of ofUnit[unit] ?? []) {
     const counted = rules[position];
@@ -89,7 +98,7 @@ export function keepsApart({ rules, ofUnit }: CountedRules, unit: number, from: 
   return true;
 }
 
-/** Whether the node's domain has more guests than the separation rule allows. */
+/** Whether the node's domain has more guests than an anti-affinity or Spread rule allows. */
 export function hasTooMany({ rule, counts }: CountedRule, node: number): boolean {
   if (rule.behavior.relation !== 'Apart') return false;
   return at(counts, at(rule.domainOf, node)) > rule.behavior.maxPerDomain(counts, rule.maxSkew);

@@ -6,7 +6,10 @@ import { EPSILON } from './spread.ts';
 /** The number of half percentage points in 100 %. */
 export const HALF_POINTS = 200;
 
-/** Returns the total excess of all nodes over their thresholds, in half percentage points, rounded up. */
+/**
+ * Returns how far the nodes exceed their usage thresholds (`relieveAbove`), summed over all nodes. The result
+ * is in half percentage points, rounded up.
+ */
 export function overfullOf(assignment: Assignment): number {
   let sum = 0;
   for (let slot = 0; slot < assignment.used.length; slot += 1) {
@@ -15,7 +18,7 @@ export function overfullOf(assignment: Assignment): number {
   return sum;
 }
 
-/** Returns the excess for one resource of one node, after subtracting `less` from its usage. */
+/** Returns how far one resource of one node would exceed its threshold if its usage dropped by `less`. */
 function overfullWith(
   { problem: { threshold, capacity }, used }: Assignment,
   slot: number,
@@ -25,7 +28,10 @@ function overfullWith(
   return beyond > EPSILON ? Math.ceil(beyond * HALF_POINTS - EPSILON) : 0;
 }
 
-/** Returns how much the unit's departure lowers its node's excess, in half percentage points. */
+/**
+ * Returns how much moving a unit (a group of guests that migrate together) off its node would reduce that
+ * node's usage above the thresholds. The result is in half percentage points.
+ */
 export function relievedBy(assignment: Assignment, unit: number): number {
   const { problem, place } = assignment;
   const count = problem.resources.length;
@@ -38,7 +44,7 @@ export function relievedBy(assignment: Assignment, unit: number): number {
   return sum;
 }
 
-/** Returns the nodes above their thresholds, as a plan reports them. */
+/** Returns the nodes above their thresholds, in the format of `Plan.fullNodes`. */
 export function fullNodes({ problem, used }: Assignment): readonly FullNode[] {
   const { nodes, resources, threshold, capacity, pressure } = problem;
   return nodes.flatMap(({ name }, node) =>
@@ -54,7 +60,10 @@ export function fullNodes({ problem, used }: Assignment): readonly FullNode[] {
   );
 }
 
-/** Whether the target stays within its thresholds after the unit arrives, and is not under pressure. */
+/**
+ * Whether the target node stays within its thresholds after the unit arrives. Always false for a node with
+ * excessive pressure stall (PSI) readings.
+ */
 export function staysWithinThresholds({ problem, used }: Assignment, unit: number, target: number): boolean {
   const { threshold, demand, resources, pressure } = problem;
   const count = resources.length;
@@ -67,7 +76,7 @@ export function staysWithinThresholds({ problem, used }: Assignment, unit: numbe
   return true;
 }
 
-/** Whether the unit's origin was above its thresholds before any move. */
+/** Whether the unit's initial node was above a threshold before any move. */
 export function isFromFullNode(
   { problem: { threshold, used, origin, resources } }: Assignment,
   unit: number,

@@ -3,21 +3,21 @@ import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
 
 /**
- * The desired load range of each node. For each resource, utilisation should be between a common level and
- * that level plus the target spread. If every node is in range, the target is met, so the search can evaluate
- * each node separately.
+ * The desired load range of each node. For each resource, every node's utilisation should be between `level`
+ * and `level + targetSpread`. If all nodes are in that range, no two of them differ by more than
+ * `targetSpread`. This lets the search evaluate each node separately.
  */
 export interface LoadGoal {
   /** The lowest desired utilisation of each resource. */
   readonly level: Float64Array;
-  /** The bounds by node and resource. They are infinite for drained nodes. */
+  /** The bounds of the desired usage, by node and resource. They are infinite for drained nodes. */
   readonly low: Float64Array;
   readonly high: Float64Array;
   /** The penalty for each byte or CPU outside the range, by resource. */
   readonly weight: Float64Array;
 }
 
-/** Returns the goal that requires moving the least load. */
+/** Returns the load ranges that can be reached by moving the least load. */
 export function findLoadGoal(problem: Problem): LoadGoal {
   const { resources, capacity } = problem;
   const goal: LoadGoal = {
@@ -33,7 +33,7 @@ export function findLoadGoal(problem: Problem): LoadGoal {
   return goal;
 }
 
-/** Changes the level of one resource in place. */
+/** Sets `goal.level` for one resource, and updates each node's range to match. */
 export function setLevel(problem: Problem, goal: LoadGoal, resource: number, level: number): void {
   const { resources, capacity, isCounted } = problem;
   const targetSpread = targetSpreadOf(problem, resource);
@@ -48,8 +48,8 @@ export function setLevel(problem: Problem, goal: LoadGoal, resource: number, lev
 }
 
 /**
- * Returns the upper bound of a node's range. It is capped at the node's threshold, but falls below the common
- * level only if the node is under pressure.
+ * Returns the upper bound of a node's range, capped at the node's usage threshold. The cap can push the bound
+ * below `level` only if the node has excessive pressure stall (PSI) readings.
  */
 function highest(
   { capacity, threshold, pressure }: Problem,
@@ -64,12 +64,15 @@ function highest(
 
 const BISECTIONS = 40;
 
-/** Sets the level at which the total load above the range equals the total shortfall below it. */
+/**
+ * Sets `goal.level` so that the nodes above their range have as much surplus load as the nodes below their
+ * range lack.
+ */
 function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
   const { used, capacity } = problem;
   const leaving = leavingDemand(problem, resource);
   const average = (countedSum(problem, used, resource) + leaving) / countedSum(problem, capacity, resource);
-  // Every reachable range contains the average load.
+  // Only try ranges that contain the average utilisation, because no other range can hold all nodes.
   let [lower, upper] = [average - targetSpreadOf(problem, resource), average];
   for (let step = 0; step < BISECTIONS; step += 1) {
     const level = (lower + upper) / 2;
@@ -80,7 +83,7 @@ function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
   setLevel(problem, goal, resource, (lower + upper) / 2);
 }
 
-/** Returns the total load above the goal minus the total shortfall below it. */
+/** Returns the surplus load of the nodes above their range, minus the shortfall of those below it. */
 function surplus({ isCounted, resources, used }: Problem, { low, high }: LoadGoal, resource: number): number {
   let sum = 0;
   for (let slot = resource; slot < isCounted.length * resources.length; slot += resources.length) {
@@ -114,13 +117,13 @@ function targetSpreadOf({ resources }: Problem, resource: number): number {
   return resources[resource]?.targetSpread ?? 0;
 }
 
-/** An assignment and its load goal. */
+/** An assignment of guests to nodes, and the load ranges that it should reach. */
 export interface BalancingState {
   readonly assignment: Assignment;
   readonly goal: LoadGoal;
 }
 
-/** Returns how far the node is outside its goal, summed over all resources. */
+/** Returns the node's penalty: how far its load is outside the desired range, summed over all resources. */
 export function penaltyOf(balancing: BalancingState, node: number): number {
   return penaltyWith(balancing, node, 0, 0);
 }
@@ -133,7 +136,10 @@ export function totalPenalty(balancing: BalancingState): number {
   return sum;
 }
 
-/** Returns a node's penalty after the unit arrives (`times` is 1) or leaves (`times` is -1). */
+/**
+ * Returns the penalty that a node would have after a unit (a group of guests that migrate together) arrives
+ * or leaves. `times` is 1 for an arrival and -1 for a departure.
+ */
 export function penaltyWith(
   { assignment: { problem, used }, goal: { low, high, weight } }: BalancingState,
   node: number,
@@ -162,7 +168,7 @@ export function reliefOf(balancing: BalancingState, unit: number, target: number
   );
 }
 
-/** Returns an upper bound for one node's relief from the unit's arrival or departure. */
+/** Returns an upper bound for how much the unit's arrival or departure can lower one node's penalty. */
 export function maxReliefOf({ assignment, goal: { weight } }: BalancingState, unit: number): number {
   const { demand } = assignment.problem;
   let sum = 0;

@@ -9,14 +9,15 @@ import { isFromFullNode, staysWithinThresholds } from './full-nodes.ts';
 const SLACK_BYTES = 1;
 
 /**
- * Whether the search may assign the unit to the target. `mayMigrate` later decides whether the unit can get
- * there without breaking an Affinity on the way.
+ * Whether the search may assign a unit (a group of guests that migrate together) to the target node. Affinity
+ * rules are not checked here. `mayMigrate` checks them later, when the migrations are ordered.
  */
 export function mayMoveUnit(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, free, place } = assignment;
   if (target === at(problem.origin, unit)) {
     if (at(place, unit) === target) return true;
-    // If a unit returns to its origin, that node may become as full as it was, but no fuller.
+    // A unit may return to its initial node even if that node was already short of memory, provided that the
+    // shortage does not grow.
     const before = Math.min(0, at(problem.memoryBudget.free, target));
     return (
       !mustLeave(problem, unit) &&
@@ -27,7 +28,7 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
   }
   if (!fits(assignment, unit, target)) return false;
   if (isSuitable(assignment, unit, target)) return true;
-  // An urgent move may go to an unsuitable node, but only if there is no suitable one.
+  // An urgent move may violate the soft constraints, but only if no node satisfies them.
   return isUrgent(assignment, unit, target) && !hasSuitableTarget(assignment, unit);
 }
 
@@ -41,7 +42,7 @@ export function isAllowedIgnoringMemory(assignment: Assignment, unit: number, ta
   );
 }
 
-/** Whether the unit meets the hard constraints on a node other than its origin. */
+/** Whether the unit meets the hard constraints on the target node. */
 function fits(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, place } = assignment;
   return (
@@ -77,7 +78,7 @@ function isWithinOvercommit(
   );
 }
 
-/** Whether the unit moves for a rule or a drained node, and not only for balance. */
+/** Whether a rule or a drain requires the move, as opposed to load balancing alone. */
 function isNecessary(assignment: Assignment, unit: number, target: number): boolean {
   return mustLeave(assignment.problem, unit) || unmetChange(assignment, unit, target) < 0;
 }
@@ -96,7 +97,10 @@ function hasSuitableTarget(assignment: Assignment, unit: number): boolean {
   );
 }
 
-/** Whether the unit can migrate to the target as the next step after `reached`, without breaking a rule. */
+/**
+ * Whether the unit can migrate to the target next, without violating a rule. `reached` is the assignment
+ * after the plan's earlier migrations.
+ */
 export function mayMigrate(reached: Assignment, unit: number, target: number): boolean {
   return (
     fits(reached, unit, target) &&
@@ -116,12 +120,12 @@ function hasFreeMemory(
   return at(free, target) >= demand || (demand === 0 && memoryBudget.stopped[unit] === true);
 }
 
-/** Whether all separation rules allow the unit on the target. */
+/** Whether all required anti-affinity and Spread rules allow the unit on the target. */
 function keepsSeparations({ rules, place }: Assignment, unit: number, target: number): boolean {
   return keepsApart(rules.separations, unit, at(place, unit), target);
 }
 
-/** Whether the unit's move makes no Affinity worse. */
+/** Whether the unit can move without adding a violation to any required Affinity rule. */
 function keepsAffinities(assignment: Assignment, unit: number, target: number): boolean {
   const source = at(assignment.place, unit);
   return rulesOf(assignment.rules.affinities, unit).every(

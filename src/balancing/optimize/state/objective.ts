@@ -6,22 +6,30 @@ import { countBroken } from './counted-rules.ts';
 import { HALF_POINTS, overfullOf } from './full-nodes.ts';
 import { EPSILON, isIdle, spreadOf } from './spread.ts';
 
-/** The score of an assignment. Scores are compared field by field in this order, and lower is better. */
+/**
+ * The score of an assignment of guests to nodes. Scores are compared field by field in the order below, and
+ * lower is better.
+ *
+ * The spread of a resource is the difference between the highest and the lowest node utilisation.
+ */
 export interface Score {
   /** The number of guests that must leave their node or that break required rules. */
   readonly unmet: number;
   /** How far nodes exceed `relieveAbove`, in half percentage points, rounded up. */
   readonly overfull: number;
-  /** The committed GiB and CPUs above the overcommit limits. Only urgent migrations can raise this value. */
+  /**
+   * How far nodes exceed the overcommit limits, as the sum of GiB and CPUs. Only migrations for a rule, a
+   * drain or a full node can raise this value.
+   */
   readonly overcommitted: number;
   /**
-   * How far spreads exceed the tolerance, in half percentage points, rounded up. A smaller difference is not
-   * worth a migration.
+   * How far the spreads exceed the tolerance, in half percentage points, rounded up. The value is rounded
+   * because a gain of less than half a point is not worth a migration.
    */
   readonly intolerable: number;
   /** The number of guests that break preferred rules. */
   readonly unpreferred: number;
-  /** How far spreads exceed their targets, in half percentage points, rounded up. */
+  /** How far the spreads exceed `targetSpread`, in half percentage points, rounded up. */
   readonly excess: number;
   /** The cost of the migrations, in bytes. */
   readonly cost: number;
@@ -53,7 +61,7 @@ export function isBetter(score: Score, than: Score): boolean {
   return score.cost < than.cost - 1;
 }
 
-/** Returns the score without its balance components. */
+/** Returns the score with the two fields that measure load imbalance set to 0. */
 export function withoutBalance(score: Score): Score {
   return { ...score, intolerable: 0, excess: 0 };
 }
@@ -62,15 +70,18 @@ export function isBetterIgnoringCost(score: Score, than: Score): boolean {
   return isBetter({ ...score, cost: 0 }, { ...than, cost: 0 });
 }
 
-/** Whether an improvement may justify a plan. A plan that only balances must gain at least `minimumGain`. */
+/**
+ * Whether the score has improved enough to possibly justify a plan. If only the load balance has improved,
+ * the gain must be at least `minimumGain`.
+ */
 export function isWorthwhile(score: Score, than: Score, { minimumGain }: Problem): boolean {
   if (!isBetterIgnoringCost(score, than)) return false;
   const isMore = isBetterIgnoringCost(withoutBalance(score), withoutBalance(than));
-  // Rounding can hide up to one half point of gain for each of the two resources.
+  // Add 2, because rounding can hide half a percentage point of gain for CPU and another half for memory.
   return isMore || than.excess - score.excess + 2 >= minimumGain * HALF_POINTS;
 }
 
-/** Whether only the cost could still be lower. */
+/** Whether all goals are met, so that only the migration cost could still be improved. */
 export function isSatisfied({ unmet, overfull, overcommitted, unpreferred, excess }: Score): boolean {
   return unmet + overfull + overcommitted + unpreferred + excess === 0;
 }

@@ -7,11 +7,14 @@ export interface Search {
    * Whether the search deadline has passed. If so, the best result so far is used and no new search starts.
    */
   isStopped(): boolean;
-  /** Whether the planning deadline has passed. If so, the plan consists of the migrations ordered so far. */
+  /**
+   * Whether the planning deadline has passed. If so, the plan includes only the migrations whose execution
+   * order has already been decided.
+   */
   isOver(): boolean;
 }
 
-/** Returns whether the given fraction of the planning timeout has elapsed. The default is 1. */
+/** Returns whether the given fraction of the planning timeout has elapsed. `fraction` defaults to 1. */
 export type TimeCheck = (fraction?: number) => boolean;
 
 /** The fraction of the planning timeout for searching. The remainder is for ordering the migrations. */
@@ -20,8 +23,8 @@ const SEARCH_TIME_FRACTION = 0.8;
 /**
  * Creates a search with a fixed seed, so that repeated planning gives the same result.
  *
- * @param isTimeUp The timeout check for very large clusters. A plan that times out depends on the machine's
- *   speed.
+ * @param isTimeUp The timeout check, which matters for very large clusters. If planning times out, the result
+ *   depends on the machine's speed.
  */
 export function createSearch(isTimeUp: TimeCheck): Search {
   return {

@@ -4,10 +4,13 @@ import { cpuSpeedOf } from '../problem/resource-load.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
 
-/** The rounding tolerance for comparing spreads. */
+/** The tolerance for floating-point errors when utilisations are compared. */
 export const EPSILON = 1e-9;
 
-/** Returns the difference between the highest and the lowest node utilisation, ignoring drained nodes. */
+/**
+ * Returns the spread of a resource: the difference between the highest and the lowest node utilisation.
+ * Drained nodes are ignored.
+ */
 export function spreadOf({ problem, used }: Assignment, resource: number): number {
   const { capacity, isCounted, resources } = problem;
   let highest = Number.NEGATIVE_INFINITY;
@@ -58,7 +61,7 @@ export function spreadImbalance(assignment: Assignment): Imbalance {
   };
 }
 
-/** Returns the imbalance of the resources that the search evens out. */
+/** Returns the imbalance without the resources that the search ignores, such as CPU under bursty load. */
 export function searchedImbalance(assignment: Assignment): Imbalance {
   const all = spreadImbalance(assignment);
   const resources = all.resources.filter((_, position) => !assignment.problem.resources[position]?.isIgnored);
@@ -70,12 +73,16 @@ export function isWithinTolerance({ value, tolerance }: Imbalance): boolean {
 }
 
 /**
- * The fraction of the tolerance that separates bursts from slow growth. A slowly growing spread was already
- * close to the tolerance a few minutes ago.
+ * A spread up to this fraction of the tolerance counts as well within the tolerance. This distinguishes a
+ * burst from slow growth: a slowly growing spread was already close to the tolerance a few minutes before
+ * exceeding it.
  */
 const WELL_WITHIN = 0.9;
 
-/** Whether the cluster was well within the tolerance some minutes ago, with its guests where they are now. */
+/**
+ * Whether the imbalance was well within the tolerance some minutes ago. The guests' earlier loads are
+ * attributed to their current nodes.
+ */
 export function wasWellWithinTolerance(
   present: Assignment,
   settings: Pick<BalanceSettings, 'cpuSpeeds'>,
