@@ -7,8 +7,8 @@ import type {
 import type { OwnKind } from '../resources/kinds.ts';
 
 /**
- * The restricted API client for controllers. It can change only our own kinds, and cannot evict pods.
- * Changing a Node, a Machine or a pod requires an authority from `NodeAccess`.
+ * The restricted API client for controllers. It can change only the operator's custom resources, and cannot
+ * evict pods. Write access to Nodes, Cluster API Machines and pods is granted separately by `NodeAccess`.
  */
 export interface ControllerClient extends Pick<ApiClient, 'get' | 'list'> {
   readonly applyStatus: <T extends KubernetesObject>(

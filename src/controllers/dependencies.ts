@@ -21,6 +21,6 @@ export interface ControllerDependencies {
   readonly kubernetesNodes: KnownNodes;
   readonly leadership: Leadership;
   readonly planner: Planner;
-  /** Aborted one shutdown grace period after the reconcile's signal. */
+  /** Aborted when the shutdown grace period ends, so it outlasts the reconcile's own signal. */
   readonly graceSignal: AbortSignal;
 }

@@ -50,27 +50,33 @@ type ControllerName = (typeof CONTROLLERS)[number];
 
 /** A controller that is wired and ready to run. */
 export interface Controller extends Pick<ControllerOptions, 'name' | 'queue' | 'deadline' | 'reconcile'> {
-  /** Whether it starts only after the caches of all policies and maintenances have synced. */
+  /** Whether the controller starts only after the BalancePolicy and NodeMaintenance caches have synced. */
   readonly waitsForPeers: boolean;
-  /** Releases its resources after all controllers have stopped. */
+  /** Releases the controller's resources. Called after all controllers have stopped. */
   close?(): Promise<void>;
 }
 
 /**
- * The worker pool of each controller. One namespace may use half of the workers. If all are busy, up to 24
- * other namespaces each get a reserve worker.
+ * The worker pool of each controller. One namespace may use at most half of the regular workers. If all
+ * regular workers are busy, up to 24 other namespaces each get one reserve worker.
  */
 const WORKER_POOL = { workers: 8, reserve: 24 } as const;
 /** The maximum number of concurrent reconciles per controller. */
 export const WORKERS = WORKER_POOL.workers + WORKER_POOL.reserve;
 
-/** The deadline of a probe. An unresponsive endpoint costs 35 s by default before the next one is tried. */
+/**
+ * The deadline for probing a PveCluster. It allows for failover: by default, an unresponsive endpoint takes
+ * 35 s to time out before the next endpoint is tried.
+ */
 export const PROBE_DEADLINE: Deadline = {
   milliseconds: 120_000,
   message:
     'The probe took more than 2 minutes, because the endpoints respond too slowly: check `spec.endpoints`, the network, and that pveproxy runs.',
 };
-/** The deadline of a reconcile that plans. Proxmox needs 30 s to report each node that hangs. */
+/**
+ * The deadline of a reconcile that plans migrations. It is long because each request to a hung Proxmox node
+ * takes 30 s to fail.
+ */
 export const PLANNING_DEADLINE: Deadline = {
   milliseconds: 300_000,
   message:
@@ -128,7 +134,7 @@ export function createQueue(
 ): WorkQueue {
   const observer = controller && observers?.queue(controller);
   const ownersOf = (key: string) => {
-    // A deleted object has no cluster.
+    // A deleted object is no longer in the cache, so it is grouped by its namespace only.
     const cluster = objects?.get(key)?.spec.clusterRef.name;
     return [parseKey(key).namespace, ...(cluster === undefined ? [] : [cluster])];
   };

@@ -90,7 +90,8 @@ export function createOperator(options: OperatorOptions) {
       const schemaPolling = schemas.poll(signal);
       await orAborted(runUntilStopped(), lost);
       await schemaPolling;
-      // This is skipped after an error: work may still be running, so the Lease must expire by itself.
+      // If the controllers throw, the Lease is deliberately left to expire, because work may still be
+      // running.
       await elector?.release();
       logger.info({}, 'Stopped operator');
     },

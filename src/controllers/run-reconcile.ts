@@ -22,7 +22,10 @@ export interface ReconcileHandlers {
   fail(error: unknown): Promise<ReconcileResult>;
 }
 
-/** Errors of the API server or the operator. They are rethrown so that the work queue retries. */
+/**
+ * The errors that the API server or the operator itself causes. They are not stored in the object's status,
+ * but rethrown so that the work queue retries.
+ */
 const REQUEUED_ERRORS = [
   'Conflict',
   'ObjectGone',

@@ -17,7 +17,7 @@ const NOTICE = `The CustomResourceDefinition is ${OLDER_CRD}. `;
 const SCHEMA_REJECTION_CODES: ReadonlySet<number | undefined> = new Set([400, 422, 500]);
 
 /**
- * The status fields of each kind that must never be pruned. Without them, the next process would repeat a
+ * The status fields of each kind that must never be pruned. Without them, a restarted operator would repeat a
  * migration or a reboot.
  */
 const REQUIRED_STATUS_FIELDS: Readonly<Record<string, readonly string[]>> = {
@@ -81,7 +81,8 @@ export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchema
       try {
         return await write();
       } catch (error) {
-        // The CRDs may have been rolled back a moment ago.
+        // If the status was rejected, reload the schemas and retry once. The CRDs may just have been rolled
+        // back.
         const isRejected = error instanceof ApiError && SCHEMA_REJECTION_CODES.has(error.status);
         if (isRejected && (await schemas.refresh(signal))) return await write();
         throw error;

@@ -58,7 +58,9 @@ export function createServedSchemas({
   }
 
   return {
-    /** Returns the served status schema of a kind, or the built-in one until the served schema is known. */
+    /**
+     * Returns a kind's status schema. Uses the operator's built-in schema until the served schema is known.
+     */
     statusOf(kind: string): StructuralSchema | undefined {
       const own = KINDS.find((known) => known.kind === kind);
       return (served.get(kind) ?? (own && kindSchema(own.kind)))?.properties?.status;
@@ -83,7 +85,7 @@ function schemasIn(document: unknown): ReadonlyMap<unknown, StructuralSchema> {
   const schemas = Object.values(fieldsOf(fieldsOf(fieldsOf(document).components).schemas));
   const byKind = schemas.flatMap((schema) =>
     listOf(fieldsOf(schema)['x-kubernetes-group-version-kind']).map(
-      // Safe: the API server publishes the schemas of our CRDs as they are.
+      // The cast is safe, because the API server publishes the schemas of our CRDs unchanged.
       (id) => [fieldsOf(id).kind, schema as StructuralSchema] as const,
     ),
   );

@@ -23,13 +23,13 @@ export interface StatusRecord<T, S> {
   /** The object as it was last read or written. */
   readonly object: T;
   /**
-   * Writes the change once, unless it is a no-op. Throws Conflict if the object has changed since it was
-   * read.
+   * Writes the change without retrying. Skips the write if nothing changes. Throws `Conflict` if the object
+   * has changed since it was read.
    */
   store(change: StatusChangeOf<S>): Promise<void>;
   /**
-   * Retries until the change is written. Use it for data that must not be lost, such as a UPID or an outcome.
-   * Throws ObjectGone.
+   * Retries until the change is written. Use it for data that must not be lost, such as a Proxmox task ID or
+   * a migration's outcome. Throws `ObjectGone` if the object has been deleted.
    */
   storeWithRetry(change: StatusChangeOf<S>): Promise<void>;
   readonly status: S;
@@ -95,7 +95,8 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
   const { client, kind, clock, random, logger, signal, graceSignal } = options;
   const { memory = { restore: (status) => status, remember: () => undefined } } = options;
   const prepareForWrite = (status: S) => trimToMaxSize(options.beforeWrite?.(status) ?? status);
-  // `written` excludes the restored fields, so that the next write sees a difference and stores them.
+  // `written` is the status as the API server has it, without the fields restored from memory. The next
+  // `store` therefore sees a difference and writes the restored fields back.
   let written = statusOf(options.object);
   let object: T = { ...options.object, status: memory.restore(written) };
   memory.remember(statusOf(object));
@@ -155,8 +156,8 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
 export const MAX_STATUS_BYTES = 480 * 1024;
 
 /**
- * Drops the oldest history entries until the status fits `MAX_STATUS_BYTES`. The other lists fit even if all
- * are full.
+ * Drops the oldest `status.history` entries until the status fits `MAX_STATUS_BYTES`. No other list needs
+ * trimming, because the rest of the status fits even if every list has its maximum length.
  */
 export function trimToMaxSize<S extends object>(status: S): S {
   if (!('history' in status) || !Array.isArray(status.history)) return status;

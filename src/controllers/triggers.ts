@@ -10,7 +10,7 @@ import type { ClusterDirectory } from './physical-cluster/cluster-directory.ts';
 /** The annotations that the operator reacts to. */
 export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES];
 
-/** Whether a change needs a reconcile. Our own status writes do not, but a deleted status does. */
+/** Whether a watch event triggers a reconcile. Status updates are ignored, unless the status was removed. */
 function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMaintenance>): boolean {
   if (change.kind !== 'Updated') return true;
   const { object, previous } = change;
@@ -34,7 +34,10 @@ export interface Caches {
 /** The cache of a kind whose objects refer to a PveCluster. */
 export type DependentCache = Caches['policies' | 'maintenances'];
 
-/** Enqueues a PveCluster if it changes, if its connection fails, or if it may no longer be a duplicate. */
+/**
+ * Enqueues a PveCluster if it changes or its connection fails. When a PveCluster is deleted, also enqueues
+ * all PveClusters with the reason `DuplicateCluster`, because they may no longer be duplicates.
+ */
 export function watchClusters(
   queue: WorkQueue,
   clusters: Caches['clusters'],

@@ -13,9 +13,9 @@ export interface EndedMigration {
   readonly namespace: string;
   readonly policy: string;
   readonly outcome: Outcome;
-  /** The migrated memory, rounded as in the record. Undefined if unknown. */
+  /** The migrated memory size, rounded as in the policy's status. Undefined if unknown. */
   readonly memoryBytes: number | undefined;
-  /** The task's duration, in Proxmox time. Undefined if there was no task. */
+  /** The migration task's duration, by Proxmox's clock. Undefined if no task was started. */
   readonly milliseconds: number | undefined;
   readonly downtime?: Downtime;
 }

@@ -111,7 +111,8 @@ async function evaluateWhenDue(cycle: PolicyContext): Promise<ReconcileResult> {
   if (milliseconds > 0) return { kind: 'RequeueAfter', milliseconds };
   const statsDelayMs = await statisticsDelayMs(cycle);
   if (statsDelayMs === 0) return await evaluateAndStart(cycle);
-  // Adopt now: an untracked migration that ends during the wait would never be recorded.
+  // Adopt running migrations that the status does not list before waiting for fresh statistics. If such a
+  // migration ended during the wait, it would never be recorded.
   if (mayAdopt(cycle) && (await adoptUntrackedMigrations(cycle, await cycle.readInventory(signal))))
     return await reportMigrating(cycle);
   return { kind: 'RequeueAfter', milliseconds: Math.min(statsDelayMs, SETTLE_POLL_MS) };
@@ -156,7 +157,8 @@ async function storeActivity(
 ): Promise<void> {
   const { observedGeneration, evaluation } = record.status;
   const isCurrent = observedGeneration === record.object.metadata.generation;
-  // Keep `Balanced` unchanged during a run that continues within the tolerance.
+  // A plan may keep migrating guests when the imbalance is already within the tolerance. Leave the `Balanced`
+  // condition unchanged in that case.
   const isBalanced = isCurrent && evaluation?.result === 'Balanced';
   const updates = isBalanced ? conditions.filter(({ type }) => type !== 'Balanced') : conditions;
   await record.storeConditions(updates, (status) => ({ ...status, activity }));
@@ -174,8 +176,8 @@ type FailureContext = Pick<PolicyContext, 'record' | 'memory' | 'announce' | 'lo
 
 async function fail(shared: FailureContext, error: unknown): Promise<ReconcileResult> {
   const { record } = shared;
-  // Uncertain leadership soon resolves or ends the process. Any other failure may last, so the plan is
-  // dropped as stale.
+  // `LeadershipUncertain` is transient: either the Lease is renewed soon, or the process exits. After any
+  // other error, drop the current plan, because it may be stale by the time the error clears.
   const isTransient = isOperatorError(error, 'LeadershipUncertain');
   if (!isTransient) {
     dropRun(shared, messageOf(error));

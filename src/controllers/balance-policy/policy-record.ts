@@ -22,8 +22,9 @@ export function createPolicyRecord({
     object: policy,
     memory: {
       restore(status) {
-        // If the history is disabled, a missing entry is ambiguous. A user may have removed it, or the
-        // operator may have completed it in a write whose response was lost.
+        // Do not restore single entries of `status.migrations` if the history is disabled. Without the
+        // history, an entry that a user removed looks the same as a finished entry that the operator removed
+        // in a write whose response was lost.
         if (status.migrations !== undefined && policy.spec.historyLimit === 0) return status;
         return restoreRemovedEntries(status, memory.inFlight);
       },

@@ -11,8 +11,8 @@ export interface ReportRange {
 }
 
 /**
- * Partitions the guests along the existing reports' ranges, so that a new guest changes only one report.
- * Small adjacent ranges are merged.
+ * Splits the guests into VMID ranges, one per GuestReport. The existing reports keep their ranges, so that a
+ * new guest changes only one report. Small adjacent ranges are merged.
  *
  * @param guests The guests, in ascending VMID order.
  * @param known The first VMID of each existing report's range.

@@ -68,7 +68,7 @@ interface WriterOptions {
 }
 
 const RELIST_INTERVAL_MS = 600_000;
-/** The number of guests to explain before yielding to the event loop. A batch takes a few milliseconds. */
+/** The number of guests to process before yielding to the event loop. A batch takes a few milliseconds. */
 const BATCH_SIZE = 50;
 /** The maximum size of a report, well below etcd's limit. */
 const MAX_REPORT_BYTES = 512 * 1024;
@@ -87,7 +87,7 @@ export function createReportWriter(options: WriterOptions): ReportWriter {
         await storeReports(job, options);
       } catch (error) {
         if (signal.aborted) break;
-        // The namespace is being deleted, and the policy with it.
+        // Ignore the error if the namespace is being deleted, because the policy is about to disappear too.
         if (messageOf(error).includes('is being terminated')) continue;
         const message = handleWriteError(error, job.memory);
         logger[logged.has(message) ? 'debug' : 'warn']({ error: messageOf(error) }, message);
@@ -122,7 +122,7 @@ function handleWriteError(error: unknown, memory: ReportCache): string {
   return 'Could not write GuestReports, trying again';
 }
 
-/** Explains all guests, and writes the reports that have changed. */
+/** Computes why each guest moves or stays, and writes the reports that have changed. */
 async function storeReports(job: Job, options: WriterOptions): Promise<void> {
   const { clock, signal } = options;
   const { found, memory } = job;
@@ -137,7 +137,7 @@ async function storeReports(job: Job, options: WriterOptions): Promise<void> {
     await storeChanges(job, guests, options);
   } catch (error) {
     if (!isOperatorError(error, 'Conflict', 'ObjectGone')) throw error;
-    // A report was edited or deleted since the last listing.
+    // List the reports again and retry, because a report was edited or deleted since the last listing.
     await listReports(job, options);
     await storeChanges(job, guests, options);
   }

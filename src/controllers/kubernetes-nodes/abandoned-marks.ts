@@ -10,8 +10,9 @@ import { describeNode, type KubernetesNode } from './model/kubernetes-node.ts';
 import { holderOf } from './model/machine.ts';
 
 /**
- * The options of the periodic cleanup. A maintenance normally releases its own Kubernetes nodes. The cleanup
- * releases those of deleted maintenances, and closes the connections of deleted PveClusters.
+ * The options of the periodic cleanup. A NodeMaintenance cordons Kubernetes nodes and annotates them with a
+ * drain mark. Normally it also releases the nodes by undoing both changes. The cleanup releases the nodes
+ * that a deleted NodeMaintenance has abandoned. It also closes the connections of deleted PveClusters.
  */
 
 export interface SweepOptions extends KubernetesNodesOptions {
@@ -25,8 +26,8 @@ type Context = Pick<ReconcileContext, 'signal' | 'logger'>;
 
 const SWEEP_INTERVAL_MS = 30_000;
 /**
- * The delay before an abandoned node is released. It covers the time for which a stopped Node still looks
- * Ready, and the time that a restarted operator needs to discover a reboot.
+ * The delay before an abandoned node is released. The delay is needed because a Node still looks Ready for a
+ * while after its VM has stopped. A restarted operator also needs time to discover a reboot in progress.
  */
 const GRACE_MS = 90_000;
 /** How long the credentials of a deleted PveCluster are kept to release its remaining nodes. */
@@ -35,7 +36,7 @@ const HOLDING_STATES: readonly MaintainedNode['state'][] = ['Draining', 'Drained
 
 export function createMarkSweeper(options: SweepOptions): (context: Context) => Promise<ReconcileResult> {
   const { nodeAccess, clock } = options;
-  /** The monotonic time at which each node was first seen abandoned, by store and node name. */
+  /** When each node was first seen abandoned, on the monotonic clock. Keyed by node store, then node name. */
   const abandonedSince = new WeakMap<object, ReadonlyMap<string, number>>();
   const retiredSince = new WeakMap<OtherNodes, number>();
 
@@ -87,8 +88,8 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
 }
 
 /**
- * Whether the source may have marked nodes and is worth polling. Another cluster is skipped until its
- * PveCluster has read it once.
+ * Whether the source may have nodes with a drain mark, and is therefore worth polling. A cluster from
+ * `spec.kubernetesClusters` is skipped until its nodes have been listed once.
  */
 function mayHaveDrainMarks({ kind, store }: NodeSource): boolean {
   return store.writers.size > 0 || (store.latest()?.some(holderOf) ?? kind !== 'Other');
@@ -108,8 +109,9 @@ function isAbandoned(source: NodeSource, node: KubernetesNode, options: SweepOpt
 }
 
 /**
- * Whether this operator may remove the node's mark. Another owner's mark is removed only if the node is a
- * guest of this PveCluster and no operator holds the cluster's lock.
+ * Whether this operator may remove the node's drain mark. A mark that was written for a different PveCluster
+ * is removed only under two conditions: the node is a guest of this PveCluster, and no operator holds the
+ * Proxmox cluster's reboot lock.
  */
 async function isOurs(
   source: NodeSource,

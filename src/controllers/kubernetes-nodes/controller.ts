@@ -2,7 +2,10 @@ import { type Controller, createQueue, type Manager, PROBE_DEADLINE } from '../m
 import { createMarkSweeper } from './abandoned-marks.ts';
 import { reconcileKubernetesNodes } from './nodes-reconciler.ts';
 
-/** The queue key of the sweep for abandoned cordons. No PveCluster has an empty namespace. */
+/**
+ * The queue key of the periodic cleanup that uncordons abandoned nodes. Its namespace part is empty, so it
+ * cannot collide with a PveCluster's key.
+ */
 const SWEEP_KEY = '/sweep';
 
 /**

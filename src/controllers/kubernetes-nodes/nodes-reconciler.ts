@@ -8,7 +8,7 @@ import { labelChange, MACHINE_LABELS, maySetForeignZone, NODE_LABELS } from './m
 
 /** The poll interval for labelled nodes, short enough to update a label seconds after a migration. */
 const LABEL_POLL_MS = 5_000;
-/** The poll interval for other nodes, short enough to notice NotReady before a migration. */
+/** The poll interval for nodes that are not labelled, short enough to notice NotReady before a migration. */
 const READINESS_POLL_MS = 15_000;
 const IDLE_POLL_MS = 60_000;
 /** Maximum fraction of time spent polling one cluster, so slow clusters are polled less often. */
@@ -16,7 +16,7 @@ const MAX_POLL_DUTY_CYCLE = 0.05;
 
 type Context = Pick<ReconcileContext, 'signal' | 'logger'>;
 
-/** Polls which guests of a PveCluster are Kubernetes nodes, and labels these with their host. */
+/** Finds the PveCluster's guests that are Kubernetes nodes, and labels each node with its Proxmox host. */
 export async function reconcileKubernetesNodes(
   key: string,
   context: Context,
@@ -37,7 +37,8 @@ export async function reconcileKubernetesNodes(
   const isUrgent = !isComplete || guests.some(({ source }) => source.label);
   const isWatched = guests.length > 0 || problem !== undefined;
   const intervalMs = isUrgent ? LABEL_POLL_MS : isWatched ? READINESS_POLL_MS : IDLE_POLL_MS;
-  // The delay is capped, so that one API server's timeouts do not leave other clusters' nodes stale.
+  // Cap the delay. One poll covers several Kubernetes clusters, and a single slow API server must not make
+  // the data of all clusters stale.
   const throttleMs = Math.min(IDLE_POLL_MS, (clock.monotonic() - before) / MAX_POLL_DUTY_CYCLE);
   return { kind: 'RequeueAfter', milliseconds: Math.max(intervalMs, throttleMs) };
 }

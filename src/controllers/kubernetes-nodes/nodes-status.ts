@@ -4,7 +4,7 @@ import { type KnownNodes, NODE_GONE } from './discovery/find-nodes.ts';
 import type { NodeMatch } from './discovery/match-nodes.ts';
 import { describeNode } from './model/kubernetes-node.ts';
 
-// The CRD's bounds.
+// The size limits that the CRD schema enforces.
 const MAX_NODES = 300;
 const MAX_PROBLEM_LENGTH = 256;
 

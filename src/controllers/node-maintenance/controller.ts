@@ -12,7 +12,10 @@ export function createMaintenanceController(manager: Manager): Controller {
   const isNamespaced = manager.options.namespaces.length > 0;
   const options = { ...dependencies, maintenanceMemories, isNamespaced, nodeAccess };
 
-  /** The UIDs of the PveClusters that were checked for a reboot that an earlier process left behind. */
+  /**
+   * The UIDs of the PveClusters that have already been checked for an unfinished node reboot. A previous
+   * operator process may have left such a reboot behind.
+   */
   const checkedClusters = new Set<string>();
   manager.probeHooks.add(async (cluster, signal) => {
     if (checkedClusters.has(cluster.uid) || caches.maintenances.problem() !== undefined) return;
@@ -21,7 +24,7 @@ export function createMaintenanceController(manager: Manager): Controller {
       checkedClusters.add(cluster.uid);
       if (orphan !== undefined) queue.add(orphan);
     } catch (error) {
-      // The next probe tries again.
+      // Ignore expected errors, because the next probe of the PveCluster repeats the check.
       if (!isOperatorError(error)) throw error;
     }
   });

@@ -11,7 +11,7 @@ import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './sta
 import { activeNode, inState, unfinishedReboot, withNode } from './state/node-entries.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 
-/** Releases what a deleted maintenance holds, and then removes its finalizer. */
+/** Releases a deleted maintenance's reboot lock and Kubernetes cordons, and then removes its finalizer. */
 export async function finishDeletion(context: BaseMaintenanceContext): Promise<ReconcileResult> {
   const { record, clock } = context;
   const { namespace, name, finalizers = [] } = record.object.metadata;
@@ -23,18 +23,19 @@ export async function finishDeletion(context: BaseMaintenanceContext): Promise<R
     const conditions = failedConditions({ reason, message, stalled, event: false, level: 'warn' }, [
       'Complete',
     ]);
-    // The active node is cleared, so that policies do not wait for the release.
+    // Clear `status.node`, so that BalancePolicies can migrate guests while the cleanup is pending.
     await record.storeConditions(conditions, ({ node: _, migrations: __, ...status }) => {
       const node = activeNode(status);
       return node ? withNode(status, inState(node, 'Waiting', clock.now())) : status;
     });
     return { kind: 'RequeueAfter', milliseconds: stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
   }
-  // Another tool's finalizer may keep the object, whose status must then no longer block policies.
+  // Another tool's finalizer may keep the object alive. Clear the status fields that block BalancePolicies.
   if (finalizers.some((finalizer) => finalizer !== REBOOT))
     await record.store(({ node: _, nodes: __, migrations: ___, ...status }) => status);
   await record.setFinalizer(REBOOT, false);
-  // The in-memory state is kept, so that a failed node's guests are started if the node comes back.
+  // Keep the in-memory state of an unfinished reboot, so that the operator can still start the guests if
+  // their failed node comes back.
   if (unfinishedReboot(record.status, clock.now()))
     return { kind: 'RequeueAfter', milliseconds: IMMEDIATE_REQUEUE_MS };
   return forget(objectKey(record.object), context);
@@ -49,7 +50,8 @@ async function releaseForDeletion(context: BaseMaintenanceContext) {
   const isOtherCluster = !proxmox && clusters.directory.get(key)?.kind === 'Ready';
   const isGone = clusters.cluster(key) === undefined && (!proxmox || isReleaseOverdue(context));
   if (!isOtherCluster && !isGone) return left;
-  // The lock is permanently unreachable. It must not block deleting a maintenance along with its PveCluster.
+  // The PveCluster is gone or points to another cluster, so the reboot lock can never be released. Give up on
+  // the lock, or deleting a maintenance together with its PveCluster would hang.
   logger.warn({ detail: left.message }, 'Could not release the lock of a deleted maintenance');
   return (await releaseKubernetesNodes(context, record.object, signal)) && left;
 }

@@ -13,8 +13,9 @@ import { REBOOT_POLL_MS } from './state/poll-intervals.ts';
 import { asSentence, howToStart } from './status/maintenance-conditions.ts';
 
 /**
- * Stores the error that ended a reconcile. The steps cannot enforce their timeouts while reconciles fail, so
- * this function sets `Stalled` if a node stays unfinished for longer than `timeouts.reboot`.
+ * Stores the error that ended a reconcile in the status. The regular timeout checks do not run while
+ * reconciles fail. This function therefore sets `Stalled` if a node is in progress and reconciles have been
+ * failing for longer than `timeouts.reboot`.
  */
 export async function storeFailedReconcile(
   context: BaseMaintenanceContext,
@@ -29,7 +30,8 @@ export async function storeFailedReconcile(
   if (!rebooting) context.clusterLocks.release(own);
   memory.failingSince ??= clock.monotonic();
   const isUnwanted = spec.suspend || isOperatorError(error, 'ClusterNotFound');
-  // The grace signal is used because the reconcile's own signal is aborted after a timeout.
+  // Release the reboot lock and cordons with `graceSignal`, because the reconcile's own signal is already
+  // aborted if the reconcile timed out.
   const left =
     isUnwanted && !rebooting && record.status.hold
       ? await releaseHold(
@@ -60,7 +62,8 @@ export async function storeFailedReconcile(
       ({ node: _, ...status }) => ({
         ...status,
         observedGeneration: metadata.generation ?? 0,
-        // Policies need not wait for a maintenance that cannot continue.
+        // Clear `status.node` unless a node is rebooting, so that policies do not wait for a failing
+        // maintenance.
         ...(rebooting && { node: rebooting.name }),
       }),
     withinMs: isHolding || activeNode(record.status) ? REBOOT_POLL_MS : undefined,

@@ -44,7 +44,8 @@ export async function reconcileMaintenance(
     object = await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, signal);
   } catch (error) {
     if (!isOperatorError(error, 'ApiServerRefused')) throw error;
-    // The operator's permissions may have been deleted with the namespace.
+    // The operator's RBAC permissions may have been deleted with the namespace. Finish any reboot in progress
+    // from the in-memory state.
     const result = await followOrphan(memory, context, options);
     if (result) return result;
     throw error;
@@ -93,7 +94,8 @@ export async function reconcileMaintenance(
       return { kind: 'RequeueAfter', milliseconds };
     },
     async fail(error) {
-      // Deleting the maintenance together with its PveCluster must not hang.
+      // Finish the deletion even without a cluster, so that deleting a maintenance together with its
+      // PveCluster does not hang.
       if (isDeleted && isOperatorError(error, 'ClusterNotFound', 'ClusterChanged'))
         return await finishDeletion(shared);
       return await storeFailedReconcile(shared, error);
@@ -101,7 +103,10 @@ export async function reconcileMaintenance(
   });
 }
 
-/** Restores a reboot in progress to the status, if a user has removed the status or recreated the object. */
+/**
+ * Copies an unfinished reboot from memory back into the status. This is needed if a user has removed the
+ * status or recreated the object.
+ */
 function withReboot(
   status: NodeMaintenanceStatus,
   last: StoredMaintenance | undefined,
@@ -111,10 +116,10 @@ function withReboot(
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (status.nodes !== undefined || !node || !reboot) return status;
   if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
-  // A failed node is restored too, because its guests may still be down. A recreated object starts without
-  // it.
+  // Restore a failed node's entry too, because its guests may still be down. A recreated object does not
+  // inherit the failed node.
   if (node.state !== 'Failed' || last?.metadata.uid !== uid) return status;
-  // Removing the status must not count as a retry request.
+  // Restore `lastHandledRetry`, or an old retry annotation would look like a new retry request.
   const handled = lastHandledRetry === undefined ? {} : { lastHandledRetry };
   return withNode({ ...status, ...handled, reboot }, node);
 }
@@ -142,7 +147,8 @@ async function retryIfRequested({ record, clock }: MaintenanceContext): Promise<
   await record.store((status) => {
     const failed = status.nodes?.find(({ state }) => state === 'Failed');
     const handled = {
-      // A retry request confirms that the user has released the Nodes that the operator cannot reach.
+      // Forget the recorded cordons if no node is in progress. By requesting a retry, the user confirms that
+      // any Kubernetes Nodes that the operator cannot reach were uncordoned manually.
       ...(activeNode(status) || status.reboot ? status : withoutCordons(status)),
       lastHandledRetry,
       failingTargets: [],
@@ -150,7 +156,8 @@ async function retryIfRequested({ record, clock }: MaintenanceContext): Promise<
     };
     if (!failed) return handled;
     if (status.reboot?.node !== failed.name) return withNode(handled, inState(failed, 'Waiting', now));
-    // The node may have returned long ago. Another request is sent only if the first one never arrived.
+    // Resume tracking the existing reboot, because the node may have come back long ago. Another reboot
+    // request is sent only if the first request never arrived.
     const followed = inState({ ...failed, rebootTime: formatTime(now) }, 'Rebooting', now);
     const { startTime: _, ...reboot } = status.reboot;
     return withNode({ ...handled, reboot: { ...reboot, requests: 1 } }, followed);

@@ -43,7 +43,8 @@ export async function takeMaintenanceSteps(context: MaintenanceContext): Promise
   const wasHolding = needsHold(context.record.object);
   const requeueMs = await takeStep(context);
   if (!wasHolding || needsHold(context.record.object)) return requeueMs;
-  // If the release fails, the next reconcile retries it and reports the failure.
+  // Release the cluster-wide reboot lock and the cordons of Kubernetes nodes. If that fails, the next
+  // reconcile retries the release and reports the failure.
   return (await releaseHold(context, context.proxmox)) ? IMMEDIATE_REQUEUE_MS : requeueMs;
 }
 
@@ -64,14 +65,16 @@ async function takeStep(context: MaintenanceContext): Promise<number> {
   const inventory = await migrations.readInventory(context.signal, context.ended);
   if (await resumeReboot(context, inventory)) return IMMEDIATE_REQUEUE_MS;
   const left = await releaseIfIdle(context, inventory);
-  // A node that failed during its reboot has to recover first, because the release may wait for its guests.
+  // Wait for a pending release, unless a node failed during its reboot. That node has to recover first,
+  // because its guests may be Kubernetes nodes, which stay cordoned until they run again.
   if (left && !(failed && record.status.reboot?.node === failed.name))
     return await awaitRelease(context, left);
   if (!inventory.quorate && failed) return await awaitRecovery(context, failed, left);
   if (!inventory.quorate) throw notQuorate();
   const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
   const started = node ?? failed;
-  // If `nodesThatMayBeOff` names the node, its guests are left to the user. They may run elsewhere by now.
+  // Abandon an offline node that `nodesThatMayBeOff` lists. Its guests are not restarted, because they may be
+  // running elsewhere by now.
   if (started && isAllowedOffline(record.object.spec, started.name, inventory))
     return await abandonNode(context, (status) =>
       withNode(status, inState(started, 'Waiting', context.clock.now())),
@@ -87,16 +90,19 @@ async function takeStep(context: MaintenanceContext): Promise<number> {
   if (!node) return await startNextNode(context, inventory);
   if (node.state !== 'Returning')
     return await executeStep(context, node, await decide(context, node, inventory));
-  // Returning guests takes a limited time, so it continues even if the lock is lost.
+  // Renew the lock, but migrate the guests back even if that fails, because this phase has a timeout.
   await holdLock(context, node.name, inventory);
   return await returnGuests(context, node, inventory);
 }
 
-/** Renews the lock during long migrations, and stops the run if another maintenance has taken the lock. */
+/**
+ * Renews the reboot lock during long migrations. Drops the plan if another maintenance has taken the lock.
+ */
 async function renewLock(context: MaintenanceContext, { name }: MaintainedNode): Promise<void> {
   if (!isRenewalDue(context) || !needsHold(context.record.object)) return;
   const inventory = await context.proxmox.readInventory(context.signal, context.ended);
-  // A restored status may list old migrations. Renewing must not overwrite a later reboot in the lock.
+  // Do not overwrite a lock that records a reboot unknown to the status. This can happen if the status was
+  // restored from a backup that was taken during the drain.
   if (await unknownReboot(context, inventory)) return;
   const lock = await holdLock(context, name, inventory);
   if (lock.kind === 'Held') dropRun(context.migrations, lock.why.message);
@@ -109,12 +115,16 @@ async function releaseIfIdle(
 ): Promise<WaitReason | undefined> {
   const { record, proxmox } = context;
   if (needsHold(record.object)) return undefined;
-  // After a restore without status, the lock may record an unfinished reboot that still needs its cordons.
+  // Keep the cordons if the lock records an unfinished reboot. The reboot may belong to this maintenance, if
+  // the object was restored from a backup without its status.
   if (!record.status.hold && (await whyUnfinished(context, inventory))) return undefined;
   return await releaseHold(context, proxmox, inventory);
 }
 
-/** Waits for the release before starting another node. Policies wait too, unless the release is stalled. */
+/**
+ * Delays the next node until the lock and the cordons are released. BalancePolicies wait too, unless the
+ * release needs user action.
+ */
 async function awaitRelease(context: MaintenanceContext, why: WaitReason): Promise<number> {
   if (why.stalled) return await report(context, { why, requeueMs: WAITING_POLL_MS });
   return await report(context, { why, node: context.record.status.node, requeueMs: REBOOT_POLL_MS });
@@ -145,7 +155,7 @@ async function awaitRecovery(
   why?: WaitReason,
 ): Promise<number> {
   const { spec, status } = context.record.object;
-  // A node that failed during its reboot stays listed, because its guests may still be down.
+  // Keep a node that failed during its reboot in `status.nodes`, because its guests may still be down.
   const mayBeLeft = status?.reboot?.node !== failed.name;
   if (mayBeLeft && !matchesAnyGlob(spec.nodes, failed.name)) return await release(context, failed);
   return await report(context, { why, requeueMs: FAILED_POLL_MS });
@@ -166,7 +176,7 @@ async function awaitMigrations(
   const { record, memory } = context.migrations;
   const { migrations = [] } = record.status;
   const now = context.clock.now();
-  // Only time within the windows counts.
+  // Only time inside the maintenance windows counts towards the drain timeout.
   const draining = withDrainTime(node, !whyPaused(spec, now, 0), now);
   const drainTimeoutMs = timeoutOf(spec, 'drain');
   const late = checkDrainTimeout(draining, { drainTimeoutMs }, now);
@@ -185,7 +195,7 @@ async function awaitMigrations(
   return await report(context, { node: node.name, entry, requeueMs });
 }
 
-/** Starts the first node that has no obstacle. */
+/** Starts the maintenance of the first waiting node that is not blocked. */
 async function startNextNode(context: MaintenanceContext, inventory: Inventory): Promise<number> {
   const { record, clock } = context;
   context.memory.departures = [];
@@ -230,11 +240,11 @@ interface Decision {
   readonly step: Step | { readonly kind: 'Claim'; readonly why: WaitReason };
   readonly facts: NodeReading;
   readonly inventory: Inventory;
-  /** When the lock was last written, in Proxmox time; absent without the lock. */
+  /** When the reboot lock was last written, by Proxmox's clock. Absent if the lock is not held. */
   readonly lockTime?: number;
 }
 
-/** Decides the next step. Before anything happens to a node, it asks policies to yield and takes the lock. */
+/** Decides the next step. Before a drain or a reboot, it pauses BalancePolicies and takes the reboot lock. */
 async function decide(
   context: MaintenanceContext,
   node: MaintainedNode,
@@ -251,19 +261,22 @@ async function decide(
   const lock = await holdLock(context, node.name, inventory);
   if (lock.kind === 'Taken') return { step, facts, inventory, lockTime: lock.time };
   if (lock.kind === 'Forbidden') return { step, facts, inventory };
-  // The holder of the lock may be waiting for this node.
+  // If another maintenance holds the lock, put this node back into service. The other maintenance may be
+  // waiting for this node, which would be a deadlock.
   const yields =
     lock.kind === 'Held' && node.state !== 'Waiting' && !ACTIONS[facts.action].keepsNodeWhilePaused;
   return { step: { kind: yields ? 'GiveBack' : 'Wait', why: lock.why }, facts, inventory };
 }
 
-/** Delays a new maintenance briefly, because policies that are applied with it may exclude guests. */
+/**
+ * Delays a new maintenance briefly. The same `kubectl apply` may also create policies that exclude guests.
+ */
 function awaitPolicies(
   { record, clock }: MaintenanceContext,
   { guests, shutDown }: NodeReading,
 ): WaitReason | undefined {
   const ageMs = clock.now() - Date.parse(record.object.metadata.creationTimestamp ?? '');
-  // The API server's clock may be ahead of ours.
+  // The age can be negative, because the API server's clock may be ahead of the operator's clock.
   const isNew = Math.abs(ageMs) < CREATION_GRACE_MS;
   if (!isNew || guests.length + shutDown.length === 0) return undefined;
   return {
@@ -272,7 +285,7 @@ function awaitPolicies(
   };
 }
 
-/** Claims the cluster from this operator's policies. Returns a reason to wait if one is still migrating. */
+/** Reserves the cluster, so that BalancePolicies stop migrating. Returns a reason to wait until they have. */
 function claimCluster({
   peers,
   identity,
@@ -280,7 +293,7 @@ function claimCluster({
   record,
   clock,
 }: MaintenanceContext): WaitReason | undefined {
-  // Only migrations in flight count: policies start no more once they see that a maintenance is next.
+  // Wait only for migrations in flight. Policies start no new migrations once `status.node` is set.
   const others = peers.all.map((peer) => ({ ...peer, couldStart: () => false }));
   const holder = clusterLocks.acquire(identity, maintenancePeer(record.object), others, clock.now());
   return holder === undefined
@@ -340,7 +353,7 @@ async function executeStep(
         entry,
         change: ({ reboot: __, ...status }) => ({ ...status, ...(returns && { away, awayFrom: name }) }),
         event: starts ? [message, ...notes].join(' ') : undefined,
-        // A backup may take hours.
+        // Poll less often during a backup, which may take hours.
         requeueMs: facts.isBackedUp ? WAITING_POLL_MS : REBOOT_POLL_MS,
       });
       await watchContainers(migrations);

@@ -4,14 +4,14 @@ import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 
 /**
- * The result of each PveCluster's last probe, by object key. It is kept only in memory, so after a restart a
- * cluster is missing until it has been probed.
+ * The result of each PveCluster's last probe, keyed by `namespace/name`. Results are kept only in memory.
+ * After an operator restart, a PveCluster has no entry until it has been probed again.
  */
 export interface ClusterDirectory {
   get(key: string): ClusterState | undefined;
   set(key: string, state: ClusterState): void;
   delete(key: string): void;
-  /** Calls `handler` after each `set` or `delete` that changes something for policies. */
+  /** Calls `handler` after each `set` or `delete` that changes a PveCluster's entry. */
   onChange(handler: (key: string) => void): void;
   /** Requests a new probe, because a policy ran into a cluster-wide error. */
   requestProbe(key: string): void;

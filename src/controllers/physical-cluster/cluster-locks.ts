@@ -2,13 +2,15 @@ import type { ObjectMeta } from '../../kubernetes/client/kubernetes-object.ts';
 import type { Peer } from './peers.ts';
 
 /**
- * Ensures that only one object acts on a physical cluster at a time. The holder is derived from the stored
- * objects. The in-memory state only covers the delay until the cache shows a new migration.
+ * Ensures that only one BalancePolicy or NodeMaintenance acts on a Proxmox cluster at a time. The objects
+ * that share a cluster are called peers. The lock holder is derived from the peers' specs and statuses. The
+ * in-memory state only bridges the delay until the watch cache shows a new migration.
  */
 export interface ClusterLocks {
   /**
-   * Acquires the cluster for `own`, or returns the holder's key. The holder is the oldest peer with
-   * migrations in flight, or else the oldest that could start one. Every peer gets the same result.
+   * Acquires the lock for `own`. If another peer holds the lock, returns that peer's key instead. The holder
+   * is the oldest peer with migrations in flight. If there is none, the holder is the oldest peer that could
+   * start a migration. All peers therefore agree on the holder.
    */
   acquire(identity: string, own: Peer, others: readonly Peer[], now: number): string | undefined;
   /** Releases the cluster held by the peer with this key. */
@@ -25,7 +27,7 @@ export function createClusterLocks(): ClusterLocks {
           ({ key, record }) =>
             held.get(key) === identity || record.migrations?.some((entry) => entry.identity === identity),
         ) ??
-        // The caller has already checked that it could start migrations.
+        // Skip `couldStart` for `own`, because the caller has already checked it.
         byAge.find((peer) => peer === own || peer.couldStart(now));
       if (holder !== undefined && holder !== own) return holder.key;
       held.set(own.key, identity);

@@ -4,7 +4,7 @@ import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import type { ClusterDirectory, ReachableCluster } from './cluster-directory.ts';
 
-/** Finds the physical cluster that a policy or a maintenance is for. */
+/** Finds the Proxmox cluster that a BalancePolicy or a NodeMaintenance refers to. */
 
 export interface FoundCluster extends ReachableCluster {
   /** If set, in-flight migrations can be tracked, but nothing new may start. */
@@ -21,21 +21,22 @@ export interface ClusterSource {
 }
 
 /**
- * The reconcile result while `findCluster` returns undefined. Polling is needed because nothing signals that
- * the cache has caught up with a probe.
+ * The reconcile result to return while `findCluster` returns undefined. It requeues, because no event fires
+ * when the watch cache reaches the PveCluster generation that was probed.
  */
 export const REQUEUE_UNTIL_PROBED: ReconcileResult = { kind: 'RequeueAfter', milliseconds: 10_000 };
 
 /**
- * Whether a PveCluster used in this namespace has not been probed yet. It may be the same physical cluster,
- * whose policies and maintenances would then be missed. Other namespaces are ignored, so that they cannot
- * delay this one.
+ * Whether any PveCluster used in the maintenance's namespace has not been probed yet. An unprobed PveCluster
+ * may point to the same Proxmox cluster as the maintenance. The maintenance would then overlook the policies
+ * and maintenances that use that PveCluster. Other namespaces are ignored, so that they cannot delay the
+ * maintenance.
  */
 export function hasUnprobedClusters({ metadata }: StoredMaintenance, source: ClusterSource): boolean {
   return [...source.policies(), ...source.maintenances()].some((other) => {
     const key = clusterKeyOf(other);
     const cluster = source.cluster(key);
-    // A PveCluster that is being deleted is never probed.
+    // Do not wait for a PveCluster that is being deleted, because it is never probed.
     const isAwaited = cluster !== undefined && cluster.metadata.deletionTimestamp === undefined;
     const isUnprobed = isAwaited && source.directory.get(key) === undefined;
     return other.metadata.namespace === metadata.namespace && isUnprobed;
@@ -43,9 +44,11 @@ export function hasUnprobedClusters({ metadata }: StoredMaintenance, source: Clu
 }
 
 /**
- * Returns the object's cluster as of its last probe. Returns undefined until the probe and the cache agree on
- * the PveCluster's generation. Throws ClusterNotFound, ClusterChanged, or ClusterNotReady if the cluster is
- * unreachable.
+ * Returns the object's Proxmox cluster as of the last probe. Returns undefined while the probe result and the
+ * cached PveCluster have different generations. Throws:
+ * - `ClusterNotFound` if the PveCluster does not exist;
+ * - `ClusterNotReady` if the PveCluster is being deleted or its last probe failed;
+ * - `ClusterChanged` if the object has migrations in flight on a different Proxmox cluster.
  */
 export function findCluster(
   object: StoredPolicy | StoredMaintenance,

@@ -23,8 +23,8 @@ const HELD_STATES: readonly MaintainedNode['state'][] = [
   'Failed',
 ];
 /**
- * States in which a suspended maintenance releases its node, which could otherwise stay half drained for
- * weeks.
+ * The states in which suspending a maintenance returns its node to balancing. Otherwise the node could stay
+ * half drained for weeks.
  */
 const RELEASED_WHEN_SUSPENDED: readonly MaintainedNode['state'][] = ['Draining', 'Drained'];
 

@@ -8,7 +8,10 @@ import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import type { ClusterSource } from './find-cluster.ts';
 
-/** A BalancePolicy or a NodeMaintenance, as others on the same physical cluster see it. */
+/**
+ * A BalancePolicy or a NodeMaintenance, as seen by the other such objects on the same Proxmox cluster. Peers
+ * share a lock, so that only one of them migrates guests at a time.
+ */
 export interface Peer {
   /** The kind and object key, such as `BalancePolicy 'lab/lab'`. */
   readonly key: string;
@@ -16,7 +19,7 @@ export interface Peer {
   /** The key of the peer's PveCluster. */
   readonly clusterKey: string;
   readonly record: MigrationRecord;
-  /** Whether the peer could start migrations if it held the cluster. */
+  /** Whether the peer could start migrations if it held the lock. */
   couldStart(now: number): boolean;
 }
 
@@ -24,7 +27,9 @@ export function policyPeer(policy: StoredPolicy): Peer {
   return { ...peerOf('BalancePolicy', policy), couldStart: (now) => couldStart(policy, now) };
 }
 
-/** Returns the peer for a maintenance. It blocks other peers only after it has acquired the cluster. */
+/**
+ * Returns the peer for a maintenance. A maintenance blocks other peers only after it has acquired the lock.
+ */
 export function maintenancePeer(maintenance: StoredMaintenance): Peer {
   return { ...peerOf('NodeMaintenance', maintenance), couldStart: () => false };
 }
@@ -42,7 +47,10 @@ function peerOf(
   return { key: peerKeyOf(kind, objectKey(object)), metadata, clusterKey: clusterKeyOf(object), record };
 }
 
-/** Activities in which a policy waits for a user or a timer, and so must not block other policies. */
+/**
+ * The `status.activity` values of a policy that waits for a user or a timer. Such a policy must not block
+ * other policies.
+ */
 const WAITING_ACTIVITIES: readonly BalancePolicyStatus['activity'][] = [
   'Stalled',
   'AwaitingApproval',
@@ -57,7 +65,7 @@ function couldStart({ metadata, spec, status }: StoredPolicy, now: number): bool
   try {
     return windowState(spec.windows, now).kind === 'Open';
   } catch {
-    // The schedule is invalid; that policy's own condition says so.
+    // A policy with an invalid schedule cannot start migrations. Its own reconcile reports the error.
     return false;
   }
 }
@@ -68,15 +76,17 @@ export interface Peers {
   readonly maintenances: readonly StoredMaintenance[];
   readonly all: readonly Peer[];
   /**
-   * The peers' in-flight migrations on this cluster. They are matched by each entry's own identity, because a
-   * peer's PveCluster may not be probed yet or may now point elsewhere.
+   * The peers' in-flight migrations on this cluster. They are selected by the cluster identity stored with
+   * each migration. The peer's PveCluster is not used for this, because it may not have been probed yet, or
+   * may now point to another cluster.
    */
   readonly entries: readonly MigrationEntry[];
 }
 
 /**
- * Returns the peers of `own`. An endpoint can claim any identity, so objects in other namespaces count only
- * if both PveClusters have proven theirs.
+ * Returns the other policies and maintenances on the same Proxmox cluster as `own`. An endpoint can claim to
+ * be any cluster. An object in another namespace therefore counts only if its PveCluster and the PveCluster
+ * of `own` both have `IdentityProven`.
  */
 export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSource): Peers {
   const isSameCluster = ({ metadata }: Peer, other: Partial<ClusterIdentity>) =>
@@ -99,8 +109,8 @@ export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSou
 /**
  * Combines the migration records of all peers.
  *
- * @param lastEnd Returns the in-memory end time of a peer's last migration, since its history may be disabled
- *   or the cache may lag.
+ * @param lastEnd Returns when a peer's last migration ended, from in-memory state. The peer's
+ *   `status.history` is not enough, because it may be disabled or out of date.
  */
 export function migrationsOf(
   { all, entries }: Peers,

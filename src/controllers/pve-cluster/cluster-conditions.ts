@@ -5,8 +5,8 @@ import { describeMissing } from '../../proxmox/access/missing-privileges.ts';
 import type { ClusterProbe } from '../../proxmox/access/probe.ts';
 
 /**
- * The conditions of a PveCluster after a probe that succeeded, and after one that failed. A failed probe
- * leaves `IdentityProven` as it was, like `status.identity`.
+ * Builds the conditions of a PveCluster after a successful or failed probe. A failed probe changes neither
+ * the `IdentityProven` condition nor `status.identity`.
  */
 
 const UNVERIFIED =
@@ -56,7 +56,7 @@ export function probedConditions(
 ): readonly ConditionUpdate[] {
   const { total, online } = probe.nodes;
   const summary = `Proxmox VE ${probe.version}, ${online} of ${total} nodes online.`;
-  // Quorum can return by itself. A user must fix the other problems.
+  // A lost quorum does not set `Stalled`, because it can return by itself. The other problems need a user.
   const isStalled = problem !== undefined && problem.reason !== 'NotQuorate';
   return [
     problem

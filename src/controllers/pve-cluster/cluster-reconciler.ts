@@ -49,8 +49,8 @@ export interface ClusterReconcilerOptions {
   /** All PveClusters in the cache. */
   readonly clusters: () => readonly StoredCluster[];
   /**
-   * Whether the connection must outlive a deleted PveCluster, to restart guests that were shut down for a
-   * reboot.
+   * Whether the connection must stay open after the PveCluster is deleted. A maintenance may still need the
+   * connection to restart the guests that a node reboot has shut down.
    */
   readonly isNeeded: (key: string) => boolean;
   /** Returns the PveCluster's `status.kubernetes`, or undefined if there is nothing to report. */
@@ -73,12 +73,15 @@ interface ProbeResult {
 const DELETION_POLL_MS = 10_000;
 const PROBE_JITTER = 0.1;
 /**
- * The probe interval while a user has to fix the Secret. The operator polls because permission to watch
- * Secrets would let it read all of them.
+ * The probe interval while a user has to fix the credentials Secret. The operator polls instead of watching,
+ * because the permission to watch Secrets would let it read every Secret.
  */
 const STALLED_PROBE_INTERVAL_MS = 10_000;
 
-/** Probes one PveCluster, and publishes the result in its status and in the cluster directory. */
+/**
+ * Probes one PveCluster. Publishes the result in the status, and in the in-memory `ClusterDirectory` that the
+ * other controllers read.
+ */
 export async function reconcileCluster(
   key: string,
   context: ReconcileContext,
@@ -139,7 +142,7 @@ async function publishResult(
       ...result.statusFields,
       conditions: withConditions(stored.conditions, result.conditions, generation, clock.now()),
     };
-    // The time of the probe alone is not worth a write.
+    // Skip the status write if only `lastProbeTime` would change.
     return statusEquals(updated, previous) ? stored : { ...updated, lastProbeTime: formatTime(clock.now()) };
   });
   announce(before, record.object, events, logger, result.failure);

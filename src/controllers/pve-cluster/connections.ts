@@ -7,21 +7,21 @@ export type OpenProxmox = (connection: OwnedConnection) => ProxmoxCluster;
 
 interface OwnedConnection extends Connection {
   readonly requestTimeoutMs: number;
-  /** The namespace of its PveCluster. */
+  /** The PveCluster's namespace. */
   readonly tenant: string;
 }
 
 /**
  * Keeps one connection for each PveCluster until its endpoints, credentials or certificates change. A
- * replaced connection is closed only at the next `open`, because policies use it until the new one is probed.
- * Closing it earlier would look like an outage.
+ * replaced connection stays open until the next call to `open`, because policies keep using it until the new
+ * connection has been probed. Closing the old connection earlier would look like an outage to those policies.
  */
 export interface Connections {
   /**
-   * Returns the PveCluster's connection, and replaces it if its settings have changed.
+   * Returns the PveCluster's connection, and replaces the connection if its settings have changed.
    *
-   * @param request The token of a user's reconcile request. A new token also replaces the connection, which
-   *   resets the login backoff.
+   * @param request The value of the annotation with which a user requests a reconcile. A new value also
+   *   replaces the connection, and thereby resets the login backoff.
    */
   open(key: string, connection: OwnedConnection, request?: string): Promise<ProxmoxCluster>;
   close(key: string): Promise<void>;

@@ -23,7 +23,8 @@ export function createClusterController(manager: Manager): Controller {
     kubernetesOf: (key) => nodesStatus(kubernetesNodes, key),
     async onProbed(cluster, signal) {
       const key = objectKey({ metadata: cluster });
-      // The first plan must know the Kubernetes nodes, because a node that is not Ready must not migrate.
+      // Find out which guests are Kubernetes nodes before any policy plans migrations. A guest must not
+      // migrate while its Node is not Ready.
       if (!kubernetesNodes.has(key))
         await findNodes(key, cluster.proxmox, { ...dependencies, nodeAccess }, signal);
       for (const hook of probeHooks) await hook(cluster, signal);

@@ -31,8 +31,8 @@ export async function readConnection(
 }
 
 /**
- * Reads a Secret's data. Throws `CredentialsNotFound`, or `CredentialsInvalid` if the Secret has the wrong
- * type.
+ * Reads a Secret's data. Throws `CredentialsNotFound` if the Secret is missing or access is denied. Throws
+ * `CredentialsInvalid` if the Secret has the wrong type.
  */
 export async function readSecret(
   client: Pick<ApiClient, 'get'>,

@@ -5,7 +5,8 @@ import type { StoredCluster } from '../../resources/kinds.ts';
 import { compareAge } from '../physical-cluster/cluster-locks.ts';
 
 /**
- * Returns the key of the oldest PveCluster that this one duplicates, if any. Those being deleted are ignored.
+ * Looks for older PveClusters that point to the same Proxmox cluster, and returns the key of the oldest.
+ * PveClusters that are being deleted are ignored.
  */
 export function olderDuplicate(
   { metadata: own }: StoredCluster,
@@ -21,9 +22,9 @@ export function olderDuplicate(
 }
 
 /**
- * Whether a PveCluster is Ready and has proven its identity. Only such a PveCluster makes one in another
- * namespace a duplicate. Otherwise anyone with a Proxmox login, even a revoked one, could lock out the
- * cluster's owner.
+ * Whether a PveCluster has both `Ready` and `IdentityProven`. An older PveCluster needs both conditions to
+ * take precedence over a PveCluster in another namespace. Without this rule, anyone with a Proxmox login,
+ * even a revoked login, could lock out the Proxmox cluster's rightful owner.
  */
 export function isInUse({ status }: StoredCluster): boolean {
   return (['IdentityProven', 'Ready'] as const).every(

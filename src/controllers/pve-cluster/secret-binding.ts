@@ -5,19 +5,23 @@ import { decode, invalid, type SecretData } from '../../resources/secret-data.ts
 
 export interface BoundTrust extends TlsTrust {
   readonly settingNames?: SettingNames;
-  /** A warning that names the key to add. Set if the Secret does not specify which certificates to trust. */
+  /**
+   * A warning, set if the Secret does not specify which certificates to trust. It names the Secret key to
+   * add.
+   */
   readonly unbound?: string;
 }
 
 type PveClusterTls = Partial<NonNullable<StoredCluster['spec']['tls']>>;
 
 /**
- * Returns the TLS trust for a PveCluster's credentials. Users who can edit a PveCluster often may not read
- * its Secret, so the Secret can restrict the endpoints and certificates that its credentials are sent to.
- * Throws `CredentialsInvalid` if the PveCluster tries to loosen these restrictions. A Secret with only
- * `endpoints` uses the PveCluster's TLS settings and causes a warning.
+ * Returns which TLS certificates to trust when sending a PveCluster's credentials. A user may be allowed to
+ * edit a PveCluster but not to read its Secret. To keep that user from redirecting the credentials, the
+ * Secret can restrict the allowed endpoints and certificates. Throws `CredentialsInvalid` if the PveCluster
+ * tries to loosen these restrictions. If the Secret restricts only `endpoints`, the PveCluster's TLS settings
+ * apply, and custom settings cause a warning.
  *
- * @param readCaCertificate Reads the CA that the PveCluster names. Called only if the Secret has none.
+ * @param readCaCertificate Reads the CA from `spec.tls.caRef`. Called only if the Secret has no `ca.crt`.
  */
 export async function boundTrust(
   cluster: StoredCluster,
@@ -71,8 +75,8 @@ function requireEndpoints({ spec }: StoredCluster, data: SecretData): void {
 }
 
 /**
- * Decodes an optional key. An empty value is rejected, because it would only appear to protect the
- * credentials.
+ * Decodes an optional key of the Secret. An empty value is rejected, because it would look like a restriction
+ * without restricting anything.
  */
 function textOf(data: SecretData, key: 'ca.crt' | 'fingerprints', secret: string): string | undefined {
   const value = decode(data[key]);

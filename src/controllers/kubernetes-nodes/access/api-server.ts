@@ -16,11 +16,14 @@ export interface ApiServer {
   readonly cluster: string;
   readonly client: ApiClient;
   readonly clock: Pick<Clock, 'monotonic'>;
-  /** Charges memory to the tenant that chose the server. Absent for the operator's own server. */
+  /**
+   * Opens an account that counts responses against the memory budget of the tenant, which is the PveCluster's
+   * namespace. Absent for the operator's own API server.
+   */
   readonly openAccount?: OpenAccount;
 }
 
-/** A failed request. Its message is part of a sentence, and is safe to show to the tenant. */
+/** A failed request. Its message is a sentence fragment that is safe to show to the PveCluster's author. */
 export class RequestFailure extends Error {
   /** The HTTP status; undefined without a usable response. */
   readonly status: number | undefined;
@@ -51,8 +54,9 @@ export async function orFailure<T>(work: Promise<T>): Promise<T | RequestFailure
 }
 
 /**
- * Awaits a request, and throws a `RequestFailure` if it fails. The message never quotes the response. A
- * PveCluster's author chooses the server, and could otherwise read URLs that only the operator can reach.
+ * Awaits a request, and throws a `RequestFailure` if it fails. The error message never quotes the response. A
+ * PveCluster's author chooses the server URL, so quoting would let the author read from servers that only the
+ * operator can reach.
  *
  * @param permission The RBAC verb and resource that the request needs, such as `list pods`.
  */
@@ -87,13 +91,16 @@ interface Listing<T> extends Pick<ListOptions, 'fieldSelector'> {
   /** Converts an object to a list item, or returns undefined to skip it. */
   parse(object: RawObject): T | undefined;
   /**
-   * The memory account for a result that the caller keeps. By default, memory is charged only during the
-   * read.
+   * The memory account to charge if the caller keeps the list. Without an account, the list counts against
+   * the memory budget only while it is being read.
    */
   readonly account?: MemoryAccount | undefined;
 }
 
-/** Reads all pages within limits on pages, time and memory. A list is returned whole or not at all. */
+/**
+ * Lists all objects, page by page. Throws if the page, time or memory limit is exceeded, so a partial list is
+ * never returned.
+ */
 export async function listBounded<T>(
   server: ApiServer,
   { kind, parse, account: kept, ...selector }: Listing<T>,

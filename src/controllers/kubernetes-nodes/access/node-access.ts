@@ -18,14 +18,17 @@ import { createNodeStore, MAX_EMPTY_AGE_MS, type NodeStore } from './node-store.
 import { type ConnectionOptions, connectOtherCluster } from './other-clusters.ts';
 
 /**
- * Decides what each PveCluster may do to Kubernetes nodes. A PveCluster's author controls the servers that it
- * names, so their responses never grant access. Only trusted namespaces may use the operator's own
- * permissions. Only the PveCluster that references another cluster's Secret may use that cluster.
+ * Decides what each PveCluster may do to Kubernetes nodes:
+ * - Access never depends on a response from a server in the PveCluster's spec, because the PveCluster's
+ *   author may control that server.
+ * - Only PveClusters in trusted namespaces may use the operator's own RBAC permissions.
+ * - A cluster in `spec.kubernetesClusters` is accessible only to the PveCluster that lists it.
  */
 
 /**
- * A list of Nodes or Machines, with one PveCluster's authorities for it. An authority provides one kind of
- * write access, and is undefined if the PveCluster lacks that access.
+ * A list of Nodes or Cluster API Machines, together with one PveCluster's write access to them. Each kind of
+ * write access, such as labelling or draining, is provided by an object called an authority. An authority is
+ * undefined if the PveCluster lacks that access.
  */
 export type NodeSource = OwnNodes | Machines | OtherNodes;
 
@@ -41,7 +44,7 @@ interface OwnNodes extends Source {
   readonly drain: DrainAuthority | undefined;
 }
 
-/** The Machines of the clusters that Cluster API manages from the operator's own cluster. */
+/** The Cluster API Machines that are stored in the operator's own cluster. */
 interface Machines extends Source {
   readonly kind: 'Machines';
   readonly machines: MachineAuthority | undefined;
@@ -51,11 +54,11 @@ export interface OtherNodes extends Source {
   readonly kind: 'Other';
   readonly cluster: string;
   readonly drain: DrainAuthority;
-  /** The PveCluster that names the cluster, as `namespace/name`. */
+  /** The `namespace/name` of the PveCluster that lists this cluster in `spec.kubernetesClusters`. */
   readonly clusterKey: string;
   /** The PveCluster's UID. */
   readonly owner: string;
-  /** Whether the PveCluster is deleted or no longer names the cluster. */
+  /** Whether the PveCluster is deleted or no longer lists this Kubernetes cluster. */
   isRetired(): boolean;
   close(): Promise<void>;
 }
@@ -99,7 +102,7 @@ export function createNodeAccess(options: NodeAccessOptions) {
       label: mayLabel ? machineLabelAuthority(server) : undefined,
       machines: mayLabel || mayDrain ? machineAuthority(server) : undefined,
     };
-    // The chart allows reading Machines only if it also allows changing Nodes.
+    // Skip Machines unless the operator may change Nodes. The Helm chart grants both permissions together.
     return changesNodes ? [own, managed] : [own];
   }
 
@@ -153,14 +156,19 @@ export function createNodeAccess(options: NodeAccessOptions) {
       return [...own, ...named.map(({ name }) => otherSource(clusterKey, object.metadata.uid, name))];
     },
 
-    /** Returns the open connections to other clusters, including retired ones. */
+    /**
+     * Returns the open connections to other Kubernetes clusters, even if no PveCluster uses them any more.
+     */
     connections: (): readonly OtherNodes[] => [...others.values()],
 
-    /** Returns the operator's own sources, independent of any PveCluster, for removing abandoned marks. */
+    /**
+     * Returns the node sources of the operator's own cluster, independent of any PveCluster. They are used to
+     * undo the drains of deleted NodeMaintenances.
+     */
     cleanupSources: (): readonly NodeSource[] =>
       changesNodes ? ownSources(true, evictsPodsFor.length > 0, true) : [],
 
-    /** Whether this operator sees the namespace's maintenances. Another operator may watch the others. */
+    /** Whether this operator watches the namespace. An unwatched namespace may belong to another operator. */
     watches: (namespace: string) => namespaces.length === 0 || namespaces.includes(namespace),
   };
 }

@@ -16,8 +16,9 @@ import { type Pod, parsePod, withPinning } from '../model/pod.ts';
 import { type ApiServer, listBounded, orFailure, RequestFailure, request } from './api-server.ts';
 
 /**
- * Sends all API requests for Nodes, Machines and pods. The kinds are private to this file, so other code can
- * write only through an authority that `node-access.ts` has granted. Requests throw `RequestFailure`.
+ * Sends all API requests for Nodes, Cluster API Machines and pods. The `ResourceKind` constants are private
+ * to this file. Other code can therefore write only through an authority: a set of write functions that
+ * `node-access.ts` hands out. A failed request throws `RequestFailure`.
  */
 
 const NODES: ResourceKind = { apiVersion: 'v1', plural: 'nodes', kind: 'Node' };
@@ -81,7 +82,7 @@ export function machineAuthority(server: ApiServer) {
       return machine && parseMachine({ ...machine, metadata: { ...machine.metadata, namespace, name } });
     },
 
-    /** Sets or removes the annotation, unless the Machine has changed since it was read. */
+    /** Sets or removes the `skip-remediation` annotation. Fails if the Machine changed since it was read. */
     setSkipRemediation(
       { machine, resourceVersion }: KubernetesNode,
       value: string | null,
@@ -95,16 +96,19 @@ export function machineAuthority(server: ApiServer) {
 
 export function drainAuthority(server: ApiServer) {
   return {
-    /** Access to the Machines in the same cluster, for a cluster that manages itself. */
+    /** Access to the Machines on the same API server. A self-managed Cluster API cluster keeps them there. */
     machines: machineAuthority(server),
 
-    /** Cordons and marks the Node in one write, unless it has changed since it was read. */
+    /** Cordons the Node and adds the drain annotation in one write. Fails if the Node has changed. */
     cordon({ name, resourceVersion }: KubernetesNode, mark: DrainMark, signal: AbortSignal) {
       const metadata = { resourceVersion, annotations: { [DRAIN_MARK]: JSON.stringify(mark) } };
       return patchNode(server, name, { metadata, spec: { unschedulable: true } }, signal);
     },
 
-    /** Removes the drain mark, and the cordon if the operator set it. Fails if the Node has changed. */
+    /**
+     * Removes the drain annotation. Also uncordons the Node if the operator cordoned it. Fails if the Node
+     * has changed since it was read.
+     */
     uncordon({ name, resourceVersion, drainMark }: KubernetesNode, signal: AbortSignal) {
       const metadata = { resourceVersion, annotations: { [DRAIN_MARK]: null } };
       const patch = { metadata, ...(drainMark?.uncordon && { spec: { unschedulable: null } }) };
@@ -153,7 +157,7 @@ async function patchMachine(
   if (!machine) return;
   const patch = (kind: ResourceKind) =>
     request(server, 'patch machines', server.client.patch(kind, machine, { metadata }, signal));
-  // The Machine was read a moment ago, so a 403 does not mean that Cluster API is absent.
+  // Skip the discovery check of `inServedVersion`. The Machine was just read, so Cluster API is installed.
   await firstServed(patch);
 }
 
@@ -169,8 +173,8 @@ async function firstServed<T>(send: (kind: ResourceKind) => Promise<T>): Promise
 }
 
 /**
- * Like `firstServed`, but checks API discovery after a 403, because RBAC also denies kinds that are not
- * installed.
+ * Like `firstServed`, but returns undefined after a 403 if API discovery shows that Cluster API is not
+ * installed. The API server responds with 403 to an unauthorized request even if the kind does not exist.
  */
 async function inServedVersion<T>(
   server: ApiServer,

@@ -2,22 +2,25 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { KubernetesNode } from '../model/kubernetes-node.ts';
 import { orFailure, RequestFailure } from './api-server.ts';
 
-/** All nodes of a store, or why they are unknown. */
+/** All nodes of one API server, or the error that prevented listing them. */
 export type NodeList = readonly KubernetesNode[] | RequestFailure;
 
 /** A read-only cache of the Nodes, or the Machines, of one API server. */
 export interface NodeStore {
-  /** Lists the nodes without the cache. Every decision to write or to shut down must use this method. */
+  /** Lists the nodes, bypassing the cache. Always use this before changing a node or shutting down its VM. */
   read(signal: AbortSignal): Promise<NodeList>;
   /** Returns a recent list, which all PveClusters share. */
   poll(signal: AbortSignal): Promise<NodeList>;
-  /** Makes the next poll read again, after a write. */
+  /** Clears the cache, so that the next `poll` lists the nodes again. Call it after a write. */
   invalidate(): void;
   /** Returns the result of the last successful read, regardless of its age. */
   latest(): readonly KubernetesNode[] | undefined;
   /** Whether the last read failed. */
   isUnreadable(): boolean;
-  /** The keys (`namespace/name`) of the NodeMaintenances whose writes `latest` may not show yet. */
+  /**
+   * The NodeMaintenances that have changed nodes, as `namespace/name`. The result of `latest()` may not
+   * include their changes yet.
+   */
   readonly writers: Set<string>;
 }
 

@@ -17,8 +17,9 @@ import { listNodes } from './node-api.ts';
 import { createNodeStore } from './node-store.ts';
 
 /**
- * The connection to a Kubernetes cluster that a PveCluster names in `kubernetesClusters`. Its Secret holds
- * plain credentials: a kubeconfig could run programs here, or read the operator's own files.
+ * Connects to a Kubernetes cluster that a PveCluster lists in `spec.kubernetesClusters`. The cluster's Secret
+ * holds plain credentials instead of a kubeconfig. A kubeconfig could run programs in the operator's pod, or
+ * read the operator's files.
  */
 
 export const KUBERNETES_SECRET_TYPE = 'pve-cslb.io/kubernetes';
@@ -29,7 +30,10 @@ export interface OpenedKubernetes {
   close(): Promise<void>;
 }
 
-/** Opens a client for another cluster. The memory of its responses is charged to the namespace `tenant`. */
+/**
+ * Opens a client for another Kubernetes cluster. Responses count against the memory budget of the namespace
+ * given as `tenant`.
+ */
 export type OpenKubernetes = (credentials: InlineCredentials, tenant: string) => OpenedKubernetes;
 
 export interface ConnectionOptions {
@@ -96,7 +100,7 @@ export function connectOtherCluster(
     const account = opened().openAccount(MAX_CLUSTER_BYTES);
     try {
       const nodes = await listNodes(server, signal, account);
-      // The connection may have been closed meanwhile.
+      // This call throws if the connection was closed while the nodes were being listed.
       opened();
       stored?.close();
       stored = account;

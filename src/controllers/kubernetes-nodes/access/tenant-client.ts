@@ -5,7 +5,10 @@ import { createJsonMeter } from '../../../proxmox/client/json-meter.ts';
 import { MAX_CLUSTER_BYTES, type OpenAccount } from '../../../proxmox/responses/memory-budget.ts';
 import type { OpenedKubernetes } from './other-clusters.ts';
 
-/** Opens a client for a tenant's API server, with the same response size limits as for Proxmox. */
+/**
+ * Opens a client for a Kubernetes API server that a PveCluster's author has configured. Its responses have
+ * the same size limits as Proxmox responses.
+ */
 export function openTenantClient(options: ApiClientOptions, openAccount: OpenAccount): OpenedKubernetes {
   async function readBody(body: AsyncIterable<Uint8Array>): Promise<string> {
     const account = openAccount(MAX_CLUSTER_BYTES);

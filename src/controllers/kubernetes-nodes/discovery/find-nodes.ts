@@ -18,7 +18,7 @@ export type KnownNodes = Map<string, FoundNodes>;
 
 export interface FoundNodes {
   readonly matches: readonly NodeMatch[];
-  /** Whether every VM that may be a node was checked. */
+  /** Whether every VM that may be a Kubernetes node has been checked. */
   readonly isComplete: boolean;
   /** Guests whose Node objects have been deleted. */
   readonly gone: readonly FormerMatch[];
@@ -36,7 +36,10 @@ interface FormerMatch {
 
 export const NODE_GONE = 'The guest is there, but Kubernetes has no such node any more.';
 
-/** The UUID cache of each connection. A new connection may lead to a different Proxmox cluster. */
+/**
+ * The cache of VM UUIDs for each Proxmox connection. A new connection starts with an empty cache, because it
+ * may lead to a different Proxmox cluster.
+ */
 const identifiers = new WeakMap<ProxmoxCluster, IdentifyVms>();
 
 /** Finds out which guests are Kubernetes nodes, and stores the result in `kubernetesNodes`. */
@@ -83,7 +86,10 @@ export async function findNodes(
   return found;
 }
 
-/** Returns the matches of the last poll. After a restart, they come from the PveCluster's status. */
+/**
+ * Returns the node-to-guest matches of the last poll. After an operator restart, they are read from the
+ * PveCluster's status.
+ */
 function formerMatches(
   key: string,
   { kubernetesNodes, clusters }: KubernetesNodesOptions,
@@ -108,7 +114,7 @@ function hasCluster(source: NodeSource, cluster: string): boolean {
   }
 }
 
-/** Drops a guest's Machine if its Node is known too, because the Node has more information. */
+/** If a guest matches both a Node and a Cluster API Machine, keeps only the Node, which has more details. */
 function withoutDuplicates(matches: readonly NodeMatch[]): readonly NodeMatch[] {
   const isNode = ({ source }: NodeMatch) => source.kind !== 'Machines';
   const withNode = new Set(matches.filter(isNode).map(({ vmid }) => vmid));

@@ -20,8 +20,8 @@ export function withKubernetesNodes(cluster: Cluster, found: FoundNodes | undefi
 }
 
 /**
- * Warns about control-plane nodes that share a host, unless `kubernetesNodes` or a rule already governs their
- * placement.
+ * Warns about control-plane nodes that share a Proxmox host. There is no warning if
+ * `placement.kubernetesNodes` or a placement rule already covers those nodes.
  */
 export function describeControlPlanesTogether(
   cluster: Cluster,
@@ -49,7 +49,8 @@ function rolesOf({ matches, unreadable }: FoundNodes): ReadonlyMap<number, Kuber
     ...[...Map.groupBy(matches, ({ node }) => node.cluster).values()].flatMap(rolesInCluster),
     ...unreadable.map((node) => ({ ...node, isControlPlane: false, groups: [], unfit })),
   ];
-  // The first role wins. The operator's own cluster comes first, so a tenant's server cannot override it.
+  // If several Kubernetes clusters claim a guest, the first claim wins. The operator's own cluster is listed
+  // first, so a user-supplied API server cannot override the roles of that cluster's nodes.
   for (const { vmid, ...role } of all) if (!roles.has(vmid)) roles.set(vmid, role);
   return roles;
 }
@@ -59,7 +60,8 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
   const etcd = new Set(etcdMembers(nodes));
   const hasSplitRoles = nodes.some((node) => node.runsApiServer !== etcd.has(node));
   const isControlPlane = (node: KubernetesNode) => node.runsApiServer || etcd.has(node);
-  // While one member is down, pausing a second one for a migration could cost etcd its quorum.
+  // While one control-plane node is unavailable, the others must not migrate. A migration pauses the VM
+  // briefly, which could cost etcd its quorum.
   const away = matches.find(({ node }) => isControlPlane(node) && unavailableReason(node) !== undefined);
   const awayName = away?.source.isTrusted || away?.vmid !== undefined ? away.node.name : 'another one';
   const waits =

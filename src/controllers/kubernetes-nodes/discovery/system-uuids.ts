@@ -4,7 +4,10 @@ import type { ProxmoxCluster } from '../../../proxmox/proxmox-cluster.ts';
 import { type KubernetesNode, providedGuest } from '../model/kubernetes-node.ts';
 import type { IdentifiedVm } from './match-nodes.ts';
 
-/** Reads the next batch of system UUIDs that may match a node, and returns all VMs identified so far. */
+/**
+ * Reads the system UUIDs of the next batch of VMs that may be Kubernetes nodes. Returns all VMs whose UUID is
+ * known so far.
+ */
 export type IdentifyVms = (
   vms: readonly VirtualMachine[],
   nodes: readonly KubernetesNode[],
@@ -16,11 +19,14 @@ export type IdentifyVms = (
 }>;
 
 const MAX_READS = 50;
-/** How long a UUID is cached. The VMID may have been reused after that. */
+/** How long a UUID is cached. Entries expire because a new VM may reuse a deleted VM's VMID. */
 const MAX_AGE_MS = 600_000;
 /** The delay before retrying a failed read, for example while the VM's host is down. */
 const RETRY_MS = 30_000;
-/** Matches the `providerID` of other clouds. Any other node, such as `talos://…`, may be a guest. */
+/**
+ * Matches the `providerID` of a node that runs on another cloud. A node with any other `providerID`, such as
+ * `talos://…`, may be a Proxmox guest.
+ */
 const OTHER_CLOUD =
   /^(?:aws|azure|digitalocean|equinixmetal|gce|hcloud|ibm|linode|oci|openstack|scaleway|vsphere|vultr):/;
 
@@ -30,7 +36,10 @@ interface KnownUuid {
   readonly dueAt: number;
 }
 
-/** Identifies the VMs of one Proxmox cluster. Each UUID takes a request, so probable nodes are read first. */
+/**
+ * Creates the UUID reader for one Proxmox cluster. Each UUID takes one request, so the VMs that are most
+ * likely to be Kubernetes nodes are read first.
+ */
 export function createVmIdentifier(
   proxmox: Pick<ProxmoxCluster, 'readSystemUuid'>,
   now: () => number,

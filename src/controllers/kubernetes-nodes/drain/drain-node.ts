@@ -10,7 +10,7 @@ import { ignoresCordon } from './scheduling.ts';
 
 /** The steps of draining one Kubernetes node as `kubectl drain` does. Each may throw `RequestFailure`. */
 
-/** A Node that is about to be shut down, with the authority to drain it. */
+/** A Node whose VM is about to be shut down, with the API access needed to drain the Node. */
 export interface DrainTarget {
   readonly node: KubernetesNode;
   readonly store: NodeStore;
@@ -36,8 +36,9 @@ export interface DrainWait {
 const MAX_EVICTIONS = 128;
 
 /**
- * Cordons and marks the node if necessary, and keeps Cluster API from replacing it. The drain mark is written
- * first, because the cleanup uses it to find the other changes.
+ * Cordons the node and adds the drain annotation (`DrainMark`), unless that is already done. Then annotates
+ * the node's Machine, so that Cluster API does not replace it. The drain annotation is written first, because
+ * the cleanup relies on it to find what to undo.
  */
 export async function cordonNode(
   { node, store, authority, machine }: DrainTarget,
@@ -89,7 +90,10 @@ export function checkControllers(node: KubernetesNode, leaving: readonly Pod[]):
   return { message, stalled: true };
 }
 
-/** Evicts the pods concurrently, so that a rejection holds up no other pod. Returns the rejections. */
+/**
+ * Evicts the pods concurrently, so that one rejected eviction does not delay the others. Returns a message
+ * that lists the rejected evictions, if there are any.
+ */
 export async function evictPods(
   { node, authority }: DrainTarget,
   pods: readonly Pod[],
@@ -128,7 +132,10 @@ export function waitForPods(node: KubernetesNode, pods: readonly Pod[]): DrainWa
   return { message: `Pods are leaving ${describeNode(node)}: ${nameAll(pods)}.`, stalled: false };
 }
 
-/** Reports attached volumes that none of the pods uses. Kubernetes is about to detach these. */
+/**
+ * Returns a reason to wait while the node has attached volumes that no remaining pod uses. Kubernetes is
+ * about to detach such volumes.
+ */
 export async function waitForVolumes(
   { node, authority }: DrainTarget,
   pods: readonly Pod[],

@@ -7,7 +7,7 @@ import type { DrainTarget } from './drain-node.ts';
 import { asCordoned, whyConstrained, whyExcluded, whyFull } from './scheduling.ts';
 import { hostKubelets, type KubernetesView, runsOnHost } from './shutdown-targets.ts';
 
-/** Collects the Kubernetes facts for the outage assessment of a reboot. */
+/** Collects the facts needed to assess whether a Proxmox host's reboot would break a Kubernetes cluster. */
 
 export interface TargetWithPods extends DrainTarget {
   readonly pods: readonly Pod[];
@@ -19,7 +19,10 @@ interface Reboot {
   readonly ownPod: NamespacedName | undefined;
 }
 
-/** Describes each cluster that loses nodes. Throws `RequestFailure` if a node's pods cannot be read. */
+/**
+ * Describes each Kubernetes cluster that loses nodes during the reboot. Throws `RequestFailure` if a node's
+ * pods cannot be read.
+ */
 export async function readKubernetesClusters(
   { host, targets, ownPod }: Reboot,
   view: KubernetesView,
@@ -66,7 +69,9 @@ export function findOwnPod<T extends TargetWithPods>(
     .at(0);
 }
 
-/** Reports a node whose VM is not running. The Node itself stays Ready for up to a minute after that. */
+/**
+ * Reports a node whose VM is not running. The Node object stays Ready for up to a minute after its VM stops.
+ */
 function whyGuestDown({ name, cluster }: KubernetesNode, view: KubernetesView): string | undefined {
   const { vmid } = view.polled.find(({ node }) => node.name === name && node.cluster === cluster) ?? {};
   if (vmid === undefined) return undefined;
@@ -76,7 +81,7 @@ function whyGuestDown({ name, cluster }: KubernetesNode, view: KubernetesView): 
   return runs ? undefined : `is the guest ${vmid}, which is not running`;
 }
 
-/** Checks the other nodes until one can run the operator. */
+/** Checks which of the remaining nodes could run the operator's pod. Stops at the first suitable node. */
 async function readAlternatives(
   pod: Pod,
   { all, others }: Readonly<Record<'all' | 'others', readonly KubernetesNode[]>>,

@@ -5,14 +5,17 @@ import { DRAIN_MARK, describeNode, type KubernetesNode } from '../model/kubernet
 import { holderOf, isSkippedByOperator, SKIP_REMEDIATION } from '../model/machine.ts';
 import type { DrainWait } from './drain-node.ts';
 
-/** Undoes a drain's changes to Nodes and Machines. It works from their annotations, without Proxmox. */
+/**
+ * Undoes a drain's changes to Nodes and Cluster API Machines. Their annotations record what to undo, so no
+ * Proxmox connection is needed.
+ */
 
 /**
- * Releases one marked Node or annotated Machine. If that has to wait, returns the reason and the command for
- * a manual release.
+ * Undoes a drain's changes to one Node or Machine. If that is not possible yet, returns the reason and the
+ * command to do it manually.
  *
- * @param awaitsReady Whether a plain Node stays cordoned until it is Ready. A Cluster API node always does,
- *   because a MachineHealthCheck would otherwise delete its VM.
+ * @param awaitsReady Whether to keep the Node cordoned until it is Ready. For a node that Cluster API
+ *   manages, the release always waits for Ready, because a MachineHealthCheck would otherwise delete the VM.
  */
 export async function releaseNode(
   source: NodeSource,
@@ -36,7 +39,10 @@ export async function releaseNode(
   return { message: `${asSentence(failure)} ${advice}`, stalled: failure.isDenied };
 }
 
-/** Releases the Machine and then the Node. The mark is removed last, so an interrupted release is retried. */
+/**
+ * Releases the Machine and then the Node. The Node's drain annotation is removed last, so that an interrupted
+ * release is retried.
+ */
 async function uncordon(authority: DrainAuthority, node: KubernetesNode, signal: AbortSignal): Promise<void> {
   const name = node.drainMark?.localMachine ? node.machine : undefined;
   const machine = name && (await authority.machines.get(name, signal));
@@ -58,12 +64,20 @@ export function releaseAdvice({ kind }: NodeSource, node: KubernetesNode): strin
   return `To release ${describeNode(node)} by hand: \`${command}\`.`;
 }
 
-/** Whether the mark has another owner: a different operator, or this PveCluster before a restore. */
+/**
+ * Whether the node's drain annotation has a different PveCluster UID. This happens if another operator
+ * drained the node, or if this PveCluster has since been restored from a backup.
+ */
 export function hasForeignMark(source: NodeSource, { drainMark }: KubernetesNode): boolean {
   return source.kind === 'Other' && (drainMark?.owner ?? source.owner) !== source.owner;
 }
 
-/** Returns the nodes that the maintenance `by` holds, by default as of the last successful read. */
+/**
+ * Returns the nodes that a NodeMaintenance has annotated for a drain and not yet released.
+ *
+ * @param by The NodeMaintenance, as `namespace/name`.
+ * @param nodes The nodes to search. Defaults to the last list that was read successfully.
+ */
 export function heldBy(source: NodeSource, by: string, nodes = source.store.latest() ?? []) {
   return nodes.filter((node) => holderOf(node) === by && !hasForeignMark(source, node));
 }

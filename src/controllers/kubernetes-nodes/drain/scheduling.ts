@@ -12,7 +12,7 @@ export function ignoresCordon(pod: Pod): boolean {
   return pod.isPinned || tolerates(pod, CORDON);
 }
 
-/** Why the pod may not run on the node, as the end of a sentence about the node. */
+/** Returns why the pod may not run on the node, as a phrase such as "has the taint gpu". */
 export function whyExcluded(pod: Pod, node: KubernetesNode): string | undefined {
   return whyTainted(pod, node) ?? whyNotSelected(pod, node);
 }
@@ -30,7 +30,7 @@ function whyNotSelected(pod: Pod, node: KubernetesNode): string | undefined {
   return affinityTerms.length === 0 || matches ? undefined : 'does not match its node affinity';
 }
 
-/** Why the pod does not fit beside the node's pods, as the end of a sentence about the node. */
+/** Returns which resource the node lacks for the pod, as a phrase such as "has no capacity left (cpu)". */
 export function whyFull(pod: Pod, node: KubernetesNode, present: readonly Pod[]): string | undefined {
   const running = present.filter(({ isFinished }) => !isFinished);
   const lacking = RESOURCE_NAMES.find((name) => {
@@ -48,7 +48,10 @@ const CONSTRAINT_NAMES = {
   Spread: 'topology spread constraint',
 } as const;
 
-/** Why other pods keep the pod's replacement off the node, as the end of a sentence about the node. */
+/**
+ * Returns which inter-pod constraint keeps the pod's replacement off the node, as a phrase such as "violates
+ * its pod affinity".
+ */
 export function whyConstrained(pod: Pod, node: KubernetesNode, podsByNode: PodsByNode): string | undefined {
   const isOther = ({ key, isFinished, isTerminating }: Pod) =>
     key !== pod.key && !isFinished && !isTerminating;
@@ -74,7 +77,7 @@ function satisfies(constraint: PodConstraint, pod: Pod, node: KubernetesNode, ot
     case 'AntiAffinity':
       return count === 0;
     case 'Affinity':
-      // The first pod of a group with an affinity to itself may run anywhere.
+      // If no other pod matches the affinity, a pod that matches its own selector may run anywhere.
       return count > 0 || (selects(constraint, pod) && Math.max(...counts.values()) === 0);
     case 'Spread': {
       const minimum = counts.size < constraint.minDomains ? 0 : Math.min(...counts.values());

@@ -22,14 +22,14 @@ export type GuestShutdown =
   | { readonly kind: 'Kept'; readonly why: string };
 
 export interface KubernetesView {
-  /** Every source of the PveCluster, read just now. */
+  /** Fresh lists of the Nodes and Cluster API Machines that may be guests of the PveCluster. */
   readonly lists: readonly SourceNodes[];
-  /** The matches of the last poll. They reveal whether another guest has the same UUID. */
+  /** The node-to-guest matches of the last poll. They reveal whether two guests have the same UUID. */
   readonly polled: readonly NodeMatch[];
   readonly cluster: Pick<Cluster, 'guests' | 'nodes'>;
 }
 
-/** Matches a Proxmox kernel, which both hosts and their containers report. */
+/** Matches a Proxmox kernel version. A kubelet reports one if it runs on a host or in an LXC container. */
 const PROXMOX_KERNEL = /-pve$/;
 const UNTRUSTED =
   'it is a node of this Kubernetes cluster, which the operator shuts down only with `rbac.evictPods`, for `rbac.nodeNamespaces`';
@@ -82,7 +82,8 @@ function whySuspected(
   const similar = nodes.find((node) => {
     const provided = providedGuest(node);
     if (systemUuid !== undefined && provided === systemUuid) return true;
-    // Other clusters often span several Proxmox clusters, in which names and VMIDs repeat.
+    // Outside the operator's own cluster, ignore a matching name or VMID if the UUIDs differ. Other
+    // Kubernetes clusters often span several Proxmox clusters, so names and VMIDs are not unique.
     if (source.kind !== 'Own' && systemUuid !== undefined && node.systemUuid !== undefined) return false;
     return provided === String(vmid) || hostOf(node.name) === hostOf(name);
   });
@@ -109,8 +110,8 @@ export function runsOnHost(node: KubernetesNode, host: string): boolean {
 }
 
 /**
- * Returns the Nodes that run directly on the host. They are matched only by name, so untrusted sources are
- * ignored.
+ * Returns the Nodes whose kubelet runs directly on the Proxmox host. Such Nodes can be matched only by name,
+ * which is easy to fake. The result is therefore empty unless the PveCluster is trusted to see all Nodes.
  */
 export function hostKubelets({ source, nodes }: SourceNodes, host: string): readonly KubernetesNode[] {
   return source.isTrusted && source.kind !== 'Machines' ? nodes.filter((node) => runsOnHost(node, host)) : [];

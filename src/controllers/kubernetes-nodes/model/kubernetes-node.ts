@@ -16,7 +16,9 @@ export interface KubernetesNode {
   readonly runsApiServer: boolean;
   /** Whether the node has the etcd role label, which only k3s and RKE2 set. See `etcdMembers`. */
   readonly hasEtcdRole: boolean;
-  /** The node's group of interchangeable workers: its MachineDeployment, or '' for the whole cluster. */
+  /**
+   * The node's worker pool, which is the name of its MachineDeployment. Nodes without one share the pool ''.
+   */
   readonly pool: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];
@@ -26,7 +28,7 @@ export interface KubernetesNode {
   readonly isDeleted: boolean;
   /** The node's Cluster API Machine, which may be in another cluster. */
   readonly machine: NamespacedName | undefined;
-  /** The parsed drain annotation. It is present from the start of a drain until the node's release. */
+  /** The parsed drain annotation. It is present from the start of a drain until the drain is undone. */
   readonly drainMark: DrainMark | undefined;
   /** The value of a Machine's `skip-remediation` annotation. A Node has none. */
   readonly skipRemediation: string | undefined;
@@ -38,7 +40,7 @@ export interface Taint {
   readonly effect: string;
 }
 
-/** The annotation on a drained Node. It lets any later process of the operator undo the cordon. */
+/** The annotation on a drained Node. It lets the operator undo the cordon even after an operator restart. */
 export const DRAIN_MARK = `${GROUP}/drained`;
 
 export interface DrainMark {
@@ -46,17 +48,22 @@ export interface DrainMark {
   readonly by: string;
   /** When the drain started, by the operator's clock. RFC 3339. */
   readonly since: string;
-  /** Whether to uncordon the node on release. False if a user had cordoned it before the drain. */
+  /** Whether to uncordon the node afterwards. False if a user had cordoned it before the drain. */
   readonly uncordon: boolean;
-  /** The creation time of the newest pod on the node when it was cordoned, by the API server's clock. */
+  /** The latest `creationTimestamp` among the pods that were on the node when the drain started. */
   readonly newestPod: string;
-  /** The PveCluster's UID, which distinguishes operators that reach the same Kubernetes cluster. */
+  /**
+   * The PveCluster's UID. If several operators manage the same Nodes, it shows which one drained this Node.
+   */
   readonly owner: string | undefined;
-  /** Whether the node's Machine is in the node's own cluster, where the release has to look it up. */
+  /**
+   * Whether the Machine is stored in the same cluster as the Node. If so, undoing the drain also removes the
+   * Machine's `skip-remediation` annotation in that cluster.
+   */
   readonly localMachine: boolean;
 }
 
-/** An object whose content is not validated yet: a tenant's server may send anything. */
+/** An object whose content is not validated yet. A user-supplied API server may send anything. */
 export type RawObject = KubernetesObject & { readonly spec?: unknown; readonly status?: unknown };
 
 const ROLE = 'node-role.kubernetes.io/';
@@ -118,12 +125,15 @@ function isTime(value: unknown): value is string {
   return typeof value === 'string' && !Number.isNaN(Date.parse(value));
 }
 
-/** Whether Kubernetes would accept the name. Names end up in request paths and in commands to paste. */
+/**
+ * Whether the value is a valid Kubernetes object name. Names are validated because they are used in request
+ * paths and in shell commands that users copy.
+ */
 export function isObjectName(value: unknown): value is string {
   return typeof value === 'string' && /^[a-z0-9][a-z0-9.-]{0,252}$/.test(value);
 }
 
-/** The fields of an object whose values are strings. */
+/** Returns an object's string-valued fields. */
 export function stringsOf(value: unknown): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(fieldsOf(value)).flatMap(([key, text]) => (typeof text === 'string' ? [[key, text]] : [])),
@@ -137,8 +147,9 @@ export function hasCondition(status: unknown, type: string): boolean {
 }
 
 /**
- * Returns why the node must not migrate and cannot be relied on, as a phrase that follows its name. A cordon
- * counts because Talos, k3s and Cluster API cordon a node before they upgrade it.
+ * Returns why the node is unavailable, as a phrase such as "is not Ready". The VM of an unavailable node must
+ * not migrate. A cordoned node counts as unavailable, because Talos, k3s and Cluster API cordon a node before
+ * they upgrade it.
  */
 export function unavailableReason({ isDeleted, isCordoned, isReady }: KubernetesNode): string | undefined {
   if (isDeleted) return 'is being deleted';

@@ -31,17 +31,23 @@ export function parseMachine(machine: RawObject): KubernetesNode {
   };
 }
 
-/** The value of `skip-remediation` for a NodeMaintenance, given as `namespace/name`. */
+/**
+ * Returns the operator's value for the `skip-remediation` annotation.
+ *
+ * @param maintenance The NodeMaintenance, as `namespace/name`.
+ */
 export function skipRemediationFor(maintenance: string): string {
   return `${OPERATOR}:${maintenance}`;
 }
 
-/** Whether the operator set the Machine's `skip-remediation`. The value need not name a maintenance. */
+/** Whether the operator set the Machine's `skip-remediation`. Only the value's prefix is checked. */
 export function isSkippedByOperator({ skipRemediation }: KubernetesNode): boolean {
   return skipRemediation?.split(':')[0] === OPERATOR;
 }
 
-/** The NodeMaintenance that has marked a Node or annotated a Machine, as `namespace/name`. */
+/**
+ * Returns the `namespace/name` of the NodeMaintenance that has annotated this Node or Machine for a drain.
+ */
 export function holderOf(node: KubernetesNode): string | undefined {
   const named = isSkippedByOperator(node) ? node.skipRemediation?.split(':')[1] : undefined;
   return node.drainMark?.by ?? (named?.includes('/') ? named : undefined);

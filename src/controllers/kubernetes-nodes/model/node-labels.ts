@@ -25,7 +25,10 @@ export const MACHINE_LABELS: LabelNames = {
   domain: 'node.cluster.x-k8s.io/pve-cslb-domain',
 };
 
-/** The possible sources of the zone label. CSI drivers for Proxmox expect the host. */
+/**
+ * What the zone label can contain: the name of the Proxmox host, or the name of the host's failure domain.
+ * CSI drivers for Proxmox expect the host name.
+ */
 export const ZONES = ['Host', 'Domain'] as const;
 export type Zone = (typeof ZONES)[number];
 

@@ -20,7 +20,9 @@ export interface Pod extends NamespacedName {
   readonly controller: string | undefined;
   /** Whether the pod belongs to its node: a DaemonSet's pod, or a static pod. */
   readonly isNodeAgent: boolean;
-  /** Whether the pod was created with `spec.nodeName`, which bypasses the scheduler and so the cordon. */
+  /**
+   * Whether the pod was created with `spec.nodeName`. Such a pod bypasses the scheduler and ignores cordons.
+   */
   readonly isPinned: boolean;
   readonly isFinished: boolean;
   readonly isTerminating: boolean;
@@ -29,7 +31,7 @@ export interface Pod extends NamespacedName {
   readonly claims: readonly string[];
   readonly tolerations: readonly (Taint & { readonly operator: string })[];
   readonly nodeSelector: Readonly<Record<string, string>>;
-  /** The terms of its required node affinity, of which one has to match. Empty without such an affinity. */
+  /** The terms of the pod's required node affinity, if it has one. A node has to match at least one term. */
   readonly affinityTerms: readonly (readonly Requirement[])[];
   readonly labels: Readonly<Record<string, string>>;
   readonly constraints: readonly PodConstraint[];

@@ -9,10 +9,13 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
 import { type KubernetesShutdown, readKubernetesShutdown } from './kubernetes-shutdown.ts';
 
-/** Finds the guests that cannot migrate, which `guestsThatCannotMove: Shutdown` lets a reboot shut down. */
+/**
+ * Finds the guests that cannot migrate. With `guestsThatCannotMove: Shutdown`, a reboot may shut them down.
+ */
 
 /**
- * The blocks that tie a guest to its node. Blocks caused by a target are left out, because they may clear.
+ * The migration blockers that tie a guest to its current node. Blockers caused by a target node are not
+ * listed, because they may be temporary.
  */
 const NODE_TIES: readonly BlockKind[] = [
   'ContainerNeedsRestart',
@@ -21,12 +24,13 @@ const NODE_TIES: readonly BlockKind[] = [
   'LocalDisk',
   'FixedDisk',
 ];
-// The CRD's bound.
+// The size limit that the CRD schema enforces.
 const MAX_GUESTS = 256;
 
 /**
- * Returns the guests that are tied to their node, sorted by VMID. Stuck guests are examined here, because a
- * plan may reject all targets without examining the guest. HA guests are left to HA's shutdown policy.
+ * Returns the guests that are tied to their node, sorted by VMID. This function examines the configuration of
+ * each guest that the plan cannot move, because the planner may have rejected all target nodes without doing
+ * so. HA guests are skipped, because Proxmox HA's shutdown policy handles them.
  */
 async function boundGuests(
   { proxmox, signal }: MaintenanceContext,
@@ -40,7 +44,7 @@ async function boundGuests(
   const index = indexCluster(cluster, settings);
   const isBound = async ({ kubernetesNode: _, ...guest }: Guest): Promise<boolean> => {
     if (known.has(guest.vmid)) return true;
-    // Most blocks are visible without a request.
+    // Try the inventory data first, because it reveals most blockers without another API request.
     const block =
       guestBlock(guest, index, settings) ??
       guestBlock({ ...guest, examination: await proxmox.examineGuest(guest, signal) }, index, settings);
@@ -49,7 +53,7 @@ async function boundGuests(
   const candidates = cluster.guests.filter(
     (guest) => stuck.has(guest.vmid) && !guest.ha && guest.status === 'running',
   );
-  // Examining the guests sequentially would exceed the reconcile timeout.
+  // Examine the guests concurrently. Doing it sequentially would exceed the reconcile timeout.
   const results = await Promise.all(candidates.map(isBound));
   const bound = candidates.filter((_, at) => results[at]);
   return bound.sort((one, other) => one.vmid - other.vmid).slice(0, MAX_GUESTS);
@@ -61,7 +65,7 @@ interface GuestPartition extends Pick<PreRebootFacts, 'guests' | 'shutDown'> {
   readonly drain: LivePlan;
 }
 
-/** Separates the guests that the reboot shuts down from those that have to leave before it. */
+/** Splits the guests into those that are shut down with the host and those that must migrate away first. */
 export async function partitionGuests(
   context: MaintenanceContext,
   host: MaintainedNode,
@@ -75,7 +79,8 @@ export async function partitionGuests(
     return { guests: leaving, shutDown: [], kubernetes, drain };
   }
   const bound = await boundGuests(context, leaving, drain);
-  // A new process may not have read the UUIDs of all guests yet.
+  // Just after an operator restart, some guests' UUIDs may not have been read yet. Until they have, treat
+  // every guest as a possible Kubernetes node.
   const isSearching = context.kubernetesNodes.get(clusterKeyOf(object))?.isComplete === false;
   const unbound = cluster.guests
     .filter((guest) => guest.node === host.name && guest.status === 'running' && !guest.ha)

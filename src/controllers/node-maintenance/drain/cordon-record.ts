@@ -7,11 +7,11 @@ import { describeNode, isObjectName, ownsCordon } from '../../kubernetes-nodes/m
 import { retryCommand } from '../status/maintenance-conditions.ts';
 
 /**
- * Records the cordoned Nodes of other clusters in the status. A restarted operator may have no credentials for
- * such a cluster, and could not otherwise report that a Node is still cordoned.
+ * Records in `status.hold.cordoned` which Nodes a maintenance has cordoned in other Kubernetes clusters. A
+ * restarted operator may have no credentials for such a cluster. The record lets it still report the cordons.
  */
 
-// The CRD's bound.
+// The size limit that the CRD schema enforces.
 const MAX_NODES = 32;
 
 export function withCordons(
@@ -35,7 +35,7 @@ export function withoutCordons(status: NodeMaintenanceStatus): NodeMaintenanceSt
   return { ...status, hold };
 }
 
-/** Reports the recorded Nodes that none of the sources can reach, with the commands to release them. */
+/** Reports the recorded Nodes that the operator can no longer access, with the commands to uncordon them. */
 export function unreachableCordons(
   { status, metadata }: StoredMaintenance,
   sources: readonly NodeSource[],

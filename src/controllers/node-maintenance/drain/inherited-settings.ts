@@ -13,9 +13,10 @@ type PolicySpec = typeof POLICY_DEFAULTS;
 const MAX_MIGRATIONS = 1_000;
 
 /**
- * Returns the oldest policy's spec, plus the exclusions and required rules of the newer policies. Newer
- * DryRun policies add rules only if all policies are DryRun, because a trial rule may contradict a real one.
- * Merging keeps the restrictions in force if a restore recreates the policies in a different order.
+ * Returns the oldest policy's spec, merged with the exclusions and required rules of the newer policies. The
+ * rules of a newer DryRun policy are ignored unless all policies are DryRun, because an experimental rule may
+ * contradict an enforced rule. Merging keeps all restrictions in force even if a backup restore changes which
+ * policy is the oldest.
  */
 export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
   const all = policies
@@ -36,13 +37,13 @@ export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
     pools: union(({ pools }) => pools),
   };
   const [oldest = POLICY_DEFAULTS, ...younger] = specs;
-  // The tags of ProxLB exclude guests too.
+  // Honour ProxLB tags if any policy does, because these tags can exclude guests too.
   const proxlbTags = all.some(({ placement }) => placement.proxlbTags);
   const placement = younger.map((spec) => spec.placement).reduce(withRequiredRules, oldest.placement);
   return { ...oldest, exclusions, placement: { ...placement, ...(proxlbTags && { proxlbTags }) } };
 }
 
-/** Adds another policy's required rules. Its domains are used only if the base defines none. */
+/** Adds the required rules of `other` to `base`. Also copies `other.domains` if `base` has no domains. */
 function withRequiredRules(
   base: PolicySpec['placement'],
   other: PolicySpec['placement'],
@@ -61,7 +62,7 @@ export function drainSettings(spec: PolicySpec, node: string): BalanceSettings {
   return withoutBalancing(spec, { ...spec.placement, drainNodes: [node] });
 }
 
-/** The settings that bring guests back to their node. The policy's own rules come first. */
+/** Returns the settings that migrate guests back to their node. The policy's own rules take precedence. */
 export function returnSettings(spec: PolicySpec, node: string, vmids: readonly number[]): BalanceSettings {
   const pin = {
     name: 'return-after-reboot',
@@ -75,20 +76,20 @@ export function returnSettings(spec: PolicySpec, node: string, vmids: readonly n
   return { ...settings, placement: { ...settings.placement, movesProxlbGroups: true } };
 }
 
-/** Switches balancing off. Every field that is not named here is inherited. */
+/** Returns planner settings with load balancing disabled. Fields that are not overridden come from `spec`. */
 function withoutBalancing(spec: PolicySpec, placement: PolicySpec['placement']): BalanceSettings {
   const settings = balanceSettings({
     ...spec,
     strategy: 'Optimize',
     tolerance: '100%',
-    // A policy may balance by one resource only, but a drain has to spread its guests by both.
+    // Use the default weights. A policy may ignore CPU or memory, but a drain has to consider both.
     weights: DEFAULT_WEIGHTS,
     maxMigrations: MAX_MIGRATIONS,
     stabilization: { ...spec.stabilization, minimumGain: '0%' },
     placement: {
       overfill: 'Never',
       ...placement,
-      // The guests of an Affinity leave one after the other, so they are apart for a while.
+      // Downgrade Affinity rules to Preferred. Their guests migrate one at a time, so they are briefly apart.
       rules: placement.rules.map((rule) =>
         keepsTogether(rule) ? { ...rule, enforcement: 'Preferred' } : rule,
       ),

@@ -28,7 +28,7 @@ import type { WaitReason } from '../state/obstacles.ts';
 import { unreachableCordons, withCordons } from './cordon-record.ts';
 import { type KubernetesShutdown, toWaitReason } from './kubernetes-shutdown.ts';
 
-/** Drains the Kubernetes nodes that a reboot shuts down, and releases them afterwards. */
+/** Drains the Kubernetes nodes that a Proxmox host's reboot shuts down, and uncordons them afterwards. */
 
 interface CordonedTarget extends TargetWithPods {
   readonly mark: DrainMark;
@@ -46,15 +46,15 @@ export async function drainKubernetesNodes(
   const hasFailed = result instanceof RequestFailure;
   const why = toWaitReason(hasFailed ? [{ message: asSentence(result), stalled: result.isDenied }] : result);
   if (!why) return undefined;
-  // If cordoning keeps failing, no drain mark records a start time. The timeout then runs from when the host
-  // became Drained.
+  // The drain's start time is normally stored in a Node annotation, which is written with the cordon. If
+  // cordoning keeps failing, measure the timeout from when the Proxmox host became Drained instead.
   const isUnmarked = hasFailed && targets.every(({ node }) => node.drainMark === undefined);
   const isLate = isUnmarked ? isHostLate(context) : isKubernetesDrainLate(context);
   const prefix = isLate ? 'Kubernetes nodes are not empty in time. ' : '';
   return { why: { ...why, message: prefix + why.message }, isLate };
 }
 
-/** Whether a node has been cordoned for longer than `timeouts.drain`, whatever the reboot waits for. */
+/** Whether a Kubernetes node has been cordoned for longer than `timeouts.drain`, for whatever reason. */
 export function isKubernetesDrainLate(context: MaintenanceContext): boolean {
   const { object } = context.record;
   const by = objectKey(object);
@@ -77,14 +77,14 @@ async function drainAll(context: MaintenanceContext, targets: readonly DrainTarg
   const { signal, nodeAccess } = context;
   await context.record.store((status) => withCordons(status, targets));
   const cordoned: CordonedTarget[] = [];
-  // All nodes are cordoned before any eviction, so that no pod moves from one of them to the next.
+  // Cordon all nodes before evicting any pod, so that no pod moves to a node that is also about to shut down.
   for (const target of targets) {
     const mark = await cordon(context, target);
     cordoned.push({ ...target, mark, pods: await target.authority.listPods(target.node.name, signal) });
   }
   const own = findOwnPod(cordoned, nodeAccess.ownPod);
   if (!own) return await Promise.all(cordoned.map((target) => drain(target, signal)));
-  // The operator's pod is evicted first, before other pods can take the capacity that it needs.
+  // Evict the operator's own pod first, before other evicted pods fill up the remaining nodes.
   const { target, pod } = own;
   const { name } = target.node;
   if (hasReturned(pod, target.mark)) {
@@ -126,10 +126,11 @@ async function drain(target: CordonedTarget, signal: AbortSignal): Promise<Drain
 }
 
 /**
- * Undoes every cordon and annotation of the maintenance, even if its PveCluster is deleted. Returns why the
- * release is incomplete, if it is. Sends no request if the maintenance cannot have changed anything.
+ * Removes every cordon and annotation that the maintenance has set, even if its PveCluster is deleted.
+ * Returns a reason to wait if some of them remain. Sends no request if the maintenance cannot have changed
+ * anything.
  *
- * @param isHostOff Whether the nodes' host is offline and `nodesThatMayBeOff` names it.
+ * @param isHostOff Whether the nodes' Proxmox host is offline and listed in `spec.nodesThatMayBeOff`.
  */
 export async function releaseKubernetesNodes(
   { nodeAccess }: Pick<MaintenanceReconcilerOptions, 'nodeAccess'>,
@@ -137,7 +138,8 @@ export async function releaseKubernetesNodes(
   signal: AbortSignal,
   isHostOff = false,
 ): Promise<WaitReason | undefined> {
-  // A node that never becomes Ready must not block a deletion or the other hosts.
+  // Do not wait for Ready if the host is off or the maintenance is being deleted. A node that never becomes
+  // Ready would otherwise block the remaining hosts or the deletion.
   const options = { awaitsReady: !isHostOff && maintenance.metadata.deletionTimestamp === undefined };
   const sources = sourcesFor(nodeAccess, maintenance);
   const waits = [...unreachableCordons(maintenance, sources)];
@@ -164,12 +166,15 @@ async function releaseIn(
   }
   const held = heldBy(source, by, nodes);
   const results = await Promise.all(held.map((node) => releaseNode(source, node, options, signal)));
-  // The list now includes all of the maintenance's writes.
+  // The fresh node list includes all cordons of this maintenance, so stop tracking them as pending writes.
   source.store.writers.delete(by);
   return results.flatMap((wait) => wait ?? []);
 }
 
-/** Returns the PveCluster's sources, plus its retired connections, which may still have cordoned nodes. */
+/**
+ * Returns the PveCluster's sources of Kubernetes nodes. This includes clusters that the PveCluster no longer
+ * lists, because they may still have cordoned nodes.
+ */
 function sourcesFor(nodeAccess: NodeAccess, maintenance: StoredMaintenance): readonly NodeSource[] {
   const key = clusterKeyOf(maintenance);
   const retired = nodeAccess.connections().filter((each) => each.clusterKey === key && each.isRetired());
@@ -181,7 +186,8 @@ function mayHold(source: NodeSource, maintenance: StoredMaintenance): boolean {
   const by = objectKey(maintenance);
   if (source.store.writers.has(by)) return true;
   if (source.store.latest()) return heldBy(source, by).length > 0;
-  // This process has never read the source, and an earlier one may have written to it.
+  // This operator process has never listed these nodes, so infer from the maintenance's status whether a
+  // previous process may have cordoned any.
   const mayWrite = (source.kind === 'Machines' ? source.machines : source.drain) !== undefined;
   const hasStarted = status?.nodes?.some(({ state, drainTime }) => state !== 'Waiting' || drainTime) ?? false;
   const isComplete = findCondition(status?.conditions, 'Complete')?.status === 'True';

@@ -29,11 +29,13 @@ import type { WaitReason } from '../state/obstacles.ts';
 export interface KubernetesShutdown {
   /** The guests that the reboot may shut down, by VMID. */
   readonly vmids: readonly number[];
-  /** The guests that the operator must not shut down, each with the reason as a clause. */
+  /**
+   * The guests that the operator must not shut down. Maps each VMID to the reason, as a sentence fragment.
+   */
   readonly kept: ReadonlyMap<number, string>;
   /** The Nodes to drain first. */
   readonly targets: readonly DrainTarget[];
-  /** The facts for the outage assessment. */
+  /** The affected Kubernetes clusters, used to assess whether they can tolerate the shutdown. */
   readonly clusters: Reading<readonly KubernetesCluster[]>;
   /** Why the drain would get stuck, and therefore must not start. */
   readonly obstacle: WaitReason | undefined;
@@ -55,8 +57,9 @@ interface HostGuests {
   /** The guests that cannot migrate. */
   readonly bound: readonly Guest[];
   /**
-   * The other guests that may be Kubernetes nodes. Once drained, such a guest must not migrate either: its
-   * local CSI volumes are detached, and a migration would leave them behind.
+   * The guests that can migrate and may be Kubernetes nodes. If such a guest has already been drained, it is
+   * shut down instead of migrated. The drain has detached its local CSI volumes, so a migration would leave
+   * them behind.
    */
   readonly unbound: readonly Guest[];
 }
@@ -66,7 +69,8 @@ export async function readKubernetesShutdown(
   guests: HostGuests,
 ): Promise<KubernetesShutdown> {
   const { host, bound } = guests;
-  // Nodes are cordoned only after their host is Drained, but the host may return to Draining.
+  // A Waiting host has no drained Kubernetes nodes, so skip its movable guests. A Draining host may have
+  // drained nodes, because a host can go back from Drained to Draining.
   const unbound = host.state === 'Waiting' ? [] : guests.unbound;
   if (bound.length + unbound.length + kubeletsOn(context, host.name).length === 0) return NO_SHUTDOWN;
   const result = await orFailure(examine(context, { ...guests, unbound }));
@@ -80,7 +84,10 @@ export async function readKubernetesShutdown(
   };
 }
 
-/** Returns the cached Nodes whose kubelet runs directly on the host. Empty unless the action reboots it. */
+/**
+ * Returns the cached Nodes whose kubelet runs directly on the Proxmox host. The list is empty if
+ * `spec.action` does not reboot hosts.
+ */
 function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host: string) {
   if (!rebootsNodes(object.spec.action)) return [];
   return nodeAccess
@@ -143,8 +150,8 @@ async function examine(context: MaintenanceContext, guests: HostGuests): Promise
 }
 
 /**
- * Lists the nodes of all sources. Throws `RequestFailure` if one is unreadable, because any guest could be a
- * node of that source.
+ * Lists the Nodes and Machines of all Kubernetes clusters that the PveCluster can access. Throws
+ * `RequestFailure` if any list is unreadable, because any guest could be a node in the missing list.
  */
 async function readView(
   { nodeAccess, kubernetesNodes, record, signal }: MaintenanceContext,
@@ -161,7 +168,7 @@ async function readView(
   return { lists, cluster, polled: kubernetesNodes.get(key)?.matches ?? [] };
 }
 
-/** Adds the node's pods, and its Machine if the cluster manages itself. */
+/** Adds the node's pods to the target. Also adds its Cluster API Machine, if that is in the same cluster. */
 async function complete(target: DrainTarget, signal: AbortSignal): Promise<TargetWithPods> {
   const { node, store, authority } = target;
   const pods = await authority.listPods(node.name, signal);
@@ -189,7 +196,10 @@ async function checkRetry(target: TargetWithPods, signal: AbortSignal) {
   );
 }
 
-/** Combines the waits of several nodes. Stalled waits come first, because long messages are truncated. */
+/**
+ * Combines the wait messages of several nodes into one. Messages that need user action come first, because
+ * the end of a long message is truncated.
+ */
 export function toWaitReason(waits: readonly (DrainWait | undefined)[]): WaitReason | undefined {
   const sorted = waits.flatMap((wait) => wait ?? []).sort((one, other) => +other.stalled - +one.stalled);
   const [first] = sorted;

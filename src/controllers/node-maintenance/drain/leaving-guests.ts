@@ -12,7 +12,10 @@ import type { ShutdownImpact } from '../../../proxmox/nodes/node-power.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import { haErrorCommands, type WaitReason } from '../state/obstacles.ts';
 
-/** Blocks that only a person can lift. Any other block sets `Stalled` once it has lasted too long. */
+/**
+ * The migration blockers that only a user can remove. They set `Stalled` immediately, while other blockers
+ * set it only after a timeout.
+ */
 const PERMANENT_BLOCKS: readonly BlockKind[] = [
   'Excluded',
   'NodeExcluded',
@@ -36,8 +39,9 @@ interface Leaving {
 }
 
 /**
- * Returns the guests that have to leave the node, sorted by VMID, including those migrating to it. Templates
- * always stay. For a reboot, stopped guests and those from `guestsLeftToHa` stay too.
+ * Returns the guests that have to leave the node, sorted by VMID. This includes guests that are currently
+ * migrating to the node. Templates always stay. For a reboot, stopped guests stay too, as do the guests that
+ * Proxmox HA evacuates itself (see `guestsLeftToHa`).
  */
 export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
   const { node, cluster, action, plan, impact } = leaving;
@@ -90,7 +94,7 @@ export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
 const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
 
 /**
- * Returns the commands that unblock a guest, if its block will not clear by itself.
+ * Returns the commands that let a guest migrate again, if its problem will not clear by itself.
  *
  * @param tasks The tasks running on the guest's node, such as `vzdump 101`.
  */
@@ -98,7 +102,7 @@ function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefin
   if (guest.ha?.state === 'error') return `it is in the HA error state: ${haErrorCommands(guest)}`;
   const { lock = '', activeTask, type, vmid, status } = guest;
   if (status === 'paused') return `resume it with \`qm resume ${vmid}\`, or shut it down`;
-  // A backup task for several guests has no VMID, so any backup task counts.
+  // Assume that any backup task on the node may hold the guest's lock. A multi-guest backup task has no VMID.
   const isBackedUp = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
   if (isBackedUp || activeTask !== undefined || !TASK_LOCKS.test(lock)) return undefined;
   return `no task of it runs, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
@@ -111,13 +115,16 @@ function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefin
  *   mode.
  */
 function haTakesBack(node: string, reason: string, onlyHa: boolean): WaitReason {
-  // Proxmox has no API for HA maintenance mode.
+  // The user has to run this command, because Proxmox has no API for HA maintenance mode.
   const command = `, or run on any node: ha-manager crm-command node-maintenance enable ${node}`;
   const message = `${reason}; set \`shutdown_policy=migrate\` for HA in the datacenter's options${onlyHa ? command : ''}`;
   return { reason: 'HaTakesBack', message, stalled: true };
 }
 
-/** Returns the guests that HA would migrate back after a drain, but can evacuate itself on shutdown. */
+/**
+ * Returns the guests that Proxmox HA can evacuate itself when the node shuts down. Only guests with an HA
+ * node affinity qualify: if the operator moved them, HA would migrate them back.
+ */
 function guestsLeftToHa(
   there: readonly Guest[],
   skipped: ReadonlyMap<number, { readonly block: BlockKind }>,

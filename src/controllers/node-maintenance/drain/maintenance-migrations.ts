@@ -69,14 +69,14 @@ function migrationContext(context: WithoutMigrations): MigrationContext {
     others: () => migrationsOf(peers, memories.lastEnd),
     stopReason(run) {
       const node = activeNode(record.status);
-      // The digest stops a run that was planned with different settings.
+      // Compare digests of the settings, so that a plan stops executing if its settings have changed.
       const specDigest = digestOf(node ? settingsFor(context, node) : {});
       return runStopReason(record.object, run, { identity, specDigest }, clock.now());
     },
   };
 }
 
-/** Adapts a record change by dropping the fields that a maintenance's status does not have. */
+/** Wraps a status update so that it drops the fields that only a BalancePolicy's status has. */
 function withoutPolicyFields(change: RecordChange): (status: NodeMaintenanceStatus) => NodeMaintenanceStatus {
   return (status) => {
     const { totals: _, departures: __, ...kept } = change<NodeMaintenanceStatus & MigrationRecord>(status);
@@ -104,7 +104,7 @@ export async function planFor(
 ): Promise<LivePlan> {
   const { migrations, planner, record } = context;
   const { cluster } = inventory;
-  // Before a reboot, guests that do not run may stay.
+  // Leave the node's stopped guests out of the plan if the drain is only for a reboot.
   const isBefore = !ACTIONS[record.object.spec.action].movesStoppedGuests && node.state !== 'Returning';
   const guests = cluster.guests.filter(
     (guest) => !isBefore || guest.node !== node.name || guest.status !== 'stopped',
@@ -153,7 +153,10 @@ export async function startMigrations(
   return true;
 }
 
-/** Whether new migrations must wait for a backoff, for cooldowns to expire, or for untracked migrations. */
+/**
+ * Whether new migrations must wait. They wait during the backoff after failures, while the list of cooldowns
+ * is full, and while migrations that no status lists are running.
+ */
 function isBlocked(
   { record, memory, clock, proxmox, others }: MigrationContext,
   { proxmoxTime, runningMigrations }: Inventory,

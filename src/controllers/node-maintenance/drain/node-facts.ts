@@ -21,7 +21,10 @@ import { type KubernetesShutdown, NO_SHUTDOWN } from './kubernetes-shutdown.ts';
 import { leavingGuests } from './leaving-guests.ts';
 import { planFor } from './maintenance-migrations.ts';
 
-/** Returns why work of this duration must not start now: a suspension, or a closed or closing window. */
+/**
+ * Returns why work that takes `milliseconds` must not start now. Either the maintenance is suspended, or its
+ * maintenance window is closed or closes too soon.
+ */
 export function whyPaused(
   { suspend, windows }: Pick<NodeMaintenanceSpec, 'suspend' | 'windows'>,
   now: number,
@@ -41,13 +44,13 @@ export function whyPaused(
   return { reason: 'OutsideWindow', message };
 }
 
-/** The number of recent nodes used to estimate a duration, since a single node may be untypical. */
+/** How many recently finished nodes are used to estimate the time per node. One node may be atypical. */
 const NODES_COMPARED = 3;
 
 /**
- * Returns how much of the window must be left to work on the node. A waiting node is expected to take as long
- * as the slowest recent node. The estimate is capped at the sum of both timeouts, which fits into every
- * window, so one slow node cannot block the others.
+ * Returns how much of the maintenance window must be left to work on the node. A waiting node is expected to
+ * take as long as the slowest recently finished node. The estimate is capped at `timeouts.drain` plus
+ * `timeouts.reboot`. Every window is at least that long, so one slow node cannot block the remaining nodes.
  */
 function timeNeeded({ spec, status }: StoredMaintenance, { state }: MaintainedNode): number {
   if (!rebootsNodes(spec.action)) return 0;
@@ -84,7 +87,7 @@ export async function readPreRebootFacts(
     action: spec.action,
     isWanted: true,
     unreadable: undefined,
-    // Suspension and windows do not pause the checks of a node that is kept empty.
+    // If the action keeps a drained node empty, check that node even while suspended or outside the windows.
     pause:
       node.state === ACTIONS[spec.action].finalState
         ? undefined
@@ -99,13 +102,14 @@ export async function readPreRebootFacts(
   } as const;
   if (!matchesAnyGlob(spec.nodes, node.name)) return { ...facts, isWanted: false };
   try {
-    // An admin may have rebooted the node in the meantime.
+    // Check again whether the node needs maintenance, because an admin may have rebooted it in the meantime.
     const isWanted = node.state === 'Draining' || (await isDue(context, node, inventory));
     if (!isWanted || facts.pause) return { ...facts, isWanted };
     return { ...facts, ...(await evaluateNode(context, node, inventory)) };
   } catch (error) {
     if (!isLocalError(error)) throw error;
-    // A node that is kept empty is often switched off. The inventory still lists its guests.
+    // A node that is kept empty is often switched off. Ignore the error if the cluster's inventory confirms
+    // that the node has no guests.
     if (node.state === ACTIONS[spec.action].finalState && !hasGuests(node.name, inventory)) return facts;
     const isOff = inventory.cluster.nodes.some(
       ({ name, availability }) => name === node.name && availability === 'Offline',
@@ -150,7 +154,8 @@ async function evaluateNode(
   const { action } = spec;
   const node = entry.name;
   const shutsDown = spec.guestsThatCannotMove === 'Shutdown';
-  // A node may be kept empty for weeks, and no further step depends on the votes.
+  // Skip reading the quorum votes for a node that is only kept empty. That state may last for weeks, and no
+  // further step depends on the votes.
   const skipsVotes = entry.state === ACTIONS[action].finalState;
   const impact = await proxmox.readShutdownImpact(node, signal, { skipsVotes });
   const missingPrivileges = rebootsNodes(action)
@@ -180,7 +185,7 @@ async function evaluateNode(
     ...partition,
     obstacle: obstacleOf(preconditions) ?? kubernetes.obstacle,
     notes: [...kubernetes.notes, ...notesOf(preconditions)],
-    // Old tasks do not count, because a backup that has lost its storage hangs forever.
+    // Ignore backup tasks older than a day, because a backup that has lost its storage hangs forever.
     isBackedUp: impact.tasks.some(
       (task) => task.startsWith('vzdump') && !impact.oldTasks.some(({ name }) => name === task),
     ),

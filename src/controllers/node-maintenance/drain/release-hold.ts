@@ -15,14 +15,17 @@ import { asSentence } from '../status/maintenance-conditions.ts';
 import { withoutCordons } from './cordon-record.ts';
 import { releaseKubernetesNodes } from './kubernetes-drain.ts';
 
-/** Releases what a maintenance holds for a node: the cluster's lock and the cordons of Kubernetes nodes. */
+/**
+ * Releases what a maintenance holds while it works on a node: the Proxmox cluster's reboot lock, and the
+ * cordons of Kubernetes nodes.
+ */
 
 /** How long a release may keep failing before it sets `Stalled`. */
 const RELEASE_TIMEOUT_MS = 10 * 60_000;
 
 /**
- * Whether the maintenance needs its lock and cordons. A paused or complete drain does not, and must not block
- * other operators.
+ * Whether the maintenance still needs the reboot lock and its cordons. A paused or complete drain gives them
+ * up, so that it does not block other operators.
  */
 export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
   const node = activeNode(status);
@@ -31,8 +34,8 @@ export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
 }
 
 /**
- * Releases everything, then removes `status.hold` and the finalizer. If something remains, returns the reason
- * and the commands for a manual release.
+ * Releases the cordons and the reboot lock, then removes `status.hold` and the finalizer. If something cannot
+ * be released, returns the reason and the commands for a manual release.
  *
  * @param proxmox Undefined if there is no connection to the cluster.
  * @param inventory Used to find a lock that the status does not record.

@@ -11,12 +11,15 @@ import { whyPaused } from './node-facts.ts';
 
 const RETURN_POLL_MS = 5_000;
 const BUSY_POLL_MS = 60_000;
-// The CRD's bound.
+// The size limit that the CRD schema enforces.
 const MAX_AWAY_GUESTS = 256;
 /** How long the guests of an interrupted drain are remembered. After that, they are not migrated back. */
 const MAX_AWAY_MS = 2 * 86_400_000;
 
-/** Returns the guests that leave the node now, plus those that left in a recent, interrupted drain. */
+/**
+ * Returns the VMIDs to migrate back after the reboot. These are the guests that leave the node now, plus the
+ * guests that left it in a recent, interrupted drain.
+ */
 export function guestsToReturn(
   { status = {} }: StoredMaintenance,
   { name, state, since }: MaintainedNode,
@@ -59,8 +62,8 @@ async function untilReturned(
   const wanted = await planFor(context, node, inventory);
   const isCurrent = await startMigrations(context, inventory, wanted);
   if (!isCurrent || wanted.plan.migrations.length > 0) return RETURN_POLL_MS;
-  // A busy guest, such as one in a nightly backup, is worth waiting for. A permanent block would already have
-  // prevented the drain.
+  // Wait for guests that are temporarily busy, for example with a nightly backup. A permanently locked guest
+  // cannot be among them, because it could not have left the node in the first place.
   const isBusy = inventory.cluster.guests.some(
     (guest) =>
       status?.away?.includes(guest.vmid) &&

@@ -4,14 +4,14 @@ import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context
 import type { LeavingGuest } from '../state/next-step.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 
-/** Stops a drain that another balancer, another maintenance or a person keeps undoing. */
+/** Stops a drain if another balancer, another maintenance or a user keeps moving guests back to the node. */
 
 /** The maximum number of times that a guest is migrated off the node within `timeouts.drain`. */
 const MAX_DEPARTURES = 2;
 
 /**
- * Remembers the migrations off the node that have just succeeded. The history alone is too short for a node
- * with many guests.
+ * Records in memory which guests have just migrated off the node. `status.history` cannot be used to count
+ * these migrations, because it keeps too few entries for a node with many guests.
  *
  * @param before The history at the start of this reconcile.
  */

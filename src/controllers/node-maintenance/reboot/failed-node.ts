@@ -30,7 +30,8 @@ export async function recoveryOf(
   const waiting = inState(failed, 'Waiting', now);
   const reset = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waiting);
   if (reboot?.node !== failed.name) {
-    // This drain failed because guests kept returning. That cannot be rechecked, so it waits for a retry.
+    // This drain failed because guests kept migrating back to the node. The operator cannot check whether the
+    // cause is fixed, so it waits until the next scheduled retry.
     if (failed.reason === 'NodeFailed' && !isRetryDue(context, failed)) return undefined;
     const facts = await readPreRebootFacts(context, waiting, inventory);
     // The node has recovered if nothing blocks its drain any more.
@@ -43,7 +44,7 @@ export async function recoveryOf(
   if (missing.length + unfinished.length > 0) return undefined;
   const guests = await ifNodeResponds(readStopped(context, reboot, inventory));
   if (guests === undefined || guests.unfinished.length > 0) return undefined;
-  // Without the privilege, Proxmox would reject the request to start the guests.
+  // Keep the node Failed if guests have to be started but the credentials lack the privilege to start them.
   const isForbidden =
     guests.toStart.length > 0 &&
     (await context.proxmox.missingPowerPrivileges(context.signal, true)).length > 0;
@@ -59,7 +60,10 @@ export async function recoveryOf(
 
 const DAY_MS = 86_400_000;
 
-/** Whether a failed node may be retried: in the next window, or after a day if the window never closes. */
+/**
+ * Whether a failed node may be retried now. A retry is allowed in the next maintenance window. If the window
+ * never closes, a retry is allowed one day after the failure.
+ */
 function isRetryDue({ record, clock }: MaintenanceContext, { since }: MaintainedNode): boolean {
   const { spec } = record.object;
   const now = clock.now();

@@ -47,11 +47,12 @@ async function executeStep(
   const { proxmox, clock, signal, record } = context;
   const { name } = node;
   const now = clock.now();
-  // Keeping `node` set blocks policies until the next node is chosen.
+  // Keep `status.node` set, so that BalancePolicies start no migrations before the next node is chosen.
   const reached = { node: name, requeueMs: IMMEDIATE_REQUEUE_MS };
   switch (step.kind) {
     case 'NotReceived': {
-      // The kernel fields are cleared, or `isDue` would assume that the new kernel was already tried.
+      // Clear the kernel fields. Otherwise `isDue` would assume that the node was already rebooted for the
+      // new kernel.
       const { rebootTime: _, kernelBefore: __, kernelInstalled: ___, ...entry } = node;
       const event = `${name} did not receive the request to reboot.`;
       return await report(context, { ...reached, entry: inState(entry, 'Drained', now), event });
@@ -67,7 +68,7 @@ async function executeStep(
       return await report(context, { node: name, requeueMs: REBOOT_POLL_MS });
     case 'Finish': {
       const kernelAfter = (await ifNodeResponds(proxmox.readKernels(name, signal)))?.running;
-      // The entry may still have `kernelAfter` from an earlier reboot.
+      // Drop any `kernelAfter` that is left over from an earlier reboot.
       const { kernelAfter: _, ...entry } = node;
       const done = { ...entry, doneTime: formatTime(now), ...(kernelAfter && { kernelAfter }) };
       const notes = bootedOldKernel(done) ? [describeOldKernel(done)] : [];
@@ -99,7 +100,7 @@ export async function failNode(
   let event = message;
   if (isRebooting(node)) {
     const { guests = [] } = context.record.status.reboot ?? {};
-    // These guests stay down until the maintenance continues.
+    // Name the guests that the reboot shut down, because they stay down until the maintenance continues.
     if (guests.length > 0)
       event += ` Guests that its reboot shuts down: ${abbreviateList(guests.map(String))}.`;
   }

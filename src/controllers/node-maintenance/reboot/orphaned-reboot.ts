@@ -28,14 +28,14 @@ import { followReboot } from './follow-reboot.ts';
 import { withLock } from './restored-reboot.ts';
 
 /**
- * Finishes a reboot whose maintenance is deleted, or unreadable because its namespace's RBAC is deleted. The
- * in-memory state is used to restart the guests and to release the lock
- * (docs/development/decisions/maintenance-finalizer.md).
+ * Finishes orphaned reboots. A reboot is orphaned if its NodeMaintenance was deleted, or if the operator has
+ * lost the RBAC permission to read that object. The operator then uses its in-memory state to restart the
+ * guests and to release the reboot lock (docs/development/decisions/maintenance-finalizer.md).
  */
 
 /**
- * Returns the cluster in which the maintenance holds a node. The connection stays open until the node is
- * released, even if the PveCluster is deleted.
+ * Returns the Proxmox cluster in which the maintenance is draining or rebooting a node. The connection stays
+ * open until that work ends, even if the PveCluster is deleted.
  */
 export function clusterOfReboot(
   maintenance: StoredMaintenance,
@@ -78,7 +78,8 @@ export async function followOrphan(
   const shared = { ...options, memory, record, announce, logger, signal, ended: ended.signal };
   const context = createMaintenanceContext(shared, cluster);
   try {
-    // The lock is released last, because it is the only remaining record of the stopped guests.
+    // Release the reboot lock only after the node is finished. The lock is the only persistent record of
+    // which guests have to be started again.
     if (!node) return await releaseOrphanedLock(context);
     if (node.state !== 'Failed')
       return { kind: 'RequeueAfter', milliseconds: await followReboot(context, node) };
@@ -94,7 +95,8 @@ export async function followOrphan(
 }
 
 /**
- * Retries until the lock is released. A deleted PveCluster's credentials are used for a limited time only.
+ * Releases the reboot lock, and requeues if that fails. If the PveCluster is deleted, the retries stop after
+ * a timeout, so that its credentials are not used indefinitely.
  */
 async function releaseOrphanedLock(context: MaintenanceContext): Promise<ReconcileResult | undefined> {
   const left = await releaseLock(context, context.proxmox);
@@ -106,10 +108,12 @@ async function releaseOrphanedLock(context: MaintenanceContext): Promise<Reconci
 }
 
 /**
- * Recovers an unfinished drain or reboot of a deleted maintenance from the lock's comment, after an operator
- * restart. Returns the maintenance's key, under which `followOrphan` finds the recovered state.
+ * Recovers a deleted maintenance's unfinished drain or reboot after an operator restart. The state is read
+ * from the reboot lock, a Proxmox pool whose comment field describes the work. Returns the maintenance's key,
+ * under which `followOrphan` finds the recovered state.
  *
- * @param cluster A PveCluster after its first probe, before its maintenances see the result.
+ * @param cluster A PveCluster that has just been probed for the first time. Its maintenances have not seen
+ *   the probe result yet.
  */
 export async function adoptOrphan(
   cluster: ProbedCluster,

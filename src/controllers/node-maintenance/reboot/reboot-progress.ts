@@ -52,17 +52,17 @@ export function readSettling(
   { cluster, quorate, proxmoxTime }: Inventory,
 ): SettlingFacts {
   const node = cluster.nodes.find((each) => each.name === name);
-  // A node that an admin has put into maintenance mode counts as back.
+  // A node that an admin has put into HA maintenance mode counts as back in service.
   const isBack = node?.availability === 'Online' || (node?.availability === 'Maintenance' && node.byRequest);
   const inactive = (reboot?.storages ?? []).filter((storage) => {
     const known = cluster.storages.find((each) => each.name === storage);
     if (!known || known.nodes.includes(name)) return false;
-    // A shared storage that is down everywhere, such as a backup server at night, is not the node's problem.
+    // Ignore a shared storage that is down on all nodes, such as a backup server that is off at night.
     return !known.shared || known.nodes.length > 0;
   });
   const detail = node && 'detail' in node ? node.detail : 'the cluster does not have it any more';
   const sinceRequestMs = reboot ? timeSinceRequestMs(context, reboot, proxmoxTime) : Number.POSITIVE_INFINITY;
-  // Statistics from before the reboot would show stopped guests as running.
+  // Detect statistics that predate the reboot, because they would show stopped guests as running.
   const isStale = (node?.uptimeSeconds ?? 0) * 1_000 > sinceRequestMs + MAX_NODE_CLOCK_SKEW_MS;
   const isYoung = (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
   return {
@@ -80,8 +80,8 @@ export function readSettling(
 }
 
 /**
- * Reports the network interfaces that are missing since the reboot. If a new kernel renames them, continuing
- * would disconnect the guests on one node after another.
+ * Reports the network interfaces that are missing since the reboot. A new kernel may have renamed them.
+ * Rebooting further nodes would then cut off the guests' network on those nodes too.
  */
 export async function readLostInterfaces(
   { proxmox, signal }: MaintenanceContext,

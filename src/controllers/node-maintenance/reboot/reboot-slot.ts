@@ -1,7 +1,8 @@
 /**
- * Serialises reboots if the credentials cannot take the lock. Each node gets a time slot by Proxmox's clock,
- * which all operators share. A request is sent only in the first half of the slot, so the shutdown is visible
- * before the next node's preflight check starts. Pure.
+ * Serialises node reboots if the credentials lack the privilege to take the cluster-wide reboot lock. Each
+ * node gets a recurring time slot. Slots use Proxmox's clock, so all operators agree on them. A reboot
+ * request is sent only in the first half of a slot, so that the shutdown is visible before the next node's
+ * preflight check starts. This module does no I/O.
  */
 
 const SLOT_MS = 60_000;
@@ -13,7 +14,7 @@ const MAX_START_DELAY_MS = 15_000;
 export interface RebootSlot {
   /** The earliest start of the preflight check. */
   readonly opens: number;
-  /** The deadline for the request. */
+  /** The deadline for sending the reboot request. */
   readonly closes: number;
 }
 

@@ -19,18 +19,21 @@ import { nextSlot } from './reboot-slot.ts';
 /** The request timeout. It is long because the node's daemon queues requests. */
 export const REQUEST_TIMEOUT_MS = 60_000;
 /**
- * How long a reboot takes to become visible. A new lock has to be this old before use, because another reboot
- * may have been requested just before it.
+ * How long a requested reboot takes to show in the Proxmox API. The operator waits this long after taking the
+ * cluster-wide reboot lock, so that it notices any other reboot that was requested just before.
  */
 const SHUTDOWN_VISIBLE_MS = 10_000;
-/** How long a reconcile waits for the time slot. If it requeued instead, slow reads could miss every slot. */
+/**
+ * The maximum time that a reconcile sleeps until the node's reboot time slot opens (see `reboot-slot.ts`).
+ * Sleeping is more reliable than requeueing: a new reconcile with slow API reads could miss every slot.
+ */
 const MAX_SLOT_WAIT_MS = 60_000;
 const SLOT_POLL_MS = 2_000;
 /**
  * The tolerated clock difference. The `Date` header has whole seconds, and the endpoints' clocks may differ.
  */
 const CLOCK_TOLERANCE_MS = 10_000;
-// The CRD's bounds.
+// The size limits that the CRD schema enforces.
 const MAX_STORAGES = 128;
 const MAX_INTERFACES = 32;
 const MAX_INTERFACE_LENGTH = 32;
@@ -40,7 +43,9 @@ export interface RebootRequest {
   readonly inventory: Inventory;
   /** The guests that the reboot may shut down. */
   readonly shutDown: readonly number[];
-  /** When the lock was last written, in Proxmox time; undefined if the credentials may not lock. */
+  /**
+   * When the reboot lock was last written, by Proxmox's clock. Undefined if the credentials cannot take it.
+   */
   readonly lockTime: number | undefined;
 }
 
@@ -58,13 +63,14 @@ interface Turn {
 
 interface Intent extends Pick<Turn, 'deadline'> {
   readonly reboot: RebootIntent;
-  /** The node's entry in the state `Rebooting`. */
+  /** The node's new entry for `status.nodes`, in the state `Rebooting`. */
   readonly entry: MaintainedNode;
 }
 
 /**
- * Waits for the node's turn, stores the intent, runs the preflight check and sends one request. The intent is
- * stored only after the wait, because a restarted operator must assume that its request was sent.
+ * Waits until the node may reboot, records the intent in `status.reboot`, runs the preflight check and sends
+ * one reboot request. The intent is recorded only after the wait, because an operator that finds an intent
+ * after restarting must assume that the request was sent.
  */
 export async function requestReboot(
   context: MaintenanceContext,
@@ -92,7 +98,10 @@ export async function requestReboot(
   return why && { why, requeueMs: why.reason === 'ClusterHeld' ? WAITING_POLL_MS : REBOOT_POLL_MS };
 }
 
-/** Waits until the lock is old enough or, without the lock, until the node's time slot opens. */
+/**
+ * Waits until the reboot lock is `SHUTDOWN_VISIBLE_MS` old. If the credentials cannot take the lock, waits
+ * until the node's time slot opens instead.
+ */
 async function awaitTurn(
   { proxmox, clock, signal, random }: MaintenanceContext,
   { node, inventory, lockTime }: RebootRequest,
@@ -121,7 +130,7 @@ async function awaitTurn(
   }
 }
 
-/** Reads the kernels, storages and network interfaces with which the node is compared after its reboot. */
+/** Reads the node's kernels, storages and network interfaces, for comparison after the reboot. */
 async function readBaseline(
   { proxmox, signal, record }: MaintenanceContext,
   { node, inventory }: RebootRequest,
@@ -170,11 +179,12 @@ async function send(
       let isOurs = true;
       await record.storeWithRetry((status) => {
         const { reboot: stored, ...rest } = status;
-        // If this process was paused for long, another leader may have requested a reboot in the meantime.
+        // Roll back only our own intent. If this process was paused for a long time, another leader may have
+        // requested a reboot in the meantime.
         isOurs = stored?.intentTime === reboot.intentTime;
         return isOurs ? { ...withNode(rest, node), ...(before && { reboot: before }) } : status;
       });
-      // The lock must not record a reboot that was never requested.
+      // Rewrite the lock without the reboot, because the request was never sent.
       if (isOurs && lockTime !== undefined) await holdLock(context, name, inventory);
     },
   }).catch((error: unknown) => {
@@ -211,11 +221,13 @@ async function send(
 }
 
 /**
- * Reads everything again, and returns the reason against rebooting now, if any. The reboot requires that:
- * - this maintenance still holds the lock, and the lock records the reboot;
- * - the inventory is newer than the intent, and the cluster has quorum;
- * - the node is still due and drained, and has no obstacle, which includes the outage assessment;
- * - only guests that the intent names are shut down;
+ * Reads the cluster's state again, and returns the reason against rebooting now, if any. The reboot requires
+ * that:
+ * - this maintenance still holds the reboot lock, and the lock records the reboot;
+ * - the inventory was read after the intent was recorded, and the cluster has quorum;
+ * - the node still needs the reboot and is still drained;
+ * - nothing blocks the shutdown, such as a risk to quorum, Ceph or Kubernetes;
+ * - only the guests in `status.reboot.guests` are shut down;
  * - the Kubernetes nodes among those guests are still cordoned and empty.
  */
 async function preflight(

@@ -14,7 +14,8 @@ import { REQUEST_TIMEOUT_MS } from './request-reboot.ts';
 /** Restarts the guests that a reboot shut down, unless Proxmox starts them on boot. */
 
 /**
- * The time after which a start request without a task counts as lost. The task normally appears immediately.
+ * A request to start guests counts as lost if Proxmox shows no task for it after this time. The task normally
+ * appears immediately.
  */
 const REQUEST_LOST_AFTER_MS = 120_000;
 
@@ -94,7 +95,9 @@ export function evaluateRestarts(
   };
 }
 
-/** Stores the intent, and sends one request to start all of the guests. */
+/**
+ * Records the attempt in `status.reboot.startTime`, and then sends one request to start all of the guests.
+ */
 export async function requestStart(
   context: MaintenanceContext,
   node: MaintainedNode,
@@ -117,7 +120,7 @@ export async function requestStart(
       await record.storeWithRetry((status) => {
         const failed = inState(node, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
         if (!status.reboot) return withNode(status, failed);
-        // Nothing was started, so the next request is the first one.
+        // Clear `startTime`. No guest was started, so a retry must count as the first attempt.
         const { startTime: _, ...reboot } = status.reboot;
         return withNode({ ...status, reboot }, failed);
       });

@@ -7,9 +7,12 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode, inState, withNode } from '../state/node-entries.ts';
 import { ownLockId } from '../state/reboot-lock.ts';
 
-/** Recovers a reboot from the lock's comment if the status is outdated, for example after a restore. */
+/**
+ * Recovers a reboot that is missing from the status, for example after a restore from backup. The details are
+ * read from the reboot lock, a Proxmox pool whose comment field describes the reboot in progress.
+ */
 
-/** The maintenance's own lock, if it records a reboot that the status lacks. */
+/** Returns the lock's contents if this maintenance owns the lock and the status lacks the recorded reboot. */
 export async function unknownReboot(
   context: MaintenanceContext,
   { pools }: Inventory,
@@ -22,7 +25,7 @@ export async function unknownReboot(
   return knowsReboot(context.record.status, holder) ? undefined : holder;
 }
 
-/** Stores the reboot that only the lock records. Returns whether there is one. */
+/** Copies a reboot from the lock into the status, if it is missing there. Returns whether it was missing. */
 export async function resumeReboot(context: MaintenanceContext, inventory: Inventory): Promise<boolean> {
   const holder = await unknownReboot(context, inventory);
   if (holder)
@@ -33,11 +36,11 @@ export async function resumeReboot(context: MaintenanceContext, inventory: Inven
 function knowsReboot({ nodes, hold, reboot }: NodeMaintenanceStatus, { node, time }: RebootHolder): boolean {
   if (reboot?.intentTime === time) return true;
   const state = nodes?.find(({ name }) => name === node)?.state;
-  // The reboot is over, and only the release of its lock is pending.
+  // A finished reboot also counts as known while `status.hold` shows that its lock has yet to be released.
   return hold?.node === node && state !== 'Draining' && state !== 'Drained';
 }
 
-/** Returns the status with the hold and any reboot that the lock records. */
+/** Returns the status with `hold` set from the lock. If the lock records a reboot, also adds that reboot. */
 export function withLock(
   status: NodeMaintenanceStatus,
   { id, node, time, guests, isLease }: RebootHolder,
@@ -55,8 +58,8 @@ export function withLock(
 }
 
 /**
- * Stores `status.hold` if it is missing. That happens if an older version requested the reboot, or if the
- * reboot resumes after a failure.
+ * Stores `status.hold` if it is missing. That happens if an older operator version requested the reboot, or
+ * if the reboot resumes after a failure.
  */
 export async function recordHold(context: MaintenanceContext, node: string): Promise<void> {
   const { record, proxmox, signal } = context;

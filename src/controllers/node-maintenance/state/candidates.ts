@@ -16,7 +16,7 @@ import type { WaitReason } from './obstacles.ts';
 
 /** The result of checking which nodes still need maintenance. */
 export interface Candidates {
-  /** The nodes that have not started yet, sorted by their guests' memory, smallest first. */
+  /** The nodes that still await maintenance, sorted by their guests' total memory, smallest first. */
   readonly waiting: readonly MaintainedNode[];
   /**
    * All nodes that the spec selects, sorted by name, followed by finished nodes that it no longer selects.
@@ -38,7 +38,7 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
     named.map(async (name): Promise<MaintainedNode> => {
       const known = status.nodes?.find((each) => each.name === name);
       const stored: MaintainedNode = known ?? { name, state: 'Waiting', since: formatTime(now) };
-      // A node that was off may be back, so its note is cleared.
+      // Clear the message of a node that was skipped as offline, because the node may be back online.
       const entry = isSkippedAsOffline(stored) ? inState(stored, 'Waiting', now) : stored;
       if (entry.state !== 'Waiting' && entry.state !== 'Done') return entry;
       if (isAllowedOffline(spec, name, inventory))
@@ -52,7 +52,7 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
       return entry.state === state ? entry : inState(entry, state, now);
     }),
   );
-  // Finished nodes stay in the list, because the spec may select them again.
+  // Keep finished nodes that `spec.nodes` no longer selects, because a later edit may select them again.
   const left = (status.nodes ?? []).filter(
     ({ name, state }) => state === 'Done' && names.includes(name) && !named.includes(name),
   );
@@ -74,8 +74,8 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
 }
 
 /**
- * Whether a finished node that cannot be read may need another reboot. An offline node cannot have installed
- * a new kernel.
+ * Whether a finished node may need another reboot. Used if the node cannot be queried. An offline node needs
+ * no reboot for a new kernel, because it cannot have installed one.
  */
 function mayBeDueAgain(
   { onlyIf, bootedBefore = '' }: NodeMaintenanceSpec,
@@ -124,7 +124,7 @@ export async function isDue(
       return await hasBootedBefore(context, node.name);
     case 'EachWindow': {
       const now = context.clock.now();
-      // An admin may have rebooted the node in this window.
+      // Use the node's boot time too, so that a manual reboot in this maintenance window counts as done.
       const done = Math.max(
         Date.parse(node.doneTime ?? '') || 0,
         uptimeSeconds > 0 ? now - uptimeSeconds * 1_000 : 0,
@@ -140,8 +140,8 @@ export async function isDue(
 }
 
 /**
- * Whether the node booted before `bootedBefore`. A future time selects no node, because each node would
- * otherwise reboot repeatedly until then.
+ * Whether the node last booted before `spec.bootedBefore`. Returns false while that time is in the future,
+ * because the node would otherwise reboot repeatedly until then.
  */
 async function hasBootedBefore(
   { record, proxmox, signal }: MaintenanceContext,
@@ -155,8 +155,8 @@ async function hasBootedBefore(
 const DAY_SECONDS = 86_400;
 
 /**
- * Whether the node booted its old kernel although a newer one was installed. This is the only sign of a
- * pinned kernel, which the API does not report.
+ * Whether the node booted its old kernel although a newer one was installed. The API does not report kernel
+ * pinning, so this is the only way to detect it.
  */
 export function bootedOldKernel({ kernelBefore, kernelAfter, kernelInstalled }: MaintainedNode): boolean {
   return kernelAfter !== undefined && kernelAfter === kernelBefore && kernelAfter !== kernelInstalled;
@@ -173,7 +173,7 @@ async function readKernels(
   const known = memory.kernels.get(node);
   if (known) {
     const ageMs = clock.monotonic() - known.readAt;
-    // An admin may have rebooted the node since the last read. An offline node has an uptime of 0.
+    // Bypass the cache if the node has rebooted since the last read. An uptime of 0 only means offline.
     const hasRebooted = uptimeSeconds > 0 && uptimeSeconds * 1_000 < ageMs;
     if (ageMs < MAX_KERNEL_CACHE_AGE_MS && !hasRebooted) return known.kernels;
   }

@@ -7,16 +7,25 @@ import type { RebootHolder } from '../../../proxmox/nodes/node-power.ts';
 import { parseLock, REBOOT_POOL } from '../../../proxmox/nodes/reboot-lock.ts';
 import type { WaitReason } from './obstacles.ts';
 
-/** Evaluates the lock of another maintenance, and formats the commands to clean up after it. Pure. */
+/**
+ * Evaluates a reboot lock that another maintenance holds, and formats the commands to clean up an abandoned
+ * lock. The lock is a Proxmox pool whose comment field names the holder. This module does no I/O.
+ */
 
 const LEASE_TIMEOUT_MS = 30 * 60_000;
-/** How many reboot timeouts pass before a lock counts as abandoned. The holder's own timeout is unknown. */
+/**
+ * The age at which a lock counts as abandoned, as a multiple of this maintenance's reboot timeout. The margin
+ * is generous because the lock holder's own timeout is unknown.
+ */
 const MAX_REBOOT_TIMEOUTS = 3;
 const MAX_COMMENT_LENGTH = 200;
 /** The maximum number of VMIDs in a command, which keeps the message within its length limit. */
 const MAX_GUESTS_IN_COMMAND = 16;
 
-/** Whether the lock is a drain lease that is no longer renewed. Any operator may remove such a lock. */
+/**
+ * Whether the lock has expired, so that any operator may remove it. During a drain, the lock is a lease that
+ * expires unless its holder renews it. During a reboot, the lock never expires.
+ */
 export function isExpired({ isLease, time }: RebootHolder, proxmoxTime: number): boolean {
   return isLease === true && proxmoxTime - Date.parse(time) > LEASE_TIMEOUT_MS;
 }
@@ -70,7 +79,7 @@ export function startCommand(node: string, vmids: readonly number[]): string {
 export function unlockCommands({ guests }: Pick<Cluster, 'guests'>): string {
   const path = `/pools/${REBOOT_POOL}`;
   const members = guests.filter(({ pool }) => pool === REBOOT_POOL).map(({ vmid }) => vmid);
-  // Proxmox deletes only empty pools.
+  // Remove any guests from the pool first, because Proxmox deletes only empty pools.
   const empty =
     members.length === 0 ? '' : `\`pvesh set ${path} --delete 1 --vms ${members.join(',')}\`, then `;
   return `${empty}\`pvesh delete ${path}\``;

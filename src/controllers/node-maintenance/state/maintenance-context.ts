@@ -14,8 +14,8 @@ import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memor
 export interface MaintenanceReconcilerOptions extends ControllerDependencies {
   readonly maintenanceMemories: MaintenanceMemories;
   /**
-   * Whether the operator's RBAC permissions are namespace-scoped. They are deleted with the namespace, after
-   * which the operator could not remove a finalizer.
+   * Whether the operator's RBAC permissions are namespace-scoped. Such an operator sets no finalizers:
+   * deleting the namespace also deletes its permissions, so it could not remove a finalizer afterwards.
    */
   readonly isNamespaced: boolean;
   readonly nodeAccess: NodeAccess;
@@ -23,7 +23,7 @@ export interface MaintenanceReconcilerOptions extends ControllerDependencies {
 
 export type MaintenanceRecord = FinalizerRecord<StoredMaintenance, NodeMaintenanceStatus>;
 
-/** The part of the reconcile context that is available without a cluster. */
+/** The part of the reconcile context that is available without a connection to Proxmox. */
 export interface BaseMaintenanceContext extends MaintenanceReconcilerOptions {
   readonly record: MaintenanceRecord;
   readonly memory: MaintenanceMemory;
@@ -35,9 +35,9 @@ export interface BaseMaintenanceContext extends MaintenanceReconcilerOptions {
 
 /** The context that the steps of one reconcile share. */
 export interface MaintenanceContext extends BaseMaintenanceContext, FoundCluster {
-  /** The maintenance's key among its peers and in the in-memory state: `NodeMaintenance 'lab/kernels'`. */
+  /** The key that identifies this maintenance in in-memory maps, such as `NodeMaintenance 'lab/kernels'`. */
   readonly ownKey: string;
-  /** Aborted when this reconcile has ended and no longer needs what it read. */
+  /** Aborted when this reconcile ends, to signal that the data read from Proxmox is no longer needed. */
   readonly ended: AbortSignal;
   /** Policies and other maintenances on the same physical cluster. */
   readonly peers: Peers;

@@ -6,15 +6,20 @@ import { unfinishedReboot } from './node-entries.ts';
 
 /** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
 export interface MaintenanceMemory {
-  /** The object as last stored, in case a user removes its status. */
+  /** The NodeMaintenance as last stored. It is used to restore the status if a user removes the status. */
   last: StoredMaintenance | undefined;
-  /** Whether the credentials may take the cluster's lock; undefined until that was read. */
+  /** Whether the Proxmox credentials may take the cluster-wide reboot lock. Undefined until checked. */
   mayLock?: boolean;
-  /** The time of the last reboot intent whose request was not sent. The lock may still record that intent. */
+  /**
+   * The `intentTime` of the last reboot that was cancelled before its request was sent. The reboot lock may
+   * still record that reboot.
+   */
   unsentIntentTime?: string;
-  /** When the lock was last confirmed. This and the following times are monotonic. */
+  /**
+   * When ownership of the lock was last confirmed. Like all numeric times here, it uses the monotonic clock.
+   */
   lockCheckedAt?: number;
-  /** When this process started tracking the reboot with this intent. */
+  /** The reboot being tracked, identified by its `intentTime`, and when this process started tracking it. */
   following?: { readonly intentTime: string; readonly since: number };
   /** When releasing the lock or a cordon first failed. */
   releasingSince?: number | undefined;
@@ -43,7 +48,8 @@ export interface MaintenanceMemories {
   /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
   needCluster(key: string, now: number): boolean;
   /**
-   * Returns the maintenances with the status that this process last stored, because the cache lags behind.
+   * Replaces each cached maintenance's status with the status that this process last stored. The watch cache
+   * may not show that write yet.
    */
   known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[];
 }

@@ -28,7 +28,7 @@ export type Step =
 export type RebootStep =
   /** The reboot is still in progress. */
   | { readonly kind: 'Follow' }
-  /** The request certainly did not arrive. The operator checks everything again before it sends another. */
+  /** The reboot request never arrived. The operator repeats all checks before it sends another request. */
   | { readonly kind: 'NotReceived' }
   | { readonly kind: 'Booted' }
   /** The guests that the reboot shut down are started again. */
@@ -89,7 +89,8 @@ export interface SettlingFacts {
   /** Messages that explain why the node is not back in service. */
   readonly missing: readonly string[];
   /**
-   * Messages about what remains once the node is back: reaching its minimum uptime, and starting its guests.
+   * Messages about what is still pending after the node is back in service. The node has to reach a minimum
+   * uptime, and its guests have to start.
    */
   readonly unfinished: readonly string[];
   /** The guests that the reboot shut down, that are still down, and that can start now. */
@@ -100,8 +101,8 @@ export interface SettlingFacts {
 }
 
 /**
- * The time after which a request without effect counts as lost. Proxmox normally starts the shutdown and its
- * task 2 s after the request (docs/development/proxmox-api.md).
+ * A reboot request counts as lost if the node has not started to shut down after this time. Proxmox normally
+ * starts the shutdown task 2 s after the request (docs/development/proxmox-api.md).
  */
 const REQUEST_LOST_AFTER_MS = 300_000;
 const MAX_REQUESTS = 3;
@@ -133,7 +134,7 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   }
 }
 
-/** Decides the next step of a running drain. Obstacles only prevent a drain from starting. */
+/** Decides the next step of a running drain. `facts.obstacle` is ignored once a drain has started. */
 function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): Step {
   const { unreadable, guests } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
@@ -161,7 +162,7 @@ export function checkDrainTimeout(
 /** Returns what keeps guests on the node, or undefined if all can leave. */
 function stuckGuests(guests: readonly LeavingGuest[]): WaitReason | undefined {
   const stuck = guests.flatMap(({ vmid, why }) => (why ? [{ vmid, why }] : []));
-  // The message names only a few guests, so those that need a person come first.
+  // The message names only a few guests, so the guests that need user action come first.
   stuck.sort((one, other) => Number(other.why.stalled ?? false) - Number(one.why.stalled ?? false));
   const [first] = stuck;
   if (!first) return undefined;
@@ -191,7 +192,8 @@ export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now:
 
 export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: number): RebootStep {
   const { missing, unfinished, toStart, rebootTimeoutMs } = facts;
-  // Reaching the minimum uptime and starting the guests may take one more reboot timeout.
+  // Allow extra time after the node is back: the minimum uptime, plus a second reboot timeout for its guests
+  // to start.
   const laterTimeoutMs = 2 * rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
   const late =
     (missing.length > 0 ? checkRebootTimeout(node, facts, now) : undefined) ??
@@ -207,8 +209,8 @@ export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: n
 }
 
 /**
- * Returns a message if the reboot has timed out. The operator's clock and Proxmox's clock must agree, because
- * either may jump forward.
+ * Returns a message if the reboot has timed out. The timeout must have passed on both the operator's clock
+ * and Proxmox's clock, because either clock may jump forward.
  */
 function checkRebootTimeout(
   { name, rebootTime = '' }: MaintainedNode,

@@ -7,7 +7,7 @@ import type { WaitReason } from './obstacles.ts';
 
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 
-// The CRD's bounds.
+// The size limits that the CRD schema enforces.
 export const MAX_NODES = 64;
 const MAX_GUESTS = 8;
 const MAX_GUEST_NAME_LENGTH = 32;
@@ -36,7 +36,10 @@ export function isRebooting({ state }: Pick<MaintainedNode, 'state'>): boolean {
   return state === 'Rebooting' || state === 'Settling';
 }
 
-/** How long the operator waits to start a failed node's guests. After that, they are left to the admin. */
+/**
+ * How long the operator waits for a failed node to come back, so that it can restart the node's guests. After
+ * this time, an admin has to start them.
+ */
 const FAILED_NODE_TIMEOUT_MS = 86_400_000;
 
 /** Returns the node that is still rebooting, or whose guests still have to be started. */
@@ -53,8 +56,8 @@ export function unfinishedReboot(
 }
 
 /**
- * Whether the entry is for a node that `nodesThatMayBeOff` skips. Only such a waiting entry has a message but
- * no reason.
+ * Whether the node was skipped because it is offline and listed in `spec.nodesThatMayBeOff`. Such an entry is
+ * recognised by its fields: it is Waiting and has a `message`, but no `reason`.
  */
 export function isSkippedAsOffline({ state, reason, message }: MaintainedNode): boolean {
   return state === 'Waiting' && reason === undefined && message !== undefined;
@@ -63,7 +66,7 @@ export function isSkippedAsOffline({ state, reason, message }: MaintainedNode): 
 /** Returns the status with the node's entry added or replaced. */
 export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): NodeMaintenanceStatus {
   const others = (status.nodes ?? []).filter(({ name }) => name !== node.name);
-  // A node that is being worked on must not drop out of a full list.
+  // If the list is full, drop another entry, so that the updated node is always kept.
   const nodes = [node, ...others.slice(0, MAX_NODES - 1)];
   return { ...status, nodes: nodes.sort((one, other) => compareNames(one.name, other.name)) };
 }
@@ -78,7 +81,7 @@ interface Findings {
   readonly notes?: readonly string[];
 }
 
-/** Returns the entry in the given state, with its previous findings replaced. */
+/** Returns the entry in the given state, with its reason, message and guest list replaced. */
 export function inState(
   node: MaintainedNode,
   state: MaintainedNode['state'],

@@ -21,15 +21,18 @@ export interface WaitReason {
   readonly stalled?: boolean;
 }
 
-/** The facts that decide whether a node may go down, apart from its own guests. */
+/** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */
 export interface RebootPreconditions {
   readonly node: string;
   readonly cluster: Cluster;
   readonly impact: ShutdownImpact;
   readonly kubernetes?: OutageFacts['kubernetes'];
-  /** The nodes that other NodeMaintenances on the cluster hold. */
+  /** The nodes that other NodeMaintenances have taken out of service. */
   readonly othersNodes: readonly HeldNode[];
-  /** Set if another maintenance holds the cluster's lock, possibly from another Kubernetes cluster. */
+  /**
+   * Set if another maintenance holds the Proxmox cluster's reboot lock. That maintenance may belong to an
+   * operator in another Kubernetes cluster.
+   */
   readonly lock: WaitReason | undefined;
   /** Running migrations that no maintenance or policy started, formatted for messages. */
   readonly foreignMigrations: readonly string[];
@@ -59,7 +62,7 @@ export function obstacleOf(preconditions: RebootPreconditions): WaitReason | und
     check('ClusterHeld', otherMaintenance) ??
     preconditions.lock ??
     outageObstacle(objections.filter(({ subject }) => subject === 'Quorum')) ??
-    // An absent node is the cause of most other objections, so it is reported before them.
+    // Report unavailable nodes first, because they are the root cause of most of the problems below.
     check('NodeUnavailable', absentNodes) ??
     check('NodeUnavailable', recentlyBootedNodes) ??
     check('HaBusy', busyHa) ??
@@ -101,14 +104,14 @@ function absentNodes(preconditions: RebootPreconditions) {
   );
 }
 
-/** Returns the unavailable nodes. The node to reboot may itself be in HA maintenance mode. */
+/** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
 function othersAbsent({ node, cluster, spec: { nodesThatMayBeOff = [] } }: RebootPreconditions) {
   return cluster.nodes
     .flatMap((each) => (each.availability === 'Online' ? [] : [each]))
     .filter(({ name, availability }) => name !== node || availability !== 'Maintenance')
     .sort((one, other) => compareNames(one.name, other.name))
     .map((absent) => {
-      // A node that is still shutting down does not count as off, because its vote is still counted.
+      // A node that is still shutting down does not count as off, because the quorum still includes its vote.
       const isOff = absent.availability === 'Offline' || absent.byRequest === true;
       const isAllowed = absent.name !== node && matchesAnyGlob(nodesThatMayBeOff, absent.name);
       return { name: absent.name, detail: absent.detail, mayBeOff: isOff && isAllowed };
@@ -128,7 +131,7 @@ function recentlyBootedNodes({ node, cluster }: RebootPreconditions) {
 
 function busyHa({ cluster: { guests, ha } }: RebootPreconditions) {
   const managed = guests.filter((guest) => guest.ha !== undefined);
-  // HA does nothing with a guest in `error` until a person clears that.
+  // The HA state `error` does not count as busy, because HA leaves such a guest alone until a user acts.
   const busy = managed
     .filter((guest) => !HA_IDLE_STATES.includes(guest.ha?.state) && guest.ha?.state !== 'error')
     .sort((one, other) => one.vmid - other.vmid)

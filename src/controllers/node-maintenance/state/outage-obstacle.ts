@@ -11,12 +11,15 @@ const REASONS: Readonly<Record<OutageSubject, Reason>> = {
 
 const MAX_FINDINGS = 3;
 
-/** Converts the objections about the most severe subject into a reason to wait. `Unknown` blocks too. */
+/**
+ * Converts the objections to a node's shutdown into a reason to wait. Only the most severe subject (quorum,
+ * Ceph or Kubernetes) is reported. A check whose result is `Unknown` also blocks the shutdown.
+ */
 export function outageObstacle(all: OutageAssessment['objections']) {
   const subject = all[0]?.subject;
   if (subject === undefined) return undefined;
   const objections = all.filter((finding) => finding.subject === subject);
-  // All checks are listed, so that a user can accept them in one edit.
+  // List all failing Ceph health checks, so that a user can add them to `ignoredCephWarnings` in one edit.
   const checks = [...new Set(objections.map(({ check }) => check))];
   const isAcceptable = !checks.includes(undefined);
   const message = present([

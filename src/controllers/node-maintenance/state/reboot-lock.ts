@@ -11,8 +11,9 @@ import { type MaintenanceContext, timeoutOf } from './maintenance-context.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /**
- * The lock that lets one maintenance at a time drain and reboot a node of a physical cluster. It also works
- * across independent operators (docs/development/decisions/reboot-lock.md).
+ * The reboot lock ensures that only one maintenance at a time drains and reboots nodes of a Proxmox cluster.
+ * The lock is a Proxmox pool whose comment field names the holder, so it also works across independent
+ * operators (docs/development/decisions/reboot-lock.md).
  */
 
 const RENEW_INTERVAL_MS = 5 * 60_000;
@@ -29,9 +30,10 @@ export type LockResult =
 type Owner = Pick<MaintenanceContext, 'record' | 'clusters'>;
 
 /**
- * Returns the lock's ID if the lock belongs to this maintenance. A restored or recreated object has a new
- * UID, so other evidence counts too. The name alone is not enough, because another Kubernetes cluster may
- * have the same manifests.
+ * Returns the lock's ID if the lock belongs to this maintenance. The ID is normally the maintenance's UID. A
+ * restored or recreated maintenance has a new UID, so the lock is also compared with its status and its
+ * PveCluster. A matching name alone is not enough, because another Kubernetes cluster may have a maintenance
+ * with the same name.
  */
 export function ownLockId({ record, clusters }: Owner, comment: string): string | undefined {
   const {
@@ -50,10 +52,11 @@ export function ownLockId({ record, clusters }: Owner, comment: string): string 
 }
 
 /**
- * Takes the lock for a node, or confirms and renews it. Stores `status.hold` first, so that the lock is still
- * released after an operator restart.
+ * Takes the lock for a node, or renews the lock if this maintenance already holds it. Stores `status.hold`
+ * first, so that the lock is still released after an operator restart.
  *
- * @param reboot The reboot to record in the lock. Such a lock never expires, unlike a drain lease.
+ * @param reboot The reboot to record in the lock. A lock that records a reboot never expires. Any other lock
+ *   expires unless it is renewed.
  */
 export async function holdLock(
   context: MaintenanceContext,
@@ -104,12 +107,12 @@ export async function holdLock(
   }
 }
 
-/** Whether a step that polls every few seconds has to call `holdLock` again. */
+/** Whether it is time to renew the lock with `holdLock`. This avoids a renewal on every poll. */
 export function isRenewalDue({ memory: { lockCheckedAt }, clock }: MaintenanceContext): boolean {
   return lockCheckedAt === undefined || clock.monotonic() - lockCheckedAt > RENEW_INTERVAL_MS;
 }
 
-/** The comment of a lock that another maintenance or a person holds. */
+/** Returns the lock pool's comment if another maintenance or a user holds the lock. */
 async function foreignLock(context: MaintenanceContext, { pools, proxmoxTime }: Inventory) {
   if (!pools.includes(REBOOT_POOL)) return undefined;
   const comment = await context.proxmox.readRebootLock(context.signal);
@@ -128,8 +131,11 @@ export async function whyLocked(
 }
 
 /**
- * Reports a foreign reboot lock that matters even if no node is due. That is an abandoned lock, or a lock
- * with this maintenance's name. The latter may be its own, if the object was restored without its status.
+ * Reports another holder's unfinished reboot, which matters even if no node needs maintenance. There are two
+ * cases:
+ * - The lock is abandoned.
+ * - The holder has this maintenance's name. The holder may then be this same maintenance, before it was
+ *   restored from a backup without its status.
  */
 export async function whyUnfinished(
   context: MaintenanceContext,

@@ -51,7 +51,8 @@ export function conditionsOf(
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
   const current = obstacle ?? ready;
   const shown = { reason: current.reason, message: present([current.message, warning]).join(' ') };
-  // While `node` is set, the operator has yet to check whether other nodes have become due.
+  // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
+  // more nodes need maintenance.
   const isComplete = isReady && node === undefined && nodes.length > 0 && done === nodes.length;
   return [
     { type: 'Ready', status: isReady ? 'True' : 'False', ...shown },

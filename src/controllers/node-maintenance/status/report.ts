@@ -10,13 +10,15 @@ import { WITHOUT_LOCK } from '../state/reboot-lock.ts';
 import { conditionsOf, EXPECTED_REASONS, progressOf } from './maintenance-conditions.ts';
 import { escalate } from './stalled-wait.ts';
 
-/** The result of a step. */
+/** The result of one reconcile step of a NodeMaintenance. */
 export interface Outcome {
-  /** The active node. Policies wait while it is set. */
+  /**
+   * The node being worked on, stored as `status.node`. BalancePolicies start no migrations while it is set.
+   */
   readonly node?: string | undefined;
   /** What the maintenance waits for. */
   readonly why?: WaitReason | undefined;
-  /** The node's new entry. */
+  /** The node's new entry in `status.nodes`. */
   readonly entry?: MaintainedNode;
   /** Any other change to the status. */
   readonly change?: StatusChangeOf<NodeMaintenanceStatus>;
@@ -46,7 +48,8 @@ export async function report(
     const { node: _, ...rest } = change(entry ? withNode(stored, entry) : stored);
     const status = { ...rest, ...(node === undefined ? {} : { node }) };
     const { nodes = [] } = status;
-    // Progress leaves out nodes that may be off, and finished nodes that the spec no longer selects.
+    // `status.progress` does not count nodes that were skipped as offline. It also does not count finished
+    // nodes that the spec no longer selects.
     const counted = nodes.filter(
       (each) => !isSkippedAsOffline(each) && (each.state !== 'Done' || matchesAnyGlob(spec.nodes, each.name)),
     );

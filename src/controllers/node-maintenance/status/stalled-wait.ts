@@ -9,8 +9,8 @@ const SLOW_REASONS: readonly Reason[] = ['NodeBusy', 'ClusterHeld', 'Migrating']
 const SLOW_TIMEOUT_MS = 24 * 3_600_000;
 
 /**
- * Marks a wait as stalled once it has lasted too long. Time accumulates per reason, so that a failed read in
- * between does not restart the timeout.
+ * Marks a wait as stalled once it has lasted too long. The waiting time is summed per reason. A brief change
+ * of reason, such as one failed API read, therefore does not restart the timeout.
  */
 export function escalate(
   { memory, clock, record }: BaseMaintenanceContext,
@@ -26,7 +26,8 @@ export function escalate(
   const waitedMs = new Map(last.waitedMs);
   waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + now - last.reportedAt);
   memory.wait = { reason: why?.reason, reportedAt: now, waitedMs };
-  // `Maintaining` is timed too, because a reboot that keeps being postponed has this reason.
+  // Expected waits never time out, except for `Maintaining`. A reboot that keeps being postponed reports
+  // `Maintaining`, and must eventually count as stalled.
   if (!why || (why.reason !== 'Maintaining' && EXPECTED_REASONS.includes(why.reason))) {
     waitedMs.clear();
     return why;
