@@ -1,6 +1,6 @@
-import { findCondition } from '../../api/condition-updates.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
+import { isInUse } from '../../resources/cluster-in-use.ts';
 import type { StoredCluster } from '../../resources/kinds.ts';
 import { compareAge } from '../physical-cluster/cluster-locks.ts';
 
@@ -19,15 +19,4 @@ export function olderDuplicate(
     .filter((other) => other.metadata.namespace === own.namespace || (found.identityProven && isInUse(other)))
     .sort((left, right) => compareAge(left.metadata, right.metadata));
   return oldest && objectKey(oldest);
-}
-
-/**
- * Whether a PveCluster has both `Ready` and `IdentityProven`. An older PveCluster needs both conditions to
- * take precedence over a PveCluster in another namespace. Without this rule, anyone with a Proxmox login,
- * even a revoked login, could lock out the Proxmox cluster's rightful owner.
- */
-export function isInUse({ status }: StoredCluster): boolean {
-  return (['IdentityProven', 'Ready'] as const).every(
-    (type) => findCondition(status?.conditions, type)?.status === 'True',
-  );
 }

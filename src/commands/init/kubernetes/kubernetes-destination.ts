@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isInUse } from '../../../controllers/pve-cluster/duplicates.ts';
 import { type KubernetesObject, objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
+import { isInUse } from '../../../resources/cluster-in-use.ts';
 import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS, type StoredCluster } from '../../../resources/kinds.ts';
 import { currentPlan } from '../../kubectl/plan.ts';
 import type { ClusterAccess, ClusterName, Destination } from '../destination.ts';
