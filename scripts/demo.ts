@@ -14,10 +14,10 @@ import { type Lab, startLab } from './demo/lab.ts';
 import { maintain } from './demo/maintenance.ts';
 import { ensureDemoTools } from './demo/missing-tools.ts';
 import { failureReport } from './demo/output/failure-report.ts';
-import { invite, inviteToStay } from './demo/output/invitation.ts';
+import { keepRunningInstructions, shellInstructions } from './demo/output/invitation.ts';
 import { historyTable } from './demo/output/migration-history.ts';
 import { createStep } from './demo/output/step.ts';
-import { showPage } from './demo/page.ts';
+import { startWebUi } from './demo/page.ts';
 import { NAMESPACE } from './demo/values.ts';
 
 const USAGE = `Usage: npm run demo [-- --maintenance] [--keep]
@@ -41,8 +41,8 @@ async function runDemo({ keep, maintenance }: Options): Promise<number> {
     await ensureDemoTools({ output, style, env: process.env, clock: systemClock, signal: interrupted });
     lab = await startLab(step, interrupted);
     await connect(lab, step, interrupted);
-    closePage = await showPage(lab, output);
-    output.write(`\nTo look at it from another terminal:\n${invite(lab, 'get bpol --watch')}\n`);
+    closePage = await startWebUi(lab, output);
+    output.write(`\nTo look at it from another terminal:\n${shellInstructions(lab, 'get bpol --watch')}\n`);
     const start = performance.now();
     const policy = await balance(lab, output, style, interrupted);
     const history = policy.status?.history ?? [];
@@ -64,7 +64,7 @@ async function runDemo({ keep, maintenance }: Options): Promise<number> {
       return 0;
     }
     output.write(' Everything goes on running until Ctrl-C.\n');
-    output.write(inviteToStay(lab, lab.simulated.speed));
+    output.write(keepRunningInstructions(lab, lab.simulated.speed));
     await aborted(AbortSignal.any([interrupted, lab.operator.ended]));
     if (interrupted.aborted) return 0;
     throw lab.operator.ended.reason;

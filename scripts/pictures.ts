@@ -9,7 +9,7 @@ import { startLab } from './demo/lab.ts';
 import { createStep } from './demo/output/step.ts';
 import { NAMESPACE } from './demo/values.ts';
 import { excerpt } from './pictures/excerpt.ts';
-import { photographPage } from './pictures/page-pictures.ts';
+import { captureWebUi } from './pictures/page-pictures.ts';
 import { recordScreens } from './pictures/recorded-screens.ts';
 import { terminalSvg } from './pictures/terminal-svg.ts';
 
@@ -47,7 +47,7 @@ async function makePictures(): Promise<void> {
       const printed = await lab.kubectl([...command.split(' '), '--namespace', NAMESPACE]);
       return printed.trimEnd().split('\n');
     };
-    const pages = await photographPage(lab, IMAGES);
+    const pages = await captureWebUi(lab, IMAGES);
     const screens = recordScreens(lab.policy, lab.simulated.simulator.clock, colored, () =>
       typed('get bpol'),
     );

@@ -25,7 +25,7 @@ import {
 } from './test/counts.ts';
 import { runLintSuite } from './test/lint-suite.ts';
 import { type MochaSuite, runMochaSuite, testFiles } from './test/mocha-suite.ts';
-import { inParts, type Part, runInTurn, runSideBySide } from './test/test-parts.ts';
+import { type Part, runConcurrently, runSequentially, splitIntoParts } from './test/test-parts.ts';
 import { filesOfTier, TIERS } from './test/tiers.ts';
 
 interface Suite extends MochaSuite {
@@ -53,7 +53,10 @@ const SUITES: readonly string[] = ['lint', ...MOCHA_SUITES.map(({ name }) => nam
 function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[] {
   if (name === 'lint') return tier === 'extended' ? [] : [{ suite: name, title: name, run: runLintSuite }];
   return MOCHA_SUITES.filter((suite) => suite.name === name).flatMap((suite) => {
-    const all = inParts(filesOfTier(testFiles(suite), tier), mochaOptions.length === 0 ? suite.parts : 1);
+    const all = splitIntoParts(
+      filesOfTier(testFiles(suite), tier),
+      mochaOptions.length === 0 ? suite.parts : 1,
+    );
     return all.map((files, index) => ({
       suite: name,
       title: all.length === 1 ? name : `${name}, part ${index + 1} of ${all.length}`,
@@ -79,8 +82,8 @@ if (unknown === undefined) {
   );
   const parts = names.flatMap((name) => partsOf(name, mochaOptions));
   const results = await (mochaOptions.length > 0 || parts.length === 1
-    ? runInTurn(parts)
-    : runSideBySide(parts));
+    ? runSequentially(parts)
+    : runConcurrently(parts));
   let total = NOTHING;
   console.log('');
   for (const name of names) {

@@ -9,7 +9,7 @@ import { measureSpeed, type SpeedResult } from './speed.ts';
 import { type Summary, summarize } from './summary.ts';
 import { optimaTable, sharedTable, speedTable, summaryTable, type Table } from './tables.ts';
 
-export type Extent = 'Short' | 'Full';
+export type BenchmarkScope = 'Short' | 'Full';
 
 /** A cluster size to benchmark, with the seeds 1 to `seeds`. */
 interface Round extends Size {
@@ -20,7 +20,7 @@ interface Round extends Size {
 const ALL: readonly PlannerName[] = ['Optimize', 'greedy', 'Cslb'];
 
 /** Only the small size has known optima. The greedy planner takes minutes for the largest size. */
-const ROUNDS: Readonly<Record<Extent, readonly Round[]>> = {
+const ROUNDS: Readonly<Record<BenchmarkScope, readonly Round[]>> = {
   Short: [
     { nodes: 6, guests: 40, seeds: 2, planners: ALL },
     { nodes: 16, guests: 400, seeds: 1, planners: ALL },
@@ -47,7 +47,10 @@ export interface BenchmarkResults {
   readonly speed: readonly SpeedResult[];
 }
 
-export async function runBenchmark(extent: Extent, tell: (what: string) => void): Promise<BenchmarkResults> {
+export async function runBenchmark(
+  extent: BenchmarkScope,
+  tell: (what: string) => void,
+): Promise<BenchmarkResults> {
   const optima = readOptima();
   const rounds = ROUNDS[extent].map((round) => {
     tell(`${round.nodes} nodes, ${round.guests} guests ...`);
@@ -62,7 +65,7 @@ export async function runBenchmark(extent: Extent, tell: (what: string) => void)
   return { rounds, solved, optima, shared, speed };
 }
 
-export async function printBenchmark(extent: Extent): Promise<void> {
+export async function printBenchmark(extent: BenchmarkScope): Promise<void> {
   const results = await runBenchmark(extent, (what) => console.error(what));
   for (const { nodes, guests, seeds, summaries } of results.rounds) {
     print(`${nodes} nodes, ${guests} guests, seeds 1 to ${seeds}; costs in GiB`, summaryTable(summaries));

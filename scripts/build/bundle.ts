@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Metafile, type Plugin } from 'esbuild';
 import { parse } from 'yaml';
-import { bundlePage, type PageAssets } from '../../src/commands/ui/assets.ts';
+import { bundlePage, type UiAssets } from '../../src/commands/ui/assets.ts';
 import { writePackageLists } from './bundled-packages.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -70,7 +70,7 @@ const includeCrds: Plugin = {
 };
 
 /** Embeds the web UI's assets. Only the commands that serve the web UI load this chunk. */
-const includePage = (assets: PageAssets): Plugin => ({
+const includePage = (assets: UiAssets): Plugin => ({
   name: 'include-page',
   setup({ onLoad }) {
     onLoad({ filter: /[/\\]commands[/\\]ui[/\\]assets\.ts$/ }, () => ({

@@ -1,11 +1,11 @@
 import { type Observation, observe } from '../../src/commands/terminal/observation.ts';
 import type { Style } from '../../src/commands/terminal/style.ts';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
-import { isTrue, refuseStalled } from './condition.ts';
+import { isTrue, throwIfStalled } from './condition.ts';
 import type { Lab } from './lab.ts';
 import { createScreen } from './output/screen.ts';
 import type { Step } from './output/step.ts';
-import { contradictions } from './truth.ts';
+import { historyMismatches } from './truth.ts';
 
 const CONNECT_MS = 30_000;
 const BALANCE_MS = 130_000;
@@ -21,7 +21,7 @@ export async function connect(lab: Lab, step: Step, signal: AbortSignal): Promis
       return await withDeadline(CONNECT_MS, 'PveCluster lab is not ready', (late) =>
         lab.cluster.until(
           (cluster) => {
-            refuseStalled(cluster);
+            throwIfStalled(cluster);
             return isTrue(cluster, 'Ready');
           },
           AbortSignal.any([signal, lab.operator.ended, late]),
@@ -53,13 +53,13 @@ export async function balance(
     const policy = await withDeadline(BALANCE_MS, 'the cluster is not balanced', (late) =>
       lab.policy.until(
         (current) => {
-          refuseStalled(current);
+          throwIfStalled(current);
           return isTrue(current, 'Balanced');
         },
         AbortSignal.any([signal, lab.operator.ended, late]),
       ),
     );
-    const wrong = contradictions(lab.simulated.simulator.cluster, policy.status?.history ?? []);
+    const wrong = historyMismatches(lab.simulated.simulator.cluster, policy.status?.history ?? []);
     if (wrong.length > 0) throw new Error(`the cluster is not as the policy says: ${wrong.join('; ')}.`);
     return policy;
   } finally {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { Style } from '../../src/commands/terminal/style.ts';
 import type { StoredMaintenance } from '../../src/resources/kinds.ts';
 import { withDeadline } from './balancing.ts';
-import { isTrue, refuseStalled } from './condition.ts';
+import { isTrue, throwIfStalled } from './condition.ts';
 import type { Lab } from './lab.ts';
 import { NAMESPACE } from './values.ts';
 
@@ -34,7 +34,7 @@ export async function maintain(
   await withDeadline(MAINTENANCE_MS, 'the nodes are not rebooted', (late) =>
     lab.maintenance.until(
       (maintenance) => {
-        refuseStalled(maintenance);
+        throwIfStalled(maintenance);
         return isTrue(maintenance, 'Complete');
       },
       AbortSignal.any([signal, lab.operator.ended, late]),

@@ -16,7 +16,7 @@ import { createStatusLine } from './output/status-line.ts';
 import { DEMO_TOOLS } from './tools.mjs';
 import { balanceWithoutKubernetes } from './without-kubernetes.ts';
 
-export interface Audience {
+export interface DemoIo {
   readonly output: TextSink & Partial<Pick<NodeJS.WriteStream, 'isTTY' | 'columns' | 'rows'>>;
   readonly style: Style;
   readonly env: NodeJS.ProcessEnv;
@@ -29,7 +29,7 @@ export interface Audience {
  * Downloads or builds the missing tools. A build takes minutes, so `cslb balance`, which needs none of them,
  * is shown in the meantime.
  */
-export async function ensureDemoTools(audience: Audience): Promise<void> {
+export async function ensureDemoTools(audience: DemoIo): Promise<void> {
   const { output, style, env, signal } = audience;
   await downloadTools(DEMO_TOOLS, env, { report: (line) => output.write(`${line}\n`), signal });
   const missing = DEMO_TOOLS.filter((set) => findTools(set, env) === undefined);

@@ -10,7 +10,7 @@ import { NAMESPACE } from './values.ts';
  *
  * @returns A function that stops the server.
  */
-export async function showPage(
+export async function startWebUi(
   { adminKubeconfig }: Pick<Lab, 'adminKubeconfig'>,
   output: NodeJS.WriteStream,
 ): Promise<() => Promise<void>> {

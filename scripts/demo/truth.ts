@@ -5,7 +5,7 @@ import type { HistoryEntry } from '../../src/api/generated/balance-policy.ts';
  * Compares the policy's history (newest first) with the real state of the cluster. Returns a message for each
  * difference.
  */
-export function contradictions(cluster: ClusterView, history: readonly HistoryEntry[]): string[] {
+export function historyMismatches(cluster: ClusterView, history: readonly HistoryEntry[]): string[] {
   const recorded = new Set(history.map(({ upid }) => upid));
   const unrecorded = cluster
     .tasks()

@@ -9,14 +9,14 @@ import { startSimulatedCluster } from './simulated-cluster.ts';
 
 const BALANCE = ['balance', '--strategy', 'Optimize', '--max-migrations', '20', '--containers', 'restart'];
 
-export interface Stage extends Pick<ProcessIo, 'clock' | 'env' | 'isTerminal' | 'screenSize'> {
+export interface StandaloneDemoIo extends Pick<ProcessIo, 'clock' | 'env' | 'isTerminal' | 'screenSize'> {
   readonly output: TextSink;
   readonly style: Style;
   readonly signal: AbortSignal;
 }
 
 /** Balances the demo's cluster with `cslb balance`. */
-export async function balanceWithoutKubernetes(stage: Stage): Promise<void> {
+export async function balanceWithoutKubernetes(stage: StandaloneDemoIo): Promise<void> {
   const { output, style, signal } = stage;
   const { simulator, connection } = await startSimulatedCluster(stage.clock);
   const directory = await mkdtemp(join(tmpdir(), 'pve-cslb-demo-'));

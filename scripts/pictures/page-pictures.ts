@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { findBrowser } from '../../test/support/browser/browser.ts';
-import { showPage } from '../../test/support/browser/shown-page.ts';
+import { startWebUi } from '../../test/support/browser/shown-page.ts';
 import type { Lab } from '../demo/lab.ts';
 import { LAB, NAMESPACE } from '../demo/values.ts';
 import { scoreOf } from './recorded-screens.ts';
@@ -20,14 +20,14 @@ export interface PagePictures {
 const GOOD_SCORE = 4;
 const MANIFEST = new URL('../demo/maintenance.yaml', import.meta.url);
 
-export async function photographPage(lab: Lab, folder: URL): Promise<PagePictures> {
+export async function captureWebUi(lab: Lab, folder: URL): Promise<PagePictures> {
   const browser = await findBrowser();
   if (!browser) throw new Error('The pictures need chromium.');
   // The operator reports failover verdicts only on request. Short plans give the load chart more samples.
   const patch = JSON.stringify({ spec: { maxMigrations: 2, placement: { failures: 1 } } });
   await lab.kubectl(['patch', 'bpol', LAB, '--namespace', NAMESPACE, '--type=merge', '--patch', patch]);
   const args = ['ui', `--kubeconfig=${lab.adminKubeconfig}`, `--namespace=${NAMESPACE}`];
-  const shown = await showPage(KUBECTL_COMMANDS, args);
+  const shown = await startWebUi(KUBECTL_COMMANDS, args);
   const viewport = { width: 1180, height: 1_200 };
   const page = await browser.newPage({
     viewport,

@@ -24,13 +24,13 @@ const PARTS_PER_CORE = 3;
 const MEMORY_OF_PART_BYTES = 2 * 2 ** 30;
 
 /** Distributes files round-robin, because slow test files are often adjacent. */
-export function inParts(files: readonly string[], count: number): readonly (readonly string[])[] {
+export function splitIntoParts(files: readonly string[], count: number): readonly (readonly string[])[] {
   return Array.from({ length: Math.min(count, files.length) }, (_, part) =>
     files.filter((_file, index) => index % count === part),
   );
 }
 
-export async function runInTurn(parts: readonly Part[]): Promise<readonly PartResult[]> {
+export async function runSequentially(parts: readonly Part[]): Promise<readonly PartResult[]> {
   const results: PartResult[] = [];
   for (const { suite, title, run } of parts) {
     console.log(`\n=== ${title} ===`);
@@ -39,7 +39,7 @@ export async function runInTurn(parts: readonly Part[]): Promise<readonly PartRe
   return results;
 }
 
-export async function runSideBySide(parts: readonly Part[]): Promise<readonly PartResult[]> {
+export async function runConcurrently(parts: readonly Part[]): Promise<readonly PartResult[]> {
   const folder = mkdtempSync(join(tmpdir(), 'pve-cslb-test-'));
   const atOnce = Math.min(
     availableParallelism() * PARTS_PER_CORE,

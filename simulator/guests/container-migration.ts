@@ -4,7 +4,7 @@ import { isRunning } from '../world/tasks/task.ts';
 import {
   connect,
   failWhenFull,
-  type MigrationWork,
+  type MigrationContext,
   removesLock,
   takeMigrationLock,
   throwInjectedFailure,
@@ -28,7 +28,7 @@ const POLL_MS = 100;
  * `vzmigrate` (docs/development/proxmox-api.md §6.3): a running container is shut down, moved and started
  * again.
  */
-export function* migrateContainer(work: MigrationWork): Process {
+export function* migrateContainer(work: MigrationContext): Process {
   const { cluster, task, guest, target, options, log } = work;
   yield* takeMigrationLock(work);
   if (guest.lock !== undefined) throw log.aborted(`CT is locked (${guest.lock})`);
@@ -70,7 +70,7 @@ export function* migrateContainer(work: MigrationWork): Process {
   log.finished();
 }
 
-function checkContainer({ cluster, guest, target, options, log }: MigrationWork): void {
+function checkContainer({ cluster, guest, target, options, log }: MigrationContext): void {
   if (guest.status !== 'stopped' && !options.restart) {
     throw log.aborted('lxc live migration is currently not implemented');
   }
@@ -88,7 +88,7 @@ function checkContainer({ cluster, guest, target, options, log }: MigrationWork)
 }
 
 // Checks that the local volumes can be copied. PVE does so only after shutting the container down.
-function checkVolumes(work: MigrationWork, cleanup: readonly string[]): void {
+function checkVolumes(work: MigrationContext, cleanup: readonly string[]): void {
   const { cluster, guest, log } = work;
   for (const { storage, volumeId } of guest.disks) {
     if (isShared(cluster, storage)) log.line(`volume '${volumeId}' is on shared storage '${storage}'`);
@@ -104,7 +104,7 @@ function checkVolumes(work: MigrationWork, cleanup: readonly string[]): void {
 }
 
 // Starts the container on the target node. If the start fails, the container remains there, stopped.
-function* startOnTarget({ cluster, guest, target, log }: MigrationWork): Process {
+function* startOnTarget({ cluster, guest, target, log }: MigrationContext): Process {
   log.line('start container on target node');
   const options = `-e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target.name}'`;
   const command = `/usr/bin/ssh ${options} root@${target.ip} pct start ${guest.vmid}`;

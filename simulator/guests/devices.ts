@@ -28,9 +28,9 @@ export function localDevices(cluster: Cluster, guest: Guest, running: boolean): 
     if (!PASSED_THROUGH.test(key)) continue;
     const mapping = mappingOf(cluster, key, text);
     if (mapping) mapped.set(key, mapping);
-    const isFree = (key.startsWith('usb') && /^(host=)?spice/i.test(text)) || text === 'socket';
-    const moves = mapping !== undefined && (!running || mapping.liveMigration);
-    if (!isFree && !moves) blocking.push(key);
+    const isVirtual = (key.startsWith('usb') && /^(host=)?spice/i.test(text)) || text === 'socket';
+    const isMigratable = mapping !== undefined && (!running || mapping.liveMigration);
+    if (!isVirtual && !isMigratable) blocking.push(key);
   }
   return { blocking, mapped };
 }

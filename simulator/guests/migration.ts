@@ -32,7 +32,7 @@ export interface Migration {
 }
 
 /** The context shared by the phases of a migration task. */
-export interface MigrationWork extends Migration {
+export interface MigrationContext extends Migration {
   readonly task: Task;
   readonly log: MigrationLog;
 }
@@ -47,13 +47,13 @@ export function runningMigrations(cluster: Cluster, vmid: number): readonly Task
 }
 
 /** Waits for the guest's migration lock file, and fails after 10 s. */
-export function* takeMigrationLock({ cluster, task, guest }: MigrationWork): Process {
-  const earlier = () =>
+export function* takeMigrationLock({ cluster, task, guest }: MigrationContext): Process {
+  const hasEarlierMigration = () =>
     runningMigrations(cluster, guest.vmid).some(
       (other) => other !== task && other.type !== 'hamigrate' && other.startedAt <= task.startedAt,
     );
   const end = cluster.now() + LOCK_WAIT_MS;
-  while (earlier()) {
+  while (hasEarlierMigration()) {
     if (cluster.now() >= end) {
       throw new TaskFailure(
         `can't lock file '/var/lock/pve-manager/pve-migrate-${guest.vmid}' - got timeout`,
@@ -64,25 +64,25 @@ export function* takeMigrationLock({ cluster, task, guest }: MigrationWork): Pro
 }
 
 /** Simulates the SSH connection to the target, which fails if the target is offline. */
-export function* connect({ cluster, log, target }: MigrationWork): Process {
+export function* connect({ cluster, log, target }: MigrationContext): Process {
   yield delay(cluster.timeline, target.online ? CONNECT_MS : CONNECT_TIMEOUT_MS);
   if (!target.online) throw log.aborted("Can't connect to destination address using public key");
 }
 
 /** Throws the guest's injected failure if it belongs to this phase of the migration. */
 export function throwInjectedFailure(
-  { cluster, log, guest }: MigrationWork,
+  { cluster, log, guest }: MigrationContext,
   phase: 'preparation' | 'transfer' | 'end',
 ): void {
-  const planned = cluster.injectedFailures.get(guest.vmid);
-  if (!planned || phaseOf(guest, planned) !== phase) return;
+  const injectedFailure = cluster.injectedFailures.get(guest.vmid);
+  if (!injectedFailure || phaseOf(guest, injectedFailure) !== phase) return;
   cluster.injectedFailures.delete(guest.vmid);
-  const { exitStatus, reason, leaves } = planned;
+  const { exitStatus, reason, leaves } = injectedFailure;
   if (phase === 'end') {
     if (leaves === 'paused' || leaves === 'stopped') setStatus(cluster, guest, leaves);
     // Let the task succeed even if the guest is now paused or stopped, because PVE does not check for that.
     if (exitStatus === 'OK') return;
-    throw failureAtEnd(log, guest, planned);
+    throw failureAtEnd(log, guest, injectedFailure);
   }
   if (exitStatus === 'migration aborted') throw log.aborted(reason);
   if (exitStatus === 'migration problems') throw log.liveFailure(reason);
@@ -117,7 +117,7 @@ function failureAtEnd(
  * its guests fail when the pool runs full.
  */
 export function failWhenFull(
-  { cluster, log, guest, target }: MigrationWork,
+  { cluster, log, guest, target }: MigrationContext,
   cleanup: readonly string[] = [],
 ): void {
   const storage = overfullStorage(cluster, guest, target.name);
@@ -130,7 +130,10 @@ export function failWhenFull(
 }
 
 /** Transfers bytes over the migration network, as fast as the links and the bandwidth limit allow. */
-export function* transferBytes({ cluster, guest, target, options }: MigrationWork, bytes: number): Process {
+export function* transferBytes(
+  { cluster, guest, target, options }: MigrationContext,
+  bytes: number,
+): Process {
   if (bytes === 0) return;
   const limit = options.bandwidthLimit;
   const transfer = cluster.network.start({ source: guest.node, target: target.name, bytes, limit });

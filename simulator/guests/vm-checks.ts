@@ -1,5 +1,5 @@
 import { localDevices, missingDevices } from './devices.ts';
-import type { MigrationWork } from './migration.ts';
+import type { MigrationContext } from './migration.ts';
 import { localDisks, missingVolume, unavailableStorages, volumeError } from './volumes.ts';
 
 // Storages that can send a volume together with its snapshots.
@@ -9,7 +9,7 @@ const SENDS_SNAPSHOTS = ['zfspool', 'dir', 'nfs', 'btrfs'];
  * Runs the checks of `qmigrate` before the transfer. Throws a `TaskFailure` if one fails
  * (docs/development/proxmox-api.md §6.6).
  */
-export function checkVm(work: MigrationWork): void {
+export function checkVm(work: MigrationContext): void {
   const { cluster, guest, target, options, log } = work;
   const running = guest.status !== 'stopped';
   if (
@@ -38,7 +38,7 @@ export function checkVm(work: MigrationWork): void {
   checkDisks(work);
 }
 
-function checkDisks({ cluster, guest, target, options, log }: MigrationWork): void {
+function checkDisks({ cluster, guest, target, options, log }: MigrationContext): void {
   const running = guest.status !== 'stopped';
   const replicated = cluster.replication.targetsOf(guest.vmid).includes(target.name);
   const disks = localDisks(cluster, guest);

@@ -7,7 +7,7 @@ import { type Node, nextPid } from '../world/node.ts';
 import {
   connect,
   failWhenFull,
-  type MigrationWork,
+  type MigrationContext,
   removesLock,
   takeMigrationLock,
   throwInjectedFailure,
@@ -35,7 +35,7 @@ const UNKNOWN_OPTION: StartFailure = [
  * Runs a `qmigrate` task (docs/development/proxmox-api.md §6.2, §6.6). A running VM migrates live. For a
  * stopped VM, only the configuration and local disks move.
  */
-export function* migrateVm(work: MigrationWork): Process {
+export function* migrateVm(work: MigrationContext): Process {
   const { cluster, task, guest, target, log } = work;
   yield* takeMigrationLock(work);
   yield* connect(work);
@@ -64,12 +64,12 @@ export function* migrateVm(work: MigrationWork): Process {
   log.finished();
 }
 
-function* moveLive(work: MigrationWork, diskBytes: number): Process {
+function* moveLive(work: MigrationContext, diskBytes: number): Process {
   const { cluster, task, guest, target, options, log } = work;
   log.line(`starting VM ${guest.vmid} on remote node '${target.name}'`);
   yield delay(cluster.timeline, START_REMOTE_MS);
-  const knowsOptions = !options.withConntrackState || target.profile.features.has('conntrackState');
-  const failure = knowsOptions ? failureOnTarget(cluster, guest, target) : UNKNOWN_OPTION;
+  const supportsOptions = !options.withConntrackState || target.profile.features.has('conntrackState');
+  const failure = supportsOptions ? failureOnTarget(cluster, guest, target) : UNKNOWN_OPTION;
   for (const line of failure ?? []) log.line(`[${target.name}] ${line}`);
   if (failure) throw log.liveFailure('remote command failed with exit code 255');
   const memoryBytes = hostMemoryBytes(guest, cluster.elapsedMs());
@@ -95,7 +95,7 @@ function* moveLive(work: MigrationWork, diskBytes: number): Process {
     while (!transfer.completed) {
       yield firstOf(transfer.completion, delay(cluster.timeline, PROGRESS_MS));
       throwInjectedFailure(work, 'transfer');
-      failWithoutTarget(work);
+      failIfTargetOffline(work);
       log.line(progressLine(transfer.doneBytes(), memoryBytes + diskBytes, transfer.rate));
     }
     yield* converge(work, memoryBytes + diskBytes, transfer.rate);
@@ -117,22 +117,22 @@ function* moveLive(work: MigrationWork, diskBytes: number): Process {
  * copied while the VM is paused. The downtime limit is doubled repeatedly until it allows a long enough
  * pause.
  */
-function* converge(work: MigrationWork, totalBytes: number, bytesPerSecond: number): Process {
+function* converge(work: MigrationContext, totalBytes: number, bytesPerSecond: number): Process {
   const { cluster, guest, log } = work;
-  const pauseMs = Math.round((1_000 * (guest.hotMemoryBytes ?? 0)) / bytesPerSecond);
+  const downtimeMs = Math.round((1_000 * (guest.hotMemoryBytes ?? 0)) / bytesPerSecond);
   let limitMs = initialLimitMs(guest);
-  for (let poll = 1; pauseMs > limitMs; poll += 1) {
+  for (let poll = 1; downtimeMs > limitMs; poll += 1) {
     yield delay(cluster.timeline, 1_000);
-    failWithoutTarget(work);
+    failIfTargetOffline(work);
     const progress = progressLine(totalBytes + poll * bytesPerSecond, totalBytes, bytesPerSecond);
     log.line(`${progress}, VM dirties lots of memory: ${formatSize(2 * bytesPerSecond)}/s`);
     if (poll % POLLS_PER_DOUBLING !== 0 || limitMs === MAX_DOWNTIME_MS) continue;
     limitMs = Math.min(MAX_DOWNTIME_MS, 2 * limitMs);
     log.line(`auto-increased downtime to continue migration: ${limitMs} ms`);
   }
-  if (pauseMs > 0) yield delay(cluster.timeline, pauseMs);
+  if (downtimeMs > 0) yield delay(cluster.timeline, downtimeMs);
   log.line(
-    `average migration speed: ${formatSize(bytesPerSecond)}/s - downtime ${pauseMs || USUAL_DOWNTIME_MS} ms`,
+    `average migration speed: ${formatSize(bytesPerSecond)}/s - downtime ${downtimeMs || USUAL_DOWNTIME_MS} ms`,
   );
 }
 
@@ -140,7 +140,7 @@ function initialLimitMs({ config }: Guest): number {
   return Math.min(MAX_DOWNTIME_MS, 1_000 * Number(config.migrate_downtime ?? 0.1));
 }
 
-function failWithoutTarget({ target, log }: MigrationWork): void {
+function failIfTargetOffline({ target, log }: MigrationContext): void {
   if (target.online) return;
   log.line('migration status error: failed - Unable to write to socket: Broken pipe');
   throw log.liveFailure('aborting');

@@ -3,7 +3,7 @@ import type { Cluster } from '../world/cluster.ts';
 import { delay, type Process } from '../world/engine/process.ts';
 import type { Node } from '../world/node.ts';
 import { waitForTasks } from '../world/task-runner.ts';
-import { FIRST_LINE } from './agent.ts';
+import { HA_TASK_LOG_HEADER } from './agent.ts';
 import { activeGuests } from './service.ts';
 
 const ROUND_MS = 5_000;
@@ -24,7 +24,7 @@ export function* stopHaAgent(cluster: Cluster, node: Node, command: 'reboot' | '
     const tasks = guests
       .filter(({ status }) => status !== 'stopped')
       .map((guest) =>
-        requestStop(cluster, guest, { timeoutMs: TIMEOUT_MS, force: true }, 'root@pam', FIRST_LINE),
+        requestStop(cluster, guest, { timeoutMs: TIMEOUT_MS, force: true }, 'root@pam', HA_TASK_LOG_HEADER),
       );
     yield* waitForTasks(cluster.timeline, tasks);
     // Do not wait in this mode. Once this node is offline, the HA manager restarts its guests elsewhere.

@@ -14,7 +14,7 @@ const MAX_WORKERS = 4;
 // The delay between a decision of the cluster's HA manager and the moment a node's HA agent reads it.
 const READ_AFTER_MS = 10_000;
 const SHUTDOWN_MS = 60_000;
-export const FIRST_LINE = 'task started by HA resource agent';
+export const HA_TASK_LOG_HEADER = 'task started by HA resource agent';
 
 /**
  * Runs one iteration of a node's HA agent (LRM). The agent starts, stops and moves the node's guests as the
@@ -94,7 +94,7 @@ function runForAgent(cluster: Cluster, guest: Guest, type: string, body: (task: 
   return cluster.tasks.start(
     { node: cluster.node(guest.node), type, id: String(guest.vmid), user: 'root@pam' },
     (task) => {
-      task.log.push(FIRST_LINE);
+      task.log.push(HA_TASK_LOG_HEADER);
       return body(task);
     },
   );
@@ -110,5 +110,9 @@ function migrate(cluster: Cluster, guest: Guest, target: string): Task {
     shutdownTimeoutMs: 0,
     force: true,
   };
-  return startWorker({ cluster, guest, target: cluster.node(target), options }, 'root@pam', FIRST_LINE);
+  return startWorker(
+    { cluster, guest, target: cluster.node(target), options },
+    'root@pam',
+    HA_TASK_LOG_HEADER,
+  );
 }

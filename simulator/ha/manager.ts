@@ -11,7 +11,7 @@ import { commandFor, queueMove } from './requests.ts';
 import { enterState, haGuests, hasExhaustedRestarts, serviceOf } from './service.ts';
 
 /** PVE's default for `max_relocate`. */
-const MAX_RELOCATE = 1;
+const DEFAULT_MAX_RELOCATE = 1;
 
 /**
  * Runs one iteration of the HA manager (CRM). The manager updates the node states, handles move requests, and
@@ -31,10 +31,10 @@ export function managerRound(cluster: Cluster): void {
   for (const { guest, target } of ha.requests.splice(0)) queueMove(cluster, guest, target);
   if (ha.disarmed === undefined) rebalance(cluster);
   // Repeat until no state changes, because one decision may affect services that were already processed.
-  while (guests.map((guest) => hasChanged(cluster, guest)).includes(true));
+  while (guests.map((guest) => stepService(cluster, guest)).includes(true));
 }
 
-function hasChanged(cluster: Cluster, guest: Guest): boolean {
+function stepService(cluster: Cluster, guest: Guest): boolean {
   const service = serviceOf(cluster, guest);
   if (!service) return false;
   const { state } = service;
@@ -100,16 +100,16 @@ function decideStarted(cluster: Cluster, guest: Guest, service: Service): void {
     startMove(cluster, service);
     return;
   }
-  const isGivenUp = hasExhaustedRestarts(service);
-  if (isGivenUp) {
+  const isOutOfRestarts = hasExhaustedRestarts(service);
+  if (isOutOfRestarts) {
     service.failedStarts = 0;
     service.failedNodes = [...service.failedNodes, service.node];
-    if (service.failedNodes.length > (service.resource.maxRelocate ?? MAX_RELOCATE)) {
+    if (service.failedNodes.length > (service.resource.maxRelocate ?? DEFAULT_MAX_RELOCATE)) {
       enterState(cluster, service, 'error');
       return;
     }
   }
-  const node = selectNode(cluster, guest, isGivenUp ? service.failedNodes : []);
+  const node = selectNode(cluster, guest, isOutOfRestarts ? service.failedNodes : []);
   if (node === service.maintenanceNode) service.maintenanceNode = undefined;
   if (node === undefined || node === service.node) return;
   if (cluster.node(service.node).haState === 'maintenance') service.maintenanceNode = service.node;

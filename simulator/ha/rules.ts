@@ -12,8 +12,8 @@ export interface NodeChoice {
 
 /** Returns the rules that the active HA manager applies. On PVE 8, only rules from legacy HA groups apply. */
 function compiledRules({ ha, node }: Cluster): CompiledRules {
-  const knowsRules = ha.master === undefined || node(ha.master).profile.features.has('haRules');
-  return knowsRules ? ha.compiled.all : ha.compiled.groups;
+  const supportsRules = ha.master === undefined || node(ha.master).profile.features.has('haRules');
+  return supportsRules ? ha.compiled.all : ha.compiled.groups;
 }
 
 /** Applies the guest's node affinity to the available nodes. */

@@ -57,12 +57,12 @@ export function enterState(
   if (changes.node !== undefined) service.node = changes.node;
 }
 
-const MAX_RESTART = 1;
+const DEFAULT_MAX_RESTART = 1;
 
 /**
  * Whether the guest has failed to start on its node more often than `max_restart` allows. The HA manager then
  * relocates the guest or puts it into the `error` state.
  */
 export function hasExhaustedRestarts({ failedStarts, resource }: Service): boolean {
-  return failedStarts > (resource.maxRestart ?? MAX_RESTART);
+  return failedStarts > (resource.maxRestart ?? DEFAULT_MAX_RESTART);
 }

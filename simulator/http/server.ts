@@ -17,7 +17,7 @@ export interface ApiServer {
   close(): Promise<void>;
 }
 
-interface Running {
+interface RunningServer {
   readonly server: Server;
   readonly sockets: ReadonlySet<Socket>;
   readonly stopped: AbortController;
@@ -28,7 +28,7 @@ const MAX_HEADER_BYTES = 8 * 1024;
 const TLS_HANDSHAKE = 0x16;
 
 export function createApiServer(options: ServerOptions): ApiServer {
-  let running: Running | undefined;
+  let running: RunningServer | undefined;
   return {
     listen(port, host) {
       running ??= start(options);
@@ -51,7 +51,7 @@ export function createApiServer(options: ServerOptions): ApiServer {
   };
 }
 
-function start(options: ServerOptions): Running {
+function start(options: ServerOptions): RunningServer {
   const stopped = new AbortController();
   const sockets = new Set<Socket>();
   const handle = createHandler(options, stopped.signal);

@@ -13,8 +13,8 @@ const USER = 'root@pam';
  * The defaults of a guest's `startup` option, in seconds: how long to wait after starting a VM (`up`), and
  * the shutdown timeout (`down`).
  */
-const DEFAULT_UP = 3;
-const DEFAULT_DOWN = 180;
+const DEFAULT_START_DELAY_SECONDS = 3;
+const DEFAULT_SHUTDOWN_TIMEOUT_SECONDS = 180;
 const POLL_MS = 1_000;
 
 /**
@@ -31,7 +31,7 @@ function* stopAll(cluster: Cluster, node: Node, task: Task): Process {
   for (const group of startupGroups(cluster, node).reverse()) {
     const running = group.reverse().filter(({ status }) => status !== 'stopped');
     const tasks = running.map((guest) => {
-      const timeout = startupOf(guest).down ?? DEFAULT_DOWN;
+      const timeout = startupOf(guest).down ?? DEFAULT_SHUTDOWN_TIMEOUT_SECONDS;
       task.log.push(`Stopping ${kindOf(guest)} ${guest.vmid} (timeout = ${timeout} seconds)`);
       return requestStop(cluster, guest, { timeoutMs: timeout * 1000, force: true }, USER);
     });
@@ -72,7 +72,7 @@ function* startAll(cluster: Cluster, node: Node, task: Task, { user, force, vmid
       if ((!force && Number(guest.config.onboot ?? 1) !== 1) || guest.status !== 'stopped') continue;
       task.log.push(`Starting ${kindOf(guest)} ${guest.vmid}`);
       tasks.push(requestStart(cluster, guest, user));
-      const seconds = startupOf(guest).up ?? (guest.type === 'qemu' ? DEFAULT_UP : 0);
+      const seconds = startupOf(guest).up ?? (guest.type === 'qemu' ? DEFAULT_START_DELAY_SECONDS : 0);
       yield delay(cluster.timeline, seconds * 1000);
     }
     yield* waitForTasks(cluster.timeline, tasks);

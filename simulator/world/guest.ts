@@ -101,12 +101,12 @@ export function hostMemoryBytes(guest: Guest, elapsedMs: number): number {
 }
 
 export function countersOf(guest: Guest, uptime: number): Counters {
-  const pace = 1000 + (guest.vmid % 97) * 13;
+  const bytesPerSecond = 1000 + (guest.vmid % 97) * 13;
   return {
-    netin: uptime * pace,
-    netout: uptime * (pace >> 1),
-    diskread: uptime * pace * 2,
-    diskwrite: uptime * pace,
+    netin: uptime * bytesPerSecond,
+    netout: uptime * (bytesPerSecond >> 1),
+    diskread: uptime * bytesPerSecond * 2,
+    diskwrite: uptime * bytesPerSecond,
   };
 }
 

@@ -28,7 +28,7 @@ export interface Transfer {
   cancel(): void;
 }
 
-interface Running extends Transfer {
+interface RunningTransfer extends Transfer {
   rate: number;
   completed: boolean;
   /** Records the bytes transferred so far. Call it before changing the rate. */
@@ -38,9 +38,9 @@ interface Running extends Transfer {
 }
 
 export function createNetwork(timeline: Timeline, linkBandwidth: number): Network {
-  const running = new Set<Running>();
+  const running = new Set<RunningTransfer>();
 
-  function share(node: string): number {
+  function bandwidthPerTransfer(node: string): number {
     let users = 0;
     for (const { request } of running) if (request.source === node || request.target === node) users += 1;
     return linkBandwidth / Math.max(1, users);
@@ -51,7 +51,11 @@ export function createNetwork(timeline: Timeline, linkBandwidth: number): Networ
     for (const transfer of running) transfer.settle();
     for (const transfer of running) {
       const { source, target, limit } = transfer.request;
-      transfer.rate = Math.min(share(source), share(target), limit > 0 ? limit : Number.POSITIVE_INFINITY);
+      transfer.rate = Math.min(
+        bandwidthPerTransfer(source),
+        bandwidthPerTransfer(target),
+        limit > 0 ? limit : Number.POSITIVE_INFINITY,
+      );
       transfer.schedule();
     }
   }
@@ -70,12 +74,12 @@ export function createNetwork(timeline: Timeline, linkBandwidth: number): Networ
 }
 
 /** Creates a transfer that calls `onEnd` when it completes or is cancelled. */
-function createTransfer(timeline: Timeline, request: TransferRequest, onEnd: () => void): Running {
+function createTransfer(timeline: Timeline, request: TransferRequest, onEnd: () => void): RunningTransfer {
   const waiting = new Set<() => void>();
   let done = 0;
   let settledAt = timeline.now();
   let unschedule: () => void = () => undefined;
-  const transfer: Running = {
+  const transfer: RunningTransfer = {
     request,
     rate: 0,
     completed: false,

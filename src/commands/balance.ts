@@ -120,7 +120,7 @@ async function balanceOnce(
   const progress = createBalanceProgress(output, logger);
   const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
   let isSettling = false;
-  let nearMisses: readonly string[] = [];
+  let misspelledEntries: readonly string[] = [];
   try {
     const readOnlyUser = createReadOnlyUser(cluster.client);
     const proxmox = createProxmoxCluster(readOnlyUser.reader, undefined, { readsInBackground: false });
@@ -139,7 +139,7 @@ async function balanceOnce(
       wait: options.run['no-wait'] !== true,
       onRetry: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
       onNearMisses(entries) {
-        nearMisses = entries;
+        misspelledEntries = entries;
       },
       onStep(waiting) {
         progress.reportInFlight(record.status.migrations ?? []);
@@ -155,8 +155,8 @@ async function balanceOnce(
   } catch (error) {
     const count = record.status.migrations?.length ?? 0;
     if (count > 0) {
-      const [goOn, them] = count === 1 ? ['migration goes', 'it'] : ['migrations go', 'them'];
-      io.stderr.write(`cslb: ${count} ${goOn} on, and the next run follows ${them}.\n`);
+      const [subjectAndVerb, them] = count === 1 ? ['migration goes', 'it'] : ['migrations go', 'them'];
+      io.stderr.write(`cslb: ${count} ${subjectAndVerb} on, and the next run follows ${them}.\n`);
     }
     if (!signal.aborted) throw error;
     io.stderr.write(`cslb: ${messageOf(signal.reason)}.\n`);
@@ -164,8 +164,10 @@ async function balanceOnce(
   }
   // Warn about exclusions that are probably misspelled. If `--quiet` is set and there is no plan, no other
   // output mentions them.
-  if (options.run.quiet && progress.plan === undefined && nearMisses.length > 0) {
-    io.stderr.write(`cslb: These exclusions match nothing now: ${printable(abbreviateList(nearMisses))}.\n`);
+  if (options.run.quiet && progress.plan === undefined && misspelledEntries.length > 0) {
+    io.stderr.write(
+      `cslb: These exclusions match nothing now: ${printable(abbreviateList(misspelledEntries))}.\n`,
+    );
   }
   const result = balanceResult(record.status, progress);
   if (options.run.output === 'json') {

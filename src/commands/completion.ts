@@ -1,7 +1,7 @@
 import { usageError } from '../lib/errors.ts';
 import type { Command } from './command.ts';
 import { bashCompletion } from './completion/bash-completion.ts';
-import { completedProgram, type Program } from './completion/completed-program.ts';
+import { loadCompletionSpec, type Program } from './completion/completed-program.ts';
 import { fishCompletion } from './completion/fish-completion.ts';
 import { zshCompletion } from './completion/zsh-completion.ts';
 import { parseOptions } from './option-table.ts';
@@ -35,7 +35,7 @@ Examples:
       if (script === undefined || more.length > 0) {
         throw usageError('completion needs one shell: bash, zsh or fish.');
       }
-      io.stdout.write(script(await completedProgram(program)));
+      io.stdout.write(script(await loadCompletionSpec(program)));
       return 0;
     },
   };

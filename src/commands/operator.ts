@@ -161,12 +161,12 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
   });
   const lease = elector &&
     leaderElection && { elector, leaseDurationMs: leaderElection.timing.leaseDurationMs };
-  async function open(flag: string, address: ListenAddress | undefined, pages: HttpRoutes): Promise<void> {
+  async function open(flag: string, address: ListenAddress | undefined, routes: HttpRoutes): Promise<void> {
     if (!address) return;
-    const server = await serve(flag, address, pages);
+    const server = await serve(flag, address, routes);
     servers.push(server);
     const { host = 'all' } = address;
-    logger.info({ host, port: server.port, paths: Object.keys(pages) }, 'Serving HTTP');
+    logger.info({ host, port: server.port, paths: Object.keys(routes) }, 'Serving HTTP');
   }
   await open('--health-address', flags.healthAddress, healthRoutes({ eventLoop, operator, lease, signal }));
   await open('--metrics-address', flags.metricsAddress, metricsRoutes(metrics));
@@ -188,12 +188,12 @@ function graceAfter(signal: AbortSignal, ended: AbortSignal): AbortSignal {
 }
 
 function metricsRoutes({ registry, detailed }: OperatorMetrics): HttpRoutes {
-  const page = (metrics: OperatorMetrics['registry']) => async () => ({
+  const handlerFor = (metrics: OperatorMetrics['registry']) => async () => ({
     status: 200,
     contentType: metrics.contentType,
     body: await metrics.metrics(),
   });
-  return { '/metrics': page(registry), '/metrics/detailed': page(detailed) };
+  return { '/metrics': handlerFor(registry), '/metrics/detailed': handlerFor(detailed) };
 }
 
 /** Returns a logger that writes JSON lines unbuffered, so that no line is lost at exit. */

@@ -51,7 +51,7 @@ Examples:
     const wanted = await readPlanOptions(values, io);
     const exitCode = ({ made }: ExplainedPlan) => (values['exit-code'] && made.migrations.length > 0 ? 3 : 0);
     if (output === 'html') {
-      const { explainForPage, planPage } = await import('./ui/plan-feed.ts');
+      const { explainForUi: explainForPage, renderPlanHtml: planPage } = await import('./ui/plan-feed.ts');
       const shown = await withLoadedCluster(source, io, (cluster, signal) =>
         explainForPage(cluster, wanted, signal),
       );

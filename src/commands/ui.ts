@@ -13,10 +13,10 @@ import {
 } from './plan/cluster-source.ts';
 import { type PlanOptions, readPlanOptions } from './plan/explained-plan.ts';
 import { examineInBackground, examineRecorded } from './ui/guest-examinations.ts';
-import { createPlanFeed, explainForPage, REFRESH_MS } from './ui/plan-feed.ts';
-import { PAGE_OPTIONS, type PageValues, portOf, showPage } from './ui/serve-ui.ts';
+import { createPlanFeed, explainForUi, REFRESH_MS } from './ui/plan-feed.ts';
+import { portOf, serveUi, UI_OPTIONS, type UiOptionValues } from './ui/serve-ui.ts';
 
-const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...PAGE_OPTIONS } as const;
+const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...UI_OPTIONS } as const;
 
 export const ui: Command = {
   help: `Usage: cslb ui --proxmox-node HOST --token-id ID [OPTIONS]
@@ -40,14 +40,14 @@ Examples:
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
     const { snapshot, connection } = clusterSource('ui', values, io);
     const page = { ...values, port: portOf(values) };
-    const wanted = await readPlanOptions(values, io);
+    const planOptions = await readPlanOptions(values, io);
     if (snapshot === undefined) {
-      await withLiveCluster(connection, io, (cluster) => showLive(cluster, wanted, page, io));
+      await withLiveCluster(connection, io, (cluster) => showLive(cluster, planOptions, page, io));
     } else {
       const never = new AbortController().signal;
       const recorded = await readSnapshot(snapshot, io);
-      const plan = await explainForPage(recorded, wanted, never, await examineRecorded(recorded));
-      await showPage(createPlanFeed(`Recorded in ${basename(snapshot)}`, plan), page, io);
+      const plan = await explainForUi(recorded, planOptions, never, await examineRecorded(recorded));
+      await serveUi(createPlanFeed(`Recorded in ${basename(snapshot)}`, plan), page, io);
     }
     return 0;
   },
@@ -56,15 +56,15 @@ Examples:
 /** Serves the web UI for a live cluster, and refreshes the plan until the command ends. */
 async function showLive(
   cluster: LiveCluster,
-  wanted: PlanOptions,
-  page: PageValues,
+  planOptions: PlanOptions,
+  page: UiOptionValues,
   io: CommandIo,
 ): Promise<void> {
   const lifetime = new AbortController();
   const first = await readLiveCluster(cluster, lifetime.signal);
   const examinationsOf = examineInBackground(first);
-  const explain = (seen: LoadedCluster) =>
-    explainForPage(seen, wanted, lifetime.signal, examinationsOf(seen));
+  const explain = (loaded: LoadedCluster) =>
+    explainForUi(loaded, planOptions, lifetime.signal, examinationsOf(loaded));
   const feed = createPlanFeed(`Proxmox VE ${cluster.probe.version}`, await explain(first));
   const follow = async () => {
     while (!lifetime.signal.aborted) {
@@ -78,7 +78,7 @@ async function showLive(
   };
   const following = follow().catch(() => undefined);
   try {
-    await showPage(feed, page, io);
+    await serveUi(feed, page, io);
   } finally {
     lifetime.abort();
     await following;

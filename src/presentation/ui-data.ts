@@ -2,22 +2,22 @@ import type { ClusterView } from './cluster-view.ts';
 import type { ReportContents } from './guest-reasons.ts';
 
 /** Everything that the web UI shows. The server streams it as JSON lines: first in full, then the changes. */
-export interface PageState {
+export interface UiState {
   /** The origin of the data, such as `Context prod, namespace lab` or `Recorded in lab.json`. */
   readonly source: string;
   readonly clusters: readonly ClusterView[];
   /** Why the data cannot be refreshed. An update clears it with null, because JSON has no undefined. */
-  readonly trouble: ConnectionProblem | null | undefined;
+  readonly outage: ConnectionProblem | null | undefined;
   /**
    * The user's write permissions, keyed by `permissionKey` (kind and namespace). A value is null if the user
    * may change those objects, and otherwise explains the denial. The field is undefined if the UI is
    * read-only.
    */
-  readonly rights: Readonly<Record<string, string | null>> | undefined;
+  readonly denials: Readonly<Record<string, string | null>> | undefined;
 }
 
 /** The fields that have changed. An unchanged cluster is sent as its ID. */
-export type PageChanges = Partial<Omit<PageState, 'clusters'>> & {
+export type UiChanges = Partial<Omit<UiState, 'clusters'>> & {
   readonly clusters?: readonly (ClusterView | string)[];
 };
 
@@ -40,7 +40,7 @@ export const OBJECT_ACTIONS = [
 ] as const;
 
 /** The request that a button sends. */
-export type PageAction =
+export type UiAction =
   | { readonly kind: 'Approve'; readonly namespace: string; readonly name: string; readonly plan: string }
   | { readonly kind: (typeof OBJECT_ACTIONS)[number]; readonly namespace: string; readonly name: string }
   | { readonly kind: 'StopEverything' };
@@ -53,7 +53,7 @@ export interface ActionResult {
 
 /** The data embedded in a self-contained HTML file. */
 export interface SavedPage {
-  readonly state: PageState;
+  readonly state: UiState;
   /** The guest reports, by cluster ID. */
   readonly guests: Readonly<Record<string, readonly ReportContents[]>>;
 }

@@ -69,8 +69,8 @@ function dueEvaluation({ status }: PolicyFacts): string | undefined {
 }
 
 function approvablePlan(policy: StoredPolicy, now: number): ClusterView['approvable'] {
-  const frozen = policy.spec.suspend ? undefined : planAwaitingApproval(policyOf(policy), now);
-  return frozen && { id: frozen.plan.id, expires: formatTime(frozen.expires) };
+  const pending = policy.spec.suspend ? undefined : planAwaitingApproval(policyOf(policy), now);
+  return pending && { id: pending.plan.id, expires: formatTime(pending.expires) };
 }
 
 function viewSettings({ metadata, spec }: PolicyFacts, clusterName: string): PolicyView {

@@ -28,8 +28,8 @@ export function viewFailover(sources: FailoverSources, now: number): FailoverVie
       message: `An evaluation is overdue. The last one found: ${condition.message}`,
     };
   }
-  const doubt = condition.status === 'True' ? whyUnreliable(sources, now) : undefined;
-  if (doubt !== undefined) return { answer: 'Unknown', message: doubt };
+  const unreliableReason = condition.status === 'True' ? whyUnreliable(sources, now) : undefined;
+  if (unreliableReason !== undefined) return { answer: 'Unknown', message: unreliableReason };
   return { answer: ANSWERS[condition.status], message: condition.message };
 }
 
@@ -57,8 +57,8 @@ export function viewNodeFailover(
   if (overall === undefined || role === 'Offline') return undefined;
   if (!hasCurrentVerdicts(policy, now))
     return { answer: 'Unknown', message: `The last verdict is outdated. ${overall.message}` };
-  const doubt = failover?.survives === 'True' ? whyUnreliable(sources, now) : undefined;
-  if (doubt !== undefined) return { answer: 'Unknown', message: doubt };
+  const unreliableReason = failover?.survives === 'True' ? whyUnreliable(sources, now) : undefined;
+  if (unreliableReason !== undefined) return { answer: 'Unknown', message: unreliableReason };
   if (failover === undefined) {
     const message =
       'No verdict is stored: the check ran out of time, or the operator or its CRDs are too old. Run `cslb check`.';

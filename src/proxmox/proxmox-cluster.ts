@@ -33,9 +33,9 @@ import { createTargetCache } from './tasks/task-log.ts';
 import {
   listMigrateTasks,
   type MigrateTasks,
-  prunedSince,
   readTask,
   type TaskReading,
+  timeIfPruned,
 } from './tasks/tasks.ts';
 
 /** How far apart the clocks of a cluster's nodes may be. */
@@ -213,7 +213,7 @@ export function createProxmoxCluster(
         const found = await targets.read(readerOf(signal), upid);
         return found === undefined ? undefined : found === target;
       } catch (error) {
-        if (prunedSince(error) === undefined) throw error;
+        if (timeIfPruned(error) === undefined) throw error;
         return undefined;
       }
     },

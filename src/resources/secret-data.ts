@@ -15,15 +15,15 @@ const PASSWORD_KEYS: readonly string[] = ['username', 'password'];
  * Reads an API token or a login from a Secret. Throws `CredentialsInvalid` if the credentials are incomplete,
  * or ambiguous because the Secret has both token and login keys.
  *
- * @param shown The Secret's name for messages.
+ * @param secretLabel The Secret's name for messages.
  */
-export function credentialsIn(data: SecretData, shown: string): Credentials {
+export function parseSecretCredentials(data: SecretData, secretLabel: string): Credentials {
   const given = [...TOKEN_KEYS, ...PASSWORD_KEYS].filter((key) => data[key] !== undefined);
   const isLogin = PASSWORD_KEYS.some((key) => given.includes(key));
   const wanted = isLogin ? PASSWORD_KEYS : TOKEN_KEYS;
   if (!given.every((key) => wanted.includes(key))) {
-    throw invalid(
-      `${shown} holds ${quoted(given)}: it must hold either an API token (\`tokenId\` and \`tokenSecret\`) or a login (\`username\` and \`password\`), remove the other`,
+    throw invalidCredentialsError(
+      `${secretLabel} holds ${quoted(given)}: it must hold either an API token (\`tokenId\` and \`tokenSecret\`) or a login (\`username\` and \`password\`), remove the other`,
     );
   }
   // A password may start or end with a space, so strip only the trailing newline that a file adds.
@@ -32,8 +32,8 @@ export function credentialsIn(data: SecretData, shown: string): Credentials {
   const [first = '', second = ''] = wanted.map(read);
   const missing = wanted.filter((key) => !read(key));
   if (missing.length > 0) {
-    throw invalid(
-      `${shown} lacks ${quoted(missing)}: it must hold an API token, such as \`tokenId\` 'balancer@pve!operator' and its \`tokenSecret\`, or a login, \`username\` 'balancer@pve' and its \`password\``,
+    throw invalidCredentialsError(
+      `${secretLabel} lacks ${quoted(missing)}: it must hold an API token, such as \`tokenId\` 'balancer@pve!operator' and its \`tokenSecret\`, or a login, \`username\` 'balancer@pve' and its \`password\``,
     );
   }
   return isLogin
@@ -41,7 +41,7 @@ export function credentialsIn(data: SecretData, shown: string): Credentials {
     : { kind: 'Token', id: first, secret: second };
 }
 
-export function invalid(message: string): OperatorError {
+export function invalidCredentialsError(message: string): OperatorError {
   return new OperatorError('CredentialsInvalid', message);
 }
 
@@ -49,7 +49,7 @@ function quoted(keys: readonly string[]): string {
   return keys.map((key) => `\`${key}\``).join(' and ');
 }
 
-export function decode(base64: string | undefined): string | undefined {
+export function decodeSecretValue(base64: string | undefined): string | undefined {
   return base64 === undefined ? undefined : textOf(base64).trim();
 }
 

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type ClusterView, isOutdated } from '../presentation/cluster-view.ts';
-import type { PageState } from '../presentation/ui-data.ts';
+import type { UiState } from '../presentation/ui-data.ts';
 import { ClusterPage } from './cluster-page.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
 import type { Source } from './data/source.ts';
@@ -10,11 +10,11 @@ import { StopEverything } from './sections/controls.tsx';
 import { asLastKnown, StaleBanner } from './sections/problems.tsx';
 
 export function App({ source }: { readonly source: Source }) {
-  const [state, setState] = useState<PageState>();
+  const [state, setState] = useState<UiState>();
   useEffect(() => source.follow(setState), [source]);
   const chosen = useFragment();
-  const { clusters: received = [], trouble } = state ?? {};
-  const clusters = trouble ? received.map(asLastKnown) : received;
+  const { clusters: received = [], outage } = state ?? {};
+  const clusters = outage ? received.map(asLastKnown) : received;
   const cluster =
     clusters.length === 1 ? clusters[0] : clusters.find(({ id }) => encodeURIComponent(id) === chosen);
   const { actions, notices } = useActions(source, state);
@@ -24,15 +24,15 @@ export function App({ source }: { readonly source: Source }) {
     document.title = title;
   }, [title]);
   if (!state) return <main class="empty">Reading the clusters …</main>;
-  if (trouble && clusters.length === 0) {
+  if (outage && clusters.length === 0) {
     return (
       <main class="empty">
         <h1>Not connected.</h1>
-        <p>{trouble.message}</p>
+        <p>{outage.message}</p>
       </main>
     );
   }
-  const isStale = Boolean(trouble) || isOutdated(cluster?.problems ?? []);
+  const isStale = Boolean(outage) || isOutdated(cluster?.problems ?? []);
   return (
     <>
       <header>
@@ -50,7 +50,7 @@ export function App({ source }: { readonly source: Source }) {
         {actions && clusters.length > 0 && <StopEverything actions={actions} />}
       </header>
       <main class={isStale ? 'stale' : ''}>
-        {trouble && <StaleBanner {...trouble} />}
+        {outage && <StaleBanner {...outage} />}
         {cluster ? (
           <ClusterPage
             key={cluster.id}

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { checkLeaseTiming } from '../../src/kubernetes/leader/lease-timing.ts';
 import { parseDuration } from '../../src/lib/duration.ts';
 import { isOperatorError } from '../../src/lib/errors.ts';
-import { helmTemplate, refusal } from '../support/chart/render-chart.ts';
+import { chartRejection, helmTemplate } from '../support/chart/render-chart.ts';
 
 const CHART = 'pve-cslb-operator';
 
@@ -191,7 +191,7 @@ const MISFITS: readonly Refused[] = [
 describe('values that the operator chart rejects', () => {
   for (const { what, values, because } of [...CONTRADICTIONS, ...MISFITS]) {
     it(what, async () => {
-      expect(await refusal({ chart: CHART, values })).to.include(because);
+      expect(await chartRejection({ chart: CHART, values })).to.include(because);
     });
   }
 

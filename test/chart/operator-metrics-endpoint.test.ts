@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { chartFolder } from '../support/chart/helm.ts';
 import { objectOf, renderChart } from '../support/chart/render-chart.ts';
 import { queryResultsFrom } from '../support/prometheus/evaluate.ts';
-import { presentPages } from '../support/prometheus/released-page.ts';
+import { currentScrapes } from '../support/prometheus/released-page.ts';
 
 const CHART = 'pve-cslb-operator';
 
@@ -34,7 +34,7 @@ describe('the metrics endpoint that the operator chart scrapes', () => {
   }
 
   it('changes no query result of the alerts and the dashboard', async () => {
-    const { small, detailed } = await presentPages();
+    const { small, detailed } = await currentScrapes();
     const rule = await render('PrometheusRule', {
       prometheusRule: { enabled: true, renderMode: 'alwaysRender' },
     });

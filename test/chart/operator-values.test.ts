@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { type DocumentedValue, documentedValues } from '../../scripts/generate/charts/documented-values.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import { kubeconformProblems } from '../support/chart/kubeconform.ts';
-import { helmTemplate, refusal } from '../support/chart/render-chart.ts';
+import { chartRejection, helmTemplate } from '../support/chart/render-chart.ts';
 import { EVERYTHING_ON } from '../support/chart/workload.ts';
 
 interface Schema {
@@ -119,7 +119,7 @@ describe('null among the values of the operator chart', () => {
     const keys = needed.map(({ key }) => key).filter((key) => !optional.includes(key));
     expect(keys.length).to.be.greaterThan(30);
     const values = keys.map(withNull).reduce(merged, {});
-    const said = await refusal({ chart: 'pve-cslb-operator', values });
+    const said = await chartRejection({ chart: 'pve-cslb-operator', values });
     const refused = [...said.matchAll(/at '\/?(.*?)': missing propert(?:y|ies) (.*)$/gm)].flatMap(
       ({ 1: section = '', 2: names = '' }) =>
         [...names.matchAll(/'(\w+)'/g)].map(({ 1: name = '' }) =>
@@ -131,7 +131,7 @@ describe('null among the values of the operator chart', () => {
 
   it('is rejected, with a sentence, for whole sections', async () => {
     for (const section of sectionsOf(documented)) {
-      const said = await refusal({ chart: 'pve-cslb-operator', values: withNull(section) });
+      const said = await chartRejection({ chart: 'pve-cslb-operator', values: withNull(section) });
       expect(said, section).to.include(
         `${section} is null: leave it out to have its defaults, or set its keys.`,
       );

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { refusal } from '../support/chart/render-chart.ts';
+import { chartRejection } from '../support/chart/render-chart.ts';
 
 const CHART = 'pve-cslb-policies';
 const TOKEN = { tokenId: 'a@pve!b', tokenSecret: 'c' };
@@ -138,7 +138,7 @@ const UNKNOWN: readonly Refused[] = [
 describe('values that the chart of clusters and policies rejects', () => {
   for (const { what, values, because } of [...CONTRADICTIONS, ...UNKNOWN]) {
     it(what, async () => {
-      expect(await refusal({ chart: CHART, values })).to.include(because);
+      expect(await chartRejection({ chart: CHART, values })).to.include(because);
     });
   }
 });

@@ -7,8 +7,8 @@ import { messageOf } from '../support/control-plane/admin-api.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { CRD_FILES } from '../support/crds/crd-files.ts';
-import { fullest, withinSums } from '../support/crds/fullest.ts';
-import { fullestSpec } from '../support/crds/fullest-spec.ts';
+import { maximalValue, withinSums } from '../support/crds/fullest.ts';
+import { maximalSpec } from '../support/crds/fullest-spec.ts';
 import { installCrds } from '../support/crds/install-crds.ts';
 import { clusterManifest, policyManifest } from '../support/crds/manifests.ts';
 import { MANIFEST_CASES } from '../support/manifest-cases/manifest-cases.ts';
@@ -211,9 +211,9 @@ describe('the CRDs on an API server', () => {
       if (!status) return;
       await run(
         ['apply', '--server-side', '--filename=-'],
-        JSON.stringify({ ...head(kind, 'full'), spec: fullestSpec(schema) }),
+        JSON.stringify({ ...head(kind, 'full'), spec: maximalSpec(schema) }),
       );
-      const full = trimToMaxSize(Object(withinSums(status, fullest(status))));
+      const full = trimToMaxSize(Object(withinSums(status, maximalValue(status))));
       await applyStatus({ ...head(kind, 'full'), status: full });
       const stored = await run(['get', name, 'full', '--output=json', '--show-managed-fields']);
       const object = JSON.parse(stored);

@@ -12,7 +12,7 @@ import {
   argoCdDifferences,
   type DesiredObject,
   type Difference,
-  needArgoCdDiff,
+  skipWithoutArgoCdDiff,
 } from '../support/third-party/argo-cd-diff.ts';
 import { ARGO_CD, FLUX } from '../support/third-party/gitops-manager.ts';
 
@@ -69,7 +69,7 @@ describe('Argo CD shows no difference after an apply of', function () {
   let differences: readonly Difference[];
 
   before(async function () {
-    await needArgoCdDiff(this);
+    await skipWithoutArgoCdDiff(this);
     controlPlane = await sharedControlPlane();
     await installCrds(controlPlane);
     const prefix = await createTestNamespace('diff');

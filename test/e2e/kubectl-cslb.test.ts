@@ -13,7 +13,7 @@ import { isAllowed } from '../support/control-plane/access-review.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { nodeMaintenance } from '../support/lab/lab-objects.ts';
-import { addUsers, type Person } from '../support/lab/users.ts';
+import { addUsers, type TestUser } from '../support/lab/users.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
 const PRINTED_COMMAND = /kubectl (?:cslb|get|annotate) [^\n]*/g;
@@ -21,24 +21,24 @@ const PRINTED_COMMAND = /kubectl (?:cslb|get|annotate) [^\n]*/g;
 describe('kubectl cslb, with an operator running,', () => {
   let lab: Lab;
   let operator: OperatorProcess;
-  const shells = new Map<Person, PluginShell>();
+  const shells = new Map<TestUser, PluginShell>();
 
   /** Runs `kubectl cslb` in-process in the test's namespace. Pasted commands go through the real kubectl. */
-  async function as(person: Person, words: string) {
+  async function as(person: TestUser, words: string) {
     const io = recordedIo({ env: { KUBECONFIG: shells.get(person)?.environment.KUBECONFIG ?? '' } });
     const args = [...words.split(' '), '--namespace', lab.namespace];
     const code = await runCommandLine(args, io, KUBECTL_COMMANDS, KUBECTL_CSLB);
     return { code, ...io.written };
   }
 
-  async function answer(person: Person, words: string): Promise<string> {
+  async function answer(person: TestUser, words: string): Promise<string> {
     const { code, stdout, stderr } = await as(person, words);
     expect({ code, stderr }, words).to.deep.equal({ code: 0, stderr: '' });
     return stdout;
   }
 
   /** Runs the command that an output suggests, exactly as printed. */
-  async function paste(person: Person, printed: string): Promise<string> {
+  async function paste(person: TestUser, printed: string): Promise<string> {
     const [command = ''] = printed.match(PRINTED_COMMAND) ?? [];
     const result = await shells.get(person)?.run(command);
     expect(result, command).to.include({ code: 0, stderr: '' });
@@ -48,7 +48,7 @@ describe('kubectl cslb, with an operator running,', () => {
   before(async () => {
     lab = await openLab('plugin');
     for (const [person, kubeconfig] of Object.entries(await addUsers(lab))) {
-      shells.set(person as Person, await openPluginShell(kubeconfig));
+      shells.set(person as TestUser, await openPluginShell(kubeconfig));
     }
     operator = lab.startOperator();
     await lab.addCluster('lab', skewedCluster('lab'));
@@ -118,7 +118,7 @@ describe('kubectl cslb, with an operator running,', () => {
 
   it('lets only the operator write GuestReports', async () => {
     const { controlPlane, namespace } = lab;
-    const may = (name: Person, verb: string) =>
+    const may = (name: TestUser, verb: string) =>
       isAllowed(controlPlane, { namespace, name }, `${verb} guestreports.pve-cslb.io`, namespace);
     expect([await may('viewer', 'watch'), await may('stranger', 'get')]).to.deep.equal([true, false]);
     for (const verb of ['create', 'update', 'patch', 'delete']) {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { BALANCE_POLICIES, CONFIG_MAPS, PVE_CLUSTERS, SECRETS } from '../../src/resources/kinds.ts';
-import { BAD_INPUTS, type BadInput, type Place } from '../support/crds/bad-inputs.ts';
+import { BAD_INPUTS, type BadInput, type BadInputContext } from '../support/crds/bad-inputs.ts';
 import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { authority, conditionOf, credentials, pveCluster, stateOf } from '../support/lab/lab-objects.ts';
@@ -26,7 +26,7 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
 
   // The cases run concurrently on separate clusters, because the operator only sees a fix at the next probe.
   describe('of a PveCluster:', () => {
-    const places = new Map<string, Place>();
+    const places = new Map<string, BadInputContext>();
 
     before(async () => {
       for (const { name, begin } of BAD_INPUTS) {
@@ -38,7 +38,7 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
       }
     });
 
-    function placeOf({ name }: BadInput): Place {
+    function placeOf({ name }: BadInput): BadInputContext {
       const place = places.get(name);
       if (!place) throw new Error(`${name} was not set up.`);
       return place;

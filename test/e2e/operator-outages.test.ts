@@ -4,7 +4,7 @@ import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
 import { stateOf } from '../support/lab/lab-objects.ts';
-import { BAD_GATEWAY, REFUSED } from '../support/outages/fault-effects.ts';
+import { BAD_GATEWAY, UNAUTHORIZED_RESPONSE } from '../support/outages/fault-effects.ts';
 
 /** `integration/operator/recovery.test.ts` has more outages, and measures the seconds in simulated time. */
 describe('a cluster and its policy are ready again long before the next probe is due', () => {
@@ -28,7 +28,7 @@ describe('a cluster and its policy are ready again long before the next probe is
   }
 
   for (const { name, effect, asked } of [
-    { name: 'an evaluation met a refused token', effect: REFUSED, asked: BALANCE_POLICIES },
+    { name: 'an evaluation met a refused token', effect: UNAUTHORIZED_RESPONSE, asked: BALANCE_POLICIES },
     { name: 'a probe met a gateway without an answer', effect: BAD_GATEWAY, asked: PVE_CLUSTERS },
   ]) {
     it(`after ${name}`, async () => {

@@ -10,14 +10,14 @@ import { pageAssets } from '../../src/commands/ui/assets.ts';
 import { savedDocument } from '../../src/commands/ui/document.ts';
 import { viewClusters } from '../../src/presentation/view-cluster.ts';
 import { BALANCE_POLICIES, type StoredCluster } from '../../src/resources/kinds.ts';
-import { accessibilityFaults, startBrowser } from '../support/browser/browser.ts';
+import { accessibilityViolations, startBrowser } from '../support/browser/browser.ts';
 import { largeReports, largeState } from '../support/browser/large-cluster.ts';
-import { type ShownPage, showPage } from '../support/browser/shown-page.ts';
+import { type RunningWebUi, startWebUi } from '../support/browser/shown-page.ts';
 import { SKEWED } from '../support/commands/plan-folder.ts';
 import { runCslb } from '../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
-import { addUsers, type Person } from '../support/lab/users.ts';
+import { addUsers, type TestUser } from '../support/lab/users.ts';
 
 describe('the web UI, in a real browser,', () => {
   let browser: Browser;
@@ -51,7 +51,7 @@ describe('the web UI, in a real browser,', () => {
   it('shows a recorded cluster, and why each guest stays', async () => {
     const file = join(folder, 'lab.json');
     writeFileSync(file, JSON.stringify(SKEWED.snapshot));
-    const shown = await showPage(COMMANDS, ['ui', '--snapshot', file]);
+    const shown = await startWebUi(COMMANDS, ['ui', '--snapshot', file]);
     const { page, faults } = await open(shown.address);
 
     await headline(page, 'lab is not balanced.');
@@ -60,7 +60,7 @@ describe('the web UI, in a real browser,', () => {
     expect(await page.getByRole('button', { name: /^(?!pve)/ }).count()).to.equal(0);
     await page.getByRole('searchbox').fill('107');
     expect(await page.getByText(/\(107\) stays on/).count()).to.equal(1);
-    expect(await accessibilityFaults(page)).to.deep.equal([]);
+    expect(await accessibilityViolations(page)).to.deep.equal([]);
     await page.reload();
     await headline(page, 'lab is not balanced.');
     expect(faults).to.deep.equal([]);
@@ -94,7 +94,7 @@ describe('the web UI, in a real browser,', () => {
     // The object only has the fields that the web UI reads.
     const cluster = { kind: 'PveCluster', metadata, status } as unknown as StoredCluster;
     const clusters = viewClusters({ policies: [], clusters: [cluster], maintenances: [] }, Date.now());
-    const state = { source: 'A test', clusters, trouble: null, rights: {} };
+    const state = { source: 'A test', clusters, outage: null, denials: {} };
     writeFileSync(join(folder, 'alone.html'), savedDocument(await pageAssets(), { state, guests: {} }));
     const { page, faults } = await open(pathToFileURL(join(folder, 'alone.html')).href);
 
@@ -120,18 +120,18 @@ describe('the web UI, in a real browser,', () => {
     await page.evaluate(`document.querySelector('.long-list').scrollTo(0, 1e9)`);
     await found.getByText('web-10099', { exact: true }).click();
     await page.getByText('web-10099 (10099) stays on pve100').waitFor();
-    expect(await accessibilityFaults(page)).to.deep.equal([]);
+    expect(await accessibilityViolations(page)).to.deep.equal([]);
     expect(faults).to.deep.equal([]);
   });
 
   describe('with an operator running,', () => {
     let lab: Lab;
-    let people: Readonly<Record<Person, string>>;
-    const shown: ShownPage[] = [];
+    let people: Readonly<Record<TestUser, string>>;
+    const shown: RunningWebUi[] = [];
 
-    async function openAs(person: Person) {
+    async function openAs(person: TestUser) {
       const args = ['ui', '--namespace', lab.namespace];
-      const opened = await showPage(KUBECTL_COMMANDS, args, { KUBECONFIG: people[person] });
+      const opened = await startWebUi(KUBECTL_COMMANDS, args, { KUBECONFIG: people[person] });
       shown.push(opened);
       return open(opened.address);
     }
@@ -154,7 +154,7 @@ describe('the web UI, in a real browser,', () => {
       await headline(page, 'lab has a plan for you: 1 migration.');
       const step = page.getByRole('listitem').filter({ hasText: 'guest-101' });
       expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 weighs/);
-      expect(await accessibilityFaults(page)).to.deep.equal([]);
+      expect(await accessibilityViolations(page)).to.deep.equal([]);
 
       await page.getByRole('button', { name: 'Approve the plan' }).press('Enter');
       const { plan } = (await lab.policy('lab')).status ?? {};
@@ -204,7 +204,7 @@ describe('the web UI, in a real browser,', () => {
         CSLB_TOKEN_SECRET: OPERATOR_TOKEN.secret,
         CSLB_CA_FILE: authority,
       };
-      const live = await showPage(COMMANDS, ['ui'], env);
+      const live = await startWebUi(COMMANDS, ['ui'], env);
       const { page, faults } = await open(live.address);
       await headline(page, 'home is not balanced.');
       expect(await page.locator('.step').getByText('guest-101').count()).to.equal(1);

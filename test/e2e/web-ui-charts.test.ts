@@ -6,9 +6,9 @@ import { COMMANDS } from '../../src/commands/commands.ts';
 import { pageAssets } from '../../src/commands/ui/assets.ts';
 import { savedDocument } from '../../src/commands/ui/document.ts';
 import type { SavedPage } from '../../src/presentation/ui-data.ts';
-import { accessibilityFaults, startBrowser } from '../support/browser/browser.ts';
+import { accessibilityViolations, startBrowser } from '../support/browser/browser.ts';
 import { CHART_NOW_MS, chartPage, nodeName } from '../support/browser/chart-pages.ts';
-import { showPage } from '../support/browser/shown-page.ts';
+import { startWebUi } from '../support/browser/shown-page.ts';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { runCslb } from '../support/commands/run-cslb.ts';
 
@@ -78,7 +78,7 @@ describe("the web UI's charts, in a real browser,", () => {
       expect((large.width * large.height) / (small.width * small.height)).to.be.closeTo(2, 0.1);
       await bound.click();
       await page.getByText(`stays on ${nodeName(0)}: it uses hostpci0`).waitFor();
-      expect(await accessibilityFaults(page)).to.deep.equal([]);
+      expect(await accessibilityViolations(page)).to.deep.equal([]);
     });
   }
 
@@ -138,7 +138,7 @@ describe("the web UI's charts, in a real browser,", () => {
       ],
     });
     const file = labs.save('lab.json', (await runCslb(['snapshot'], { env })).stdout);
-    const shown = await showPage(COMMANDS, ['ui', '--snapshot', file]);
+    const shown = await startWebUi(COMMANDS, ['ui', '--snapshot', file]);
     try {
       page = await browser.newPage();
       await page.goto(shown.address);

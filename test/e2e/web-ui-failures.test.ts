@@ -3,8 +3,8 @@ import { expect } from 'chai';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
-import { accessibilityFaults, startBrowser } from '../support/browser/browser.ts';
-import { type ShownPage, showPage } from '../support/browser/shown-page.ts';
+import { accessibilityViolations, startBrowser } from '../support/browser/browser.ts';
+import { type RunningWebUi, startWebUi } from '../support/browser/shown-page.ts';
 import { type PolicyServer, type Stored, startPolicyServer } from '../support/kubernetes/policy-server.ts';
 import {
   clusterWith,
@@ -38,7 +38,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
   let context: BrowserContext;
   let page: Page;
   let server: PolicyServer;
-  let ui: ShownPage;
+  let ui: RunningWebUi;
   const errors: Error[] = [];
 
   before(async function () {
@@ -61,7 +61,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
   });
 
   async function start(...args: readonly string[]): Promise<void> {
-    ui = await showPage(KUBECTL_COMMANDS, ['ui', ...args], { KUBECONFIG: server.kubeconfig }, clock);
+    ui = await startWebUi(KUBECTL_COMMANDS, ['ui', ...args], { KUBECONFIG: server.kubeconfig }, clock);
   }
 
   async function open(...objects: readonly Stored[]): Promise<void> {
@@ -155,7 +155,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
       await sees(`${verb} maintenance kernel: done`);
       expect(server.readMaintenance('proxmox/kernel')?.spec.suspend).to.equal(verb === 'Suspend');
     }
-    expect(await accessibilityFaults(page)).to.deep.equal([]);
+    expect(await accessibilityViolations(page)).to.deep.equal([]);
   });
 
   it('reports the failure of each button', async () => {

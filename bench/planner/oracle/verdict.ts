@@ -35,11 +35,11 @@ export interface Verdict {
   /** Guests on nodes that are to be drained. */
   readonly undrained: { readonly before: number; readonly after: number };
   /** Migrations that increased a rule's violations. */
-  readonly worsened: readonly Fault[];
+  readonly worsened: readonly PlanViolation[];
   /** Migrations whose target lacked capacity. */
-  readonly overRoom: readonly Fault[];
+  readonly overRoom: readonly PlanViolation[];
   /** Migrations of an unmovable guest, or to a forbidden target. */
-  readonly forbidden: readonly Fault[];
+  readonly forbidden: readonly PlanViolation[];
   /** Moves of guests that the plan has moved before. */
   readonly again: number;
 }
@@ -50,7 +50,7 @@ export interface Spreads {
   readonly memory: number;
 }
 
-export interface Fault {
+export interface PlanViolation {
   /** The position of the migration, from 0. */
   readonly position: number;
   readonly vmid: number;
@@ -96,9 +96,9 @@ export function evaluatePlan(
     violations: total(),
     undrained: countUndrained(cluster, settings, state),
   };
-  const worsened: Fault[] = [];
-  const overRoom: Fault[] = [];
-  const forbidden: Fault[] = [];
+  const worsened: PlanViolation[] = [];
+  const overRoom: PlanViolation[] = [];
+  const forbidden: PlanViolation[] = [];
   const moved = new Set<number>();
   const sum = { moves: 0, memoryBytes: 0, localBytes: 0, restarts: 0, again: 0 };
 

@@ -1,6 +1,6 @@
 import { formatTable, printable } from '../../../src/commands/terminal/table.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
-import type { Conditioned } from '../condition.ts';
+import type { ObjectWithConditions } from '../condition.ts';
 import type { Lab } from '../lab.ts';
 
 /** Shows what a person needs to find the cause. The error is the last line, next to the prompt. */
@@ -17,7 +17,7 @@ export function failureReport(error: unknown, { cluster, policy, operator }: Lab
   ].join('\n');
 }
 
-function conditionLines(object: Conditioned): string[] {
+function conditionLines(object: ObjectWithConditions): string[] {
   const conditions = object.status?.conditions ?? [];
   if (conditions.length === 0) return [`${object.kind} ${object.metadata.name} has no conditions.`];
   return [

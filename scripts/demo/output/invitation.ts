@@ -11,7 +11,7 @@ type Invited = Pick<Lab, 'adminKubeconfig'>;
  * Returns lines to paste into a shell. They add `kubectl cslb` to the PATH, and also the demo's kubectl if
  * the user has none.
  */
-export function invite({ adminKubeconfig }: Invited, command: string, env = process.env): string {
+export function shellInstructions({ adminKubeconfig }: Invited, command: string, env = process.env): string {
   const { PATH: path = '' } = env;
   const hasKubectl = path.split(delimiter).some((folder) => existsSync(join(folder, 'kubectl')));
   const folders = [dirname(adminKubeconfig), ...(hasKubectl ? [] : [findTools(CONTROL_PLANE, env)])];
@@ -25,10 +25,10 @@ export function invite({ adminKubeconfig }: Invited, command: string, env = proc
 }
 
 /** Returns the commands to try and the caveats to know while the demo keeps running. */
-export function inviteToStay(lab: Invited, speed: number): string {
+export function keepRunningInstructions(lab: Invited, speed: number): string {
   return `To see what the policy does, from another terminal:
-${invite(lab, 'cslb status')}To change the policy:
-${invite(lab, `edit bpol ${LAB}`)}The time of the cluster runs ${speed} times faster than yours, so times in the history may lie in the future.
+${shellInstructions(lab, 'cslb status')}To change the policy:
+${shellInstructions(lab, `edit bpol ${LAB}`)}The time of the cluster runs ${speed} times faster than yours, so times in the history may lie in the future.
 The operator serves only the namespace ${NAMESPACE}, and may read only the Secret ${LAB}-pve there.
 `;
 }

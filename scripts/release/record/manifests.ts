@@ -3,7 +3,7 @@ import { API_VERSION } from '../../../src/api/resource.ts';
 import { isRecord } from '../../../src/lib/is-record.ts';
 import { runCslb } from '../../../test/support/commands/run-cslb.ts';
 import { CRD_FILES } from '../../../test/support/crds/crd-files.ts';
-import { fullestSpec } from '../../../test/support/crds/fullest-spec.ts';
+import { maximalSpec } from '../../../test/support/crds/fullest-spec.ts';
 import { DOCUMENTED_MANIFESTS } from '../../../test/support/documentation/documented-manifests.ts';
 import { MANIFEST_CASES } from '../../../test/support/manifest-cases/manifest-cases.ts';
 
@@ -31,7 +31,7 @@ function candidates(): ReadonlyMap<string, string> {
       apiVersion: API_VERSION,
       kind,
       metadata: { name: 'full' },
-      spec: fullestSpec(schema),
+      spec: maximalSpec(schema),
     };
     return [`a ${kind} with every field, and every list full`, JSON.stringify(object)];
   });

@@ -22,8 +22,13 @@ function createTicket(call: Call) {
     if (!accounts.hasPassword(user, password)) throw failed();
     const otp = parameters.text('otp');
     if (factor !== undefined && otp === undefined) {
-      const half = tickets.challenge(user, now);
-      return { username: user, ticket: half.ticket, CSRFPreventionToken: half.csrfToken, NeedTFA: 1 };
+      const challengeTicket = tickets.challenge(user, now);
+      return {
+        username: user,
+        ticket: challengeTicket.ticket,
+        CSRFPreventionToken: challengeTicket.csrfToken,
+        NeedTFA: 1,
+      };
     }
     if (factor !== undefined && otp !== factor) throw failed();
   }

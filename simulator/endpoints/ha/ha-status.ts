@@ -105,7 +105,7 @@ function statusCurrent(call: Call) {
       id: 'master',
       type: 'master',
       node: master.name,
-      status: `${master.name} (${master.online ? 'active' : 'old timestamp - dead?'}, ${clockText(time)})`,
+      status: `${master.name} (${master.online ? 'active' : 'old timestamp - dead?'}, ${formatCtime(time)})`,
       timestamp: time,
     },
     ...(call.profile.features.has('haAutoRebalance') ? [fencing(cluster, master)] : []),
@@ -113,7 +113,7 @@ function statusCurrent(call: Call) {
       id: `lrm:${node.name}`,
       type: 'lrm',
       node: node.name,
-      status: `${node.name} (${agentText(cluster, node)}, ${clockText(reportTime(cluster, node))})`,
+      status: `${node.name} (${agentText(cluster, node)}, ${formatCtime(reportTime(cluster, node))})`,
       timestamp: reportTime(cluster, node),
     })),
     ...haGuests(cluster).map((guest) => service(call, guest)),
@@ -162,7 +162,7 @@ function agentText(cluster: Cluster, node: Node): string {
 }
 
 /** Formats a time like `Sat Nov 22 12:00:00 2025`. */
-function clockText(seconds: number): string {
+function formatCtime(seconds: number): string {
   const [weekday = '', day = '', month = '', year = '', time = ''] = new Date(seconds * 1000)
     .toUTCString()
     .split(' ');

@@ -11,7 +11,7 @@ const CLUSTER_TASKS_PER_NODE = 25;
  * (docs/development/proxmox-api.md §4.13).
  */
 function clusterTasks(call: Call) {
-  const visible = call.cluster.tasks.all().filter((task) => seesInCluster(call, task));
+  const visible = call.cluster.tasks.all().filter((task) => isVisibleInClusterList(call, task));
   const entries = [...call.cluster.nodes.keys()].flatMap((node) => {
     const tasks = visible.filter((task) => task.node === node);
     const running = tasks.filter(isRunning);
@@ -36,7 +36,7 @@ function clusterTasks(call: Call) {
 
 // Whether the caller sees the task in /cluster/tasks. A token needs Sys.Audit even for its own tasks, because
 // PVE compares the task's `user@realm` with the full token ID.
-function seesInCluster(call: Call, task: Task): boolean {
+function isVisibleInClusterList(call: Call, task: Task): boolean {
   return (
     call.hasPrivilege('/', 'Sys.Audit') ||
     (call.caller.token === undefined && userOf(task.user) === call.caller.user)
@@ -55,10 +55,10 @@ function owns(call: Call, task: Task): boolean {
 function nodeTasks(call: Call): Paged {
   const { parameters, cluster, node } = call;
   const source = parameters.text('source') ?? 'archive';
-  const audits = call.hasPrivilege(`/nodes/${node.name}`, 'Sys.Audit');
+  const mayAudit = call.hasPrivilege(`/nodes/${node.name}`, 'Sys.Audit');
   const tasks = cluster.tasks
     .all()
-    .filter((task) => task.node === node.name && (audits || owns(call, task)) && passesFilters(call, task))
+    .filter((task) => task.node === node.name && (mayAudit || owns(call, task)) && passesFilters(call, task))
     .reverse();
   const active = source === 'archive' ? [] : tasks.filter(isRunning);
   const archive = source === 'active' ? [] : tasks.filter((task) => !isRunning(task));

@@ -14,12 +14,12 @@ export const METADATA_SCHEMA: StructuralSchema = {
   type: 'object',
   required: ['name'],
   properties: {
-    name: nameOf(
+    name: nameSchema(
       253,
       '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
       "must be a name of lower case letters, digits, '-' and '.', such as 'lab'",
     ),
-    namespace: nameOf(
+    namespace: nameSchema(
       63,
       '^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$',
       "must be a name of lower case letters, digits and '-', such as 'proxmox'",
@@ -40,7 +40,7 @@ export const METADATA_SCHEMA: StructuralSchema = {
   },
 };
 
-function nameOf(maxLength: number, pattern: string, message: string): StructuralSchema {
+function nameSchema(maxLength: number, pattern: string, message: string): StructuralSchema {
   const rule = `self.matches('${pattern}')`;
   return { type: 'string', maxLength, 'x-kubernetes-validations': [{ rule, message }] };
 }

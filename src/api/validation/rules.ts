@@ -33,7 +33,7 @@ export function violatedRules(
     ? []
     : (schema['x-kubernetes-validations'] ?? []);
   const problems: Problem[] = own
-    .filter((rule) => !isTransitionRule(rule) && !holds(rule.rule, toCel(schema, value)))
+    .filter((rule) => !isTransitionRule(rule) && !evaluateRule(rule.rule, toCel(schema, value)))
     .map(({ message }) => ({
       path,
       message: isRecord(value) ? message : `${message}; it is ${describeValue(value)}`,
@@ -44,7 +44,7 @@ export function violatedRules(
   return problems;
 }
 
-function holds(rule: string, self: unknown): boolean {
+function evaluateRule(rule: string, self: unknown): boolean {
   environment ??= createEnvironment();
   const program = programs.get(rule) ?? environment.parse(rule);
   programs.set(rule, program);

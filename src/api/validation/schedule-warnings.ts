@@ -3,7 +3,7 @@ const SHORT_NAME = /^[A-Z]{3}$/i;
 /**
  * Returns a time zone's canonical name, such as `Europe/Berlin` for `europe/berlin`. Undefined if unknown.
  */
-function fullNameOf(timeZone: string): string | undefined {
+function canonicalTimeZone(timeZone: string): string | undefined {
   try {
     return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;
   } catch {
@@ -12,12 +12,12 @@ function fullNameOf(timeZone: string): string | undefined {
 }
 
 export function isTimeZone(timeZone: string): boolean {
-  return fullNameOf(timeZone) !== undefined;
+  return canonicalTimeZone(timeZone) !== undefined;
 }
 
 /** Returns a warning for a time zone that the API server accepts but that is unknown or ambiguous. */
 export function timeZoneWarning(timeZone: string): string | undefined {
-  const fullName = fullNameOf(timeZone);
+  const fullName = canonicalTimeZone(timeZone);
   if (fullName === undefined) {
     return `there is no time zone '${timeZone}', so the operator will reject it: use one such as 'Europe/Berlin'.`;
   }

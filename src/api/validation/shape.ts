@@ -40,7 +40,7 @@ function jsonSchema(schema: StructuralSchema): object {
 }
 
 function problemOf(error: ErrorObject, document: unknown): Problem {
-  const steps = stepsOf(error.instancePath, document);
+  const steps = pathSegments(error.instancePath, document);
   // The cast is safe: the JSON Schema differs from the structural schema only in `additionalProperties`.
   const schema = error.parentSchema as StructuralSchema;
   if (error.keyword === 'additionalProperties') {
@@ -66,7 +66,7 @@ function problemOf(error: ErrorObject, document: unknown): Problem {
  * Splits an RFC 6901 pointer (`/spec/endpoints/0`) into segments. A segment is converted to a number if it
  * indexes an array in `document`.
  */
-function stepsOf(pointer: string, document: unknown): readonly (string | number)[] {
+function pathSegments(pointer: string, document: unknown): readonly (string | number)[] {
   let value = document;
   return pointer
     .split('/')

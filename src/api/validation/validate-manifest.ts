@@ -44,8 +44,8 @@ function validateAs<T extends Manifest>(kind: Kind, document: Fields): Validatio
   const { status, ...manifest } = document;
   const schema = manifestSchema(kind);
   const object = withDefaults(schema, manifest);
-  const shapes = schemaViolations(schema, object);
-  const problems = [...shapes, ...violatedRules(schema, object, shapes)];
+  const schemaProblems = schemaViolations(schema, object);
+  const problems = [...schemaProblems, ...violatedRules(schema, object, schemaProblems)];
   if (problems.length > 0) return { kind: 'Invalid', problems };
   // Safe: the types are generated from the schema that the object was just checked against.
   return { kind: 'Valid', object: { ...(object as T), ...(status !== undefined && { status }) } };

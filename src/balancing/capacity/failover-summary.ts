@@ -154,12 +154,12 @@ export function describeOvercommitment(known: FailoverModel, { verdicts }: Failo
     known,
     online.map(({ name }) => name),
   ).reduce((sum, guest) => sum + guest.memoryMaxBytes, 0);
-  const leftBy = ({ loss }: LossVerdict) =>
+  const remainingBytesAfter = ({ loss }: LossVerdict) =>
     online.reduce(
       (sum, { name, stats }) => sum + (loss.nodes.includes(name) ? 0 : stats.memoryTotalBytes),
       0,
     );
-  const left = Math.min(...verdicts.map(leftBy));
+  const left = Math.min(...verdicts.map(remainingBytesAfter));
   if (configured <= left) return undefined;
   return `This holds for the memory in use now: the guests are configured with ${formatBytes(configured)}, and ${formatBytes(left)} would be left.`;
 }

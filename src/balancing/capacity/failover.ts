@@ -4,12 +4,12 @@ import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { FailoverAnswer, FailoverProblem } from '../model/failover-verdict.ts';
 import type { TimeCheck } from '../optimize/state/search-context.ts';
 import { assessOutage, type ClusterServices } from '../outage/assess-outage.ts';
-import { findDoubts } from './doubts.ts';
+import { findUnknowns } from './doubts.ts';
 import { type FailoverModel, runningOn } from './model/failover-model.ts';
 import { isPair, type Loss } from './model/loss.ts';
 import { type LossPlacement, type LossVerdict, type UnplacedGuest, worstAnswer } from './model/verdict.ts';
 import { placeAfterLoss } from './recovery/place-after-loss.ts';
-import { boundBy } from './recovery/restart.ts';
+import { localDependency } from './recovery/restart.ts';
 import { describeShortage, findRemedy } from './remedy.ts';
 
 /**
@@ -47,24 +47,24 @@ export interface FailoverLimits {
  * remaining capacity. The CLI, the condition `SurvivesNodeLoss` and the web UI all report this result.
  */
 export function assessFailover(
-  known: FailoverModel,
+  model: FailoverModel,
   losses: readonly Loss[],
   { shouldStop = () => false, startSearch = () => shouldStop, onProgress }: FailoverLimits = {},
 ): Failover {
-  const hasMobileGuest = known.cluster.guests.some(
-    (guest) => guest.status === 'running' && !boundBy(guest, known.index),
+  const hasMobileGuest = model.cluster.guests.some(
+    (guest) => guest.status === 'running' && !localDependency(guest, model.index),
   );
   let decided = 0;
   function evaluate(loss: Loss, isOver: TimeCheck): LossVerdict {
     onProgress?.(decided, losses.length);
-    const verdict = verdictOn(known, placeAfterLoss(known, loss, isOver), hasMobileGuest);
+    const verdict = lossVerdict(model, placeAfterLoss(model, loss, isOver), hasMobileGuest);
     if (!verdict.isCutShort) decided += 1;
     return verdict;
   }
   // First check every loss with a quick greedy placement only. Otherwise one slow search could use up the
   // timeout before an obvious failure is found.
   const quick = new Map<Loss, LossVerdict>();
-  for (const loss of byPriority(losses, known)) {
+  for (const loss of byPriority(losses, model)) {
     if (shouldStop()) break;
     quick.set(
       loss,
@@ -84,7 +84,7 @@ export function assessFailover(
     verdicts,
     worst,
     unchecked,
-    offlineGuests: known.offlineGuests.length,
+    offlineGuests: model.offlineGuests.length,
     isCutShort: unchecked > 0 || verdicts.some(({ isCutShort }) => isCutShort),
   };
 }
@@ -128,14 +128,14 @@ function worstOf(verdicts: readonly LossVerdict[]): LossVerdict | undefined {
     )[0];
 }
 
-function verdictOn(known: FailoverModel, placement: LossPlacement, hasMobileGuest: boolean): LossVerdict {
+function lossVerdict(model: FailoverModel, placement: LossPlacement, hasMobileGuest: boolean): LossVerdict {
   const { loss, waiting } = placement;
   const found = [
-    ...outageProblems(loss, known.cluster.failoverFacts),
-    ...overfullProblems(known, loss),
-    ...findDoubts(known, placement),
-    ...placementProblems(known, placement),
-    ...disarmedProblems(known, loss),
+    ...outageProblems(loss, model.cluster.failoverFacts),
+    ...overfullProblems(model, loss),
+    ...findUnknowns(model, placement),
+    ...placementProblems(model, placement),
+    ...disarmedProblems(model, loss),
     ...(!hasMobileGuest && waiting.length > 0 ? [NOTHING_FAILS_OVER] : []),
   ];
   const problems = found.toSorted(
@@ -145,8 +145,8 @@ function verdictOn(known: FailoverModel, placement: LossPlacement, hasMobileGues
     ...placement,
     answer: worstAnswer(problems),
     guests:
-      placement.guests + known.cluster.unreadable.filter(({ node }) => loss.nodes.includes(node)).length,
-    migrations: [...known.migrations, ...placement.migrations],
+      placement.guests + model.cluster.unreadable.filter(({ node }) => loss.nodes.includes(node)).length,
+    migrations: [...model.migrations, ...placement.migrations],
     ...(stopsCluster({ problems }) && { restarts: [], migrations: [] }),
     problems,
   };
@@ -193,7 +193,7 @@ function overfullProblems({ overfull }: FailoverModel, loss: Loss): readonly Fai
   return [{ answer: 'No', cause: 'Placement', message, remedy: `first ${shortage}` }];
 }
 
-function placementProblems(known: FailoverModel, placement: LossPlacement): readonly FailoverProblem[] {
+function placementProblems(model: FailoverModel, placement: LossPlacement): readonly FailoverProblem[] {
   const { answer, unplaced } = placement;
   if (answer === 'Yes') return [];
   const guests = countOf(unplaced.length, 'guest');
@@ -203,7 +203,7 @@ function placementProblems(known: FailoverModel, placement: LossPlacement): read
   );
   if (answer === 'No') {
     const message = `${guests} ${unplaced.length === 1 ? 'has' : 'have'} no place: ${names}`;
-    return [{ answer, cause: 'Placement', message, remedy: findRemedy(known, placement) }];
+    return [{ answer, cause: 'Placement', message, remedy: findRemedy(model, placement) }];
   }
   const remedy = unplaced.find(({ obstacle }) => obstacle)?.obstacle?.remedy;
   const message = `no place was found for ${guests}, but there may be one: ${names}`;
@@ -216,9 +216,9 @@ function describeUnplaced({ guest, haNode, obstacle }: UnplacedGuest): string {
   return `${guest.vmid} ${guest.name} (${formatBytes(requiredMemoryBytes(guest))}${why === '' ? '' : `; ${why}`})`;
 }
 
-function disarmedProblems(known: FailoverModel, loss: Loss): readonly FailoverProblem[] {
-  const { disarmed } = known;
-  if (disarmed.size === 0 || !runningOn(known, loss.nodes).some(({ vmid }) => disarmed.has(vmid))) return [];
+function disarmedProblems(model: FailoverModel, loss: Loss): readonly FailoverProblem[] {
+  const { disarmed } = model;
+  if (disarmed.size === 0 || !runningOn(model, loss.nodes).some(({ vmid }) => disarmed.has(vmid))) return [];
   const remedy = 'run `ha-manager crm-command arm-ha`';
   return [
     { answer: 'No', cause: 'NoRestart', message: 'HA restarts nothing, because it is disarmed', remedy },

@@ -36,11 +36,11 @@ export function evaluateNodeLoss(
   settings: BalanceSettings,
   shouldStop: TimeCheck = () => false,
 ): { readonly nodeLoss: NodeLoss; readonly capacity: FailoverCapacity | undefined } {
-  const known = buildFailoverModel(cluster, settings);
+  const model = buildFailoverModel(cluster, settings);
   const losses = policyLosses(cluster, settings.placement);
-  const failover = assessFailover(known, losses, { shouldStop });
+  const failover = assessFailover(model, losses, { shouldStop });
   const { answer, verdicts, worst, unchecked, isCutShort } = failover;
-  const note = answer === 'Yes' ? describeCpuShortage(known, failover) : describeBooting(known.resized);
+  const note = answer === 'Yes' ? describeCpuShortage(model, failover) : describeBooting(model.resized);
   const nodeLoss: NodeLoss = {
     survives: answer,
     cause: worst?.problems[0]?.cause ?? (unchecked > 0 ? 'Search' : undefined),
@@ -54,7 +54,7 @@ export function evaluateNodeLoss(
   const checked = unchecked > 0 ? verdicts.filter(({ loss }) => !isPair(loss)) : verdicts;
   if (checked.length < kept.length) return { nodeLoss, capacity: undefined };
   const capacity = capacityOf(checked, {});
-  if (capacity || known.resized.length === 0) return { nodeLoss, capacity };
+  if (capacity || model.resized.length === 0) return { nodeLoss, capacity };
   // Booting guests were counted at their configured memory, so retry with their actual usage. Otherwise a
   // single guest reboot could leave `capacity` undefined, and plans would stop preserving it.
   const sizing = { configured: 'None' } as const;
@@ -85,12 +85,12 @@ export function findLostCapacity(
   { sizing, placements }: FailoverCapacity,
   shouldStop: TimeCheck,
 ): Loss | undefined {
-  const known = buildFailoverModel(changed, settings, sizing);
+  const model = buildFailoverModel(changed, settings, sizing);
   const down = new Set(placements.flatMap(({ unplaced }) => unplaced.map(({ guest }) => guest.vmid)));
   return placements.find(
     ({ loss }) =>
       shouldStop() ||
-      placeAfterLoss(known, loss, shouldStop).unplaced.some(({ guest }) => !down.has(guest.vmid)),
+      placeAfterLoss(model, loss, shouldStop).unplaced.some(({ guest }) => !down.has(guest.vmid)),
   )?.loss;
 }
 

@@ -6,17 +6,17 @@ import type { FailoverModel } from './model/failover-model.ts';
 import type { LossPlacement, UnplacedGuest } from './model/verdict.ts';
 import { placeAfterLoss } from './recovery/place-after-loss.ts';
 import { openNodes, staticObstacle } from './recovery/quick-placement.ts';
-import { asRestarted, boundBy } from './recovery/restart.ts';
+import { asRestarted, localDependency } from './recovery/restart.ts';
 
 /**
  * Returns the cheapest known fix for guests that could not restart anywhere after a node failure. Changing a
  * setting is preferred to adding memory.
  */
-export function findRemedy(known: FailoverModel, placement: LossPlacement): string {
+export function findRemedy(model: FailoverModel, placement: LossPlacement): string {
   const { loss, unplaced, restarts, migrations } = placement;
-  const { index } = known;
-  const nodes = openNodes(known, loss.nodes);
-  const free = new Map(known.freeMemory);
+  const { index } = model;
+  const nodes = openNodes(model, loss.nodes);
+  const free = new Map(model.freeMemory);
   const freeOn = (node: string) => free.get(node) ?? 0;
   const take = (node: string, bytes: number) => free.set(node, freeOn(node) - bytes);
   for (const { guest, node } of restarts) take(node, memoryDemandBytes(guest));
@@ -37,15 +37,15 @@ export function findRemedy(known: FailoverModel, placement: LossPlacement): stri
   };
 
   const isMisdirected = unplaced.every(({ haNode, obstacle }) => haNode !== undefined && !obstacle);
-  if (isMisdirected && (known.cluster.ha.scheduler ?? 'basic') === 'basic') {
-    const { answer } = placeAfterLoss(known, loss, () => true, 'static');
+  if (isMisdirected && (model.cluster.ha.scheduler ?? 'basic') === 'basic') {
+    const { answer } = placeAfterLoss(model, loss, () => true, 'static');
     if (answer === 'Yes') return 'set the HA scheduler to static in the datacenter options';
   }
   const fixes = new Set<string>();
   const short = new Set<string>();
   for (const each of unplaced) {
     const { guest, haNode, obstacle } = each;
-    const best = boundBy(guest, index) ? undefined : bestNodeFor(each);
+    const best = localDependency(guest, index) ? undefined : bestNodeFor(each);
     const node = haNode ?? best;
     if (haNode !== undefined && best !== undefined && freeOn(best) >= requiredMemoryBytes(guest)) {
       take(best, requiredMemoryBytes(guest));

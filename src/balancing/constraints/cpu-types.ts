@@ -102,8 +102,8 @@ export function cpuTypeFeatures(
 ): ReadonlySet<string> | undefined {
   const family = type.replace(/(?:-(?:noTSX|IBRS|IBPB|v\d+))+$/, '');
   if (!Object.hasOwn(FEATURES, type) && !Object.hasOwn(FEATURES, family)) return undefined;
-  const ofVersion = VERSION_FEATURES.filter(([types]) => types.test(type)).map(([, names]) => names);
-  const names = [FEATURES[type] ?? FEATURES[family], ...ofVersion].join(' ');
+  const versionFeatures = VERSION_FEATURES.filter(([types]) => types.test(type)).map(([, names]) => names);
+  const names = [FEATURES[type] ?? FEATURES[family], ...versionFeatures].join(' ');
   const features = new Set<string>(names.match(/\S+/g));
   for (const flag of flags) {
     const name = flag.slice(1);

@@ -120,7 +120,8 @@ function companionBlock(
   const group = [guest, ...guestsOf(partners, index)];
   const moved = [guest, ...guestsOf(companions, index)];
   const allMayMove = moved.every(
-    (each) => (each === guest || ownBlock(each, index, settings) === undefined) && takesAlong(each, group),
+    (each) =>
+      (each === guest || ownBlock(each, index, settings) === undefined) && matchesHaDependents(each, group),
   );
   return moved.length > companions.length && allMayMove && isPartToMove(moved, group, settings)
     ? followerBlock(moved, index)
@@ -158,7 +159,7 @@ function isPartToMove(
  * Whether the guests that Proxmox reports as moving along with `guest` are exactly the other members of
  * `group`. Also true if Proxmox has reported no such list.
  */
-function takesAlong(guest: Guest, group: readonly Guest[]): boolean {
+function matchesHaDependents(guest: Guest, group: readonly Guest[]): boolean {
   const dependents = examined(guest)?.dependents;
   if (dependents === undefined) return true;
   const sids = new Set(dependents);

@@ -43,18 +43,18 @@ export function measureOvercommitment(
   settings: PlacementSettings,
   isStrictMode = false,
 ): Overcommitment {
-  const { memoryOvercommitRatio: wanted = Number.POSITIVE_INFINITY } = settings.placement;
+  const { memoryOvercommitRatio: maxRatio = Number.POSITIVE_INFINITY } = settings.placement;
   const configured = measureMemory(cluster, index, settings, configuredMemoryBytes);
-  const isExceeded = configured.share > wanted;
+  const isExceeded = configured.share > maxRatio;
   // If a node is already overcommitted, the limit may be unreachable. In that case, count only recently
   // started guests with their configured memory. Count long-running guests with their current usage, because
   // they are unlikely to grow suddenly.
-  const { share, ...claims } =
+  const { share, ...commitments } =
     isExceeded && !isStrictMode ? measureMemory(cluster, index, settings, expectedMemoryBytes) : configured;
   return {
-    ...claims,
+    ...commitments,
     ...measureCpus(cluster, index, settings.placement),
-    limitBytes: ({ stats }) => Math.max(share, wanted) * stats.memoryTotalBytes,
+    limitBytes: ({ stats }) => Math.max(share, maxRatio) * stats.memoryTotalBytes,
     isStrict: isExceeded && isStrictMode,
   };
 }
@@ -69,24 +69,24 @@ function measureCpus(
   { cpuOvercommitRatio: share }: BalanceSettings['placement'],
 ): Pick<Overcommitment, 'guestCommittedCpus' | 'remainingCpus'> {
   const guestCommittedCpus = ({ status, cpuCount }: Guest) => (status === 'stopped' ? 0 : cpuCount);
-  const claimed = new Map<string, number>();
+  const committed = new Map<string, number>();
   const present = new Map<string, number>();
   const add = (counts: Map<string, number>, node: string, cpus: number) =>
     counts.set(node, (counts.get(node) ?? 0) + cpus);
   for (const guest of guests) {
-    add(claimed, guest.node, guestCommittedCpus(guest));
+    add(committed, guest.node, guestCommittedCpus(guest));
     // Leave out a guest that has not been created yet, so that it does not raise the node's limit. Only such
     // guests have `architecture` set.
     if (guest.architecture === undefined) add(present, guest.node, guestCommittedCpus(guest));
   }
   for (const { node, vmid } of incoming) {
     const guest = index.guest(vmid);
-    if (guest !== undefined && guest.node !== node) add(claimed, node, guestCommittedCpus(guest));
+    if (guest !== undefined && guest.node !== node) add(committed, node, guestCommittedCpus(guest));
   }
   const remainingCpus = ({ name, stats }: OnlineNode) =>
     share === undefined
       ? Number.POSITIVE_INFINITY
-      : Math.max(share * stats.cpuThreads, present.get(name) ?? 0) - (claimed.get(name) ?? 0);
+      : Math.max(share * stats.cpuThreads, present.get(name) ?? 0) - (committed.get(name) ?? 0);
   return { guestCommittedCpus, remainingCpus };
 }
 
@@ -100,18 +100,18 @@ function measureMemory(
   settings: PlacementSettings,
   guestCommittedBytes: Overcommitment['guestCommittedBytes'],
 ): Pick<Overcommitment, 'guestCommittedBytes' | 'nodeCommittedBytes'> & { readonly share: number } {
-  const claimed = new Map<string, number>();
-  const add = (node: string, bytes: number) => claimed.set(node, (claimed.get(node) ?? 0) + bytes);
+  const committed = new Map<string, number>();
+  const add = (node: string, bytes: number) => committed.set(node, (committed.get(node) ?? 0) + bytes);
   for (const guest of cluster.guests) add(guest.node, guestCommittedBytes(guest));
   for (const { node, vmid, bytes } of cluster.incoming) {
     const guest = index.guest(vmid);
     if (guest?.node !== node) add(node, guest ? guestCommittedBytes(guest) : bytes);
   }
-  const nodeCommittedBytes = (node: string) => claimed.get(node) ?? 0;
-  const shares = onlineNodes(cluster)
+  const nodeCommittedBytes = (node: string) => committed.get(node) ?? 0;
+  const ratios = onlineNodes(cluster)
     .filter(({ name, stats }) => stats.memoryTotalBytes > 0 && isOpen(name, settings))
     .map(({ name, stats }) => nodeCommittedBytes(name) / stats.memoryTotalBytes);
-  return { guestCommittedBytes, nodeCommittedBytes, share: Math.max(0, ...shares) };
+  return { guestCommittedBytes, nodeCommittedBytes, share: Math.max(0, ...ratios) };
 }
 
 function configuredMemoryBytes({ status, memoryMaxBytes }: Guest): number {

@@ -43,8 +43,8 @@ export function targetBlock(
   }
   const why = whyNotATarget(target, settings);
   if (why !== undefined) return { kind: 'TargetUnavailable', why };
-  const lasting = lastingTargetBlock(guest, target, index, companions);
-  if (lasting) return lasting;
+  const persistentBlock = persistentTargetBlock(guest, target, index, companions);
+  if (persistentBlock) return persistentBlock;
   const moved = [guest, ...companions];
   if (!hasFreeMemory(moved, target, index, settings.placement)) {
     const isReserved = hasFreeMemory(moved, target, index, {
@@ -58,7 +58,7 @@ export function targetBlock(
 }
 
 /** Like `targetBlock`, but ignores the target's free capacity and whether it currently accepts guests. */
-export function lastingTargetBlock(
+export function persistentTargetBlock(
   guest: Guest,
   target: OnlineNode,
   index: ClusterIndex,

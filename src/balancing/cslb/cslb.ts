@@ -11,7 +11,7 @@ import type { BalanceSettings, NodeRole, Plan } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { imbalanceOf, isBalanced } from './imbalance.ts';
-import { describeMove, describeStandstill } from './messages.ts';
+import { describeMove, describeNoMoves } from './messages.ts';
 import {
   type CslbContext,
   type CslbMove,
@@ -31,8 +31,8 @@ import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
 export function planCslb(cluster: Cluster, settings: BalanceSettings) {
   const shares = normalizeWeights(settings.weights);
   const index = indexCluster(cluster, settings);
-  const sorted = partitionGuests(cluster, index, settings);
-  const all = findParticipants(cluster, settings, sorted.movable, shares);
+  const partitioned = partitionGuests(cluster, index, settings);
+  const all = findParticipants(cluster, settings, partitioned.movable, shares);
   const imbalance = imbalanceOf(all, settings.tolerance);
   const undecided = describeMissingStats(cluster, settings.exclusions);
   const balanced = undecided === undefined ? isBalanced(imbalance) : undefined;
@@ -68,7 +68,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
   const context = { settings, shares, participants, imbalance, sources, targets, blockOf };
   const choice = chooseWorthwhileMoves(context);
   const { moves, predicted } = choice;
-  const skipped = [...sorted.skipped, ...stranded, ...findBlockedByCapacity(context)].sort(
+  const skipped = [...partitioned.skipped, ...stranded, ...findBlockedByCapacity(context)].sort(
     (left, right) => left.vmid - right.vmid,
   );
   return {
@@ -88,7 +88,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     })),
     predicted,
     skipped,
-    exhausted: acting && moves.length === 0 ? describeStandstill(context, choice, skipped) : undefined,
+    exhausted: acting && moves.length === 0 ? describeNoMoves(context, choice, skipped) : undefined,
     undecided,
     problems: findPlacementProblems(cluster, index, settings),
     violations: findViolations(cluster, index, settings),

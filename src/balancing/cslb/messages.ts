@@ -32,7 +32,7 @@ function describeLimit({ mean, deviation }: WeightImbalance): string {
 }
 
 /** Explains why CSLB moves nothing in an unbalanced cluster. The message has no final period. */
-export function describeStandstill(
+export function describeNoMoves(
   { participants, sources, targets, imbalance, settings }: CslbContext,
   { slight, setbacks }: CslbChoice,
   skipped: readonly SkippedGuest[],
@@ -75,8 +75,8 @@ function describeFewGuests({ node, movable }: Participant, skipped: readonly Ski
 }
 
 function mostFrequentReason(skipped: readonly SkippedGuest[]): string | undefined {
-  const [most] = [...Map.groupBy(skipped, ({ reason }) => reason)].sort(
+  const [mostFrequent] = [...Map.groupBy(skipped, ({ reason }) => reason)].sort(
     ([, left], [, right]) => right.length - left.length,
   );
-  return most && `${most[1].length} × ${most[0]}`;
+  return mostFrequent && `${mostFrequent[1].length} × ${mostFrequent[0]}`;
 }

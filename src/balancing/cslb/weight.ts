@@ -66,10 +66,10 @@ export function freeOf({ total, used }: NodeLoad[Resource]): number {
  */
 export function weighNodes<Node extends { readonly load: NodeLoad }>(
   nodes: readonly Node[],
-  shares: ResourceWeights,
+  resourceWeights: ResourceWeights,
 ): (Node & NodeWeight)[] {
   const weighed = nodes.map((node) => {
-    const weight = nodeWeight(node.load, shares, Number.POSITIVE_INFINITY);
+    const weight = nodeWeight(node.load, resourceWeights, Number.POSITIVE_INFINITY);
     // A weight above `MAX_SAFE_INTEGER` means that practically no capacity is free. The comparison is negated
     // so that NaN also counts as overloaded.
     return { ...node, weight, overloaded: !(weight <= Number.MAX_SAFE_INTEGER) };
@@ -80,7 +80,7 @@ export function weighNodes<Node extends { readonly load: NodeLoad }>(
   );
   return weighed.map((node) =>
     node.overloaded
-      ? { ...node, weight: Math.max(heaviest, nodeWeight(node.load, shares, SATURATED_RATIO)) }
+      ? { ...node, weight: Math.max(heaviest, nodeWeight(node.load, resourceWeights, SATURATED_RATIO)) }
       : node,
   );
 }
@@ -90,12 +90,14 @@ export function weighNodes<Node extends { readonly load: NodeLoad }>(
  *
  * @param limit The cap on the ratio of total to free capacity. It is also used for an exhausted resource.
  */
-function nodeWeight(load: NodeLoad, shares: ResourceWeights, limit: number): number {
+function nodeWeight(load: NodeLoad, resourceWeights: ResourceWeights, limit: number): number {
   const partOf = (resource: Resource) => {
     const free = freeOf(load[resource]);
     const ratio = load[resource].total / free;
     // Multiplying 0 by an infinite ratio would give NaN.
-    return shares[resource] === 0 ? 0 : shares[resource] * (free > 0 && ratio < limit ? ratio : limit) * 100;
+    return resourceWeights[resource] === 0
+      ? 0
+      : resourceWeights[resource] * (free > 0 && ratio < limit ? ratio : limit) * 100;
   };
   return roundHalfEven(partOf('cpu') + partOf('memory'));
 }
@@ -109,10 +111,10 @@ export function guestCpuMhz(guest: Guest, nodeMhz: number): number {
  * Returns CSLB's weight of a running guest, based on the utilisation of its own CPUs and memory. The result
  * is capped at `Number.MAX_SAFE_INTEGER`.
  */
-export function guestWeight(guest: Guest, nodeMhz: number, shares: ResourceWeights): number {
+export function guestWeight(guest: Guest, nodeMhz: number, resourceWeights: ResourceWeights): number {
   const cpu = utilization(Math.max(guestCpuMhz(guest, nodeMhz), MIN_CPU_MHZ), nodeMhz * guest.cpuCount);
   const memory = utilization(guest.memoryBytes, guest.memoryMaxBytes);
-  const weight = roundHalfEven(shares.cpu * cpu * 100 + shares.memory * memory * 100);
+  const weight = roundHalfEven(resourceWeights.cpu * cpu * 100 + resourceWeights.memory * memory * 100);
   return Math.min(weight, Number.MAX_SAFE_INTEGER);
 }
 
@@ -146,11 +148,11 @@ export function findParticipants(
   cluster: Cluster,
   { exclusions }: BalanceSettings,
   movable: ReadonlyMap<string, readonly Guest[]>,
-  shares: ResourceWeights,
+  resourceWeights: ResourceWeights,
 ): readonly Participant[] {
   const participants = onlineNodes(cluster)
     .filter(({ name }) => !isExcludedNode(name, exclusions))
     .sort((left, right) => compareNames(left.name, right.name))
     .map((node) => ({ node, load: nodeLoad(node.stats), movable: movable.get(node.name) ?? [] }));
-  return weighNodes(participants, shares);
+  return weighNodes(participants, resourceWeights);
 }

@@ -73,12 +73,12 @@ function withoutLoadShifts(moves: readonly CslbMove[], context: CslbContext): Pr
   const isHeavy = (node: Participant) =>
     !isBalanced(predicted) && isAboveLimit(node, predicted, after.length);
   const heavy = new Map(after.filter(isHeavy).map(({ node, weight }) => [node.name, weight]));
-  const lasting = moves.filter(
+  const stableMoves = moves.filter(
     ({ source, target }) => (heavy.get(target.node.name) ?? 0) < source.weight * RELIEF_FRACTION,
   );
-  if (lasting.length < moves.length) return withoutLoadShifts(lasting, context);
-  const falls = (predicted.value ?? 0) < (imbalance.value ?? 0);
-  return falls ? { moves, predicted } : { moves: [], predicted: imbalance };
+  if (stableMoves.length < moves.length) return withoutLoadShifts(stableMoves, context);
+  const lowersImbalance = (predicted.value ?? 0) < (imbalance.value ?? 0);
+  return lowersImbalance ? { moves, predicted } : { moves: [], predicted: imbalance };
 }
 
 /** Returns the predicted load of each source and target, by node name. */
@@ -119,7 +119,7 @@ function predictNodes(
     const cpu = guest.cpuCount * guestCpuMhz(guest, cpuMhz(source.node.stats));
     const memory = requiredMemoryBytes(guest);
     const add = ({ node, load }: Participant, sign: number) =>
-      loads.set(node.name, changed(loads.get(node.name) ?? load, { cpu: sign * cpu, memory: sign * memory }));
+      loads.set(node.name, addLoad(loads.get(node.name) ?? load, { cpu: sign * cpu, memory: sign * memory }));
     add(source, -1);
     add(target, 1);
   }
@@ -130,7 +130,7 @@ function predictNodes(
 }
 
 // The result is clamped at 0, because node and guest loads are measured differently.
-function changed({ cpu, memory }: NodeLoad, more: Readonly<Record<Resource, number>>): NodeLoad {
+function addLoad({ cpu, memory }: NodeLoad, more: Readonly<Record<Resource, number>>): NodeLoad {
   return {
     cpu: { ...cpu, used: Math.max(0, cpu.used + more.cpu) },
     memory: { ...memory, used: Math.max(0, memory.used + more.memory) },

@@ -1,7 +1,7 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { companionsOf, examinationBlock } from '../constraints/guest-block.ts';
 import { tieBlockEverywhere } from '../constraints/node-ties.ts';
-import { lastingTargetBlock, whyNotATarget } from '../constraints/target-block.ts';
+import { persistentTargetBlock, whyNotATarget } from '../constraints/target-block.ts';
 import { targetProfile } from '../constraints/target-profile.ts';
 import { describeGuestBlock, describeTargetBlock, type GuestBlock, isAboutTarget } from '../model/block.ts';
 import {
@@ -96,13 +96,15 @@ export function explainNodes({ nodes }: Cluster, settings: BalanceSettings): rea
   return nodes
     .map((node) => {
       const closed =
-        node.availability === 'Online' ? whyNotATarget(node, settings) : ABSENT[node.availability];
+        node.availability === 'Online'
+          ? whyNotATarget(node, settings)
+          : UNAVAILABLE_REASONS[node.availability];
       return { name: node.name, ...(closed !== undefined && { closed }) };
     })
     .sort((left, right) => compareNames(left.name, right.name));
 }
 
-const ABSENT: Readonly<Record<UnavailableNode['availability'], string>> = {
+const UNAVAILABLE_REASONS: Readonly<Record<UnavailableNode['availability'], string>> = {
   Offline: 'is offline',
   Maintenance: 'is in maintenance',
   Unknown: 'has an unknown load',
@@ -144,7 +146,7 @@ export function* explainOneByOne(
       ...reasonOf(
         guest,
         targets.get(vmid),
-        skips.get(vmid) ?? lateSkip(guest, index, settings),
+        skips.get(vmid) ?? skipFromExamination(guest, index, settings),
         postponed.has(vmid),
       ),
       ...(!template && examined(guest) === undefined && { unexamined: true }),
@@ -156,7 +158,7 @@ export function* explainOneByOne(
 }
 
 /** Returns why a running guest cannot migrate, in case its configuration was read only after planning. */
-function lateSkip(guest: Guest, index: ClusterIndex, settings: BalanceSettings) {
+function skipFromExamination(guest: Guest, index: ClusterIndex, settings: BalanceSettings) {
   const examination = examined(guest);
   if (examination === undefined || guest.status === 'stopped') return undefined;
   const block = examinationBlock(examination, guest, index, settings) ?? tieBlockEverywhere(guest, index);
@@ -219,7 +221,8 @@ function obstacleFinder(
       return others.length === 0 ? NONE : [{ detail: describeGlobalBlock(globalBlock), nodes: others }];
     const companions = companionsOf(guest, index);
     const blocked = online.flatMap((node) => {
-      const block = node.name === guest.node ? undefined : lastingTargetBlock(guest, node, index, companions);
+      const block =
+        node.name === guest.node ? undefined : persistentTargetBlock(guest, node, index, companions);
       return block ? [[describeTargetBlock(block, 'this node'), node.name] as const] : [];
     });
     return blocked.length === 0

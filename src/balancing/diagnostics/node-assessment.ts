@@ -13,7 +13,7 @@ export function assessNodes(
   cluster: Cluster,
   settings: Pick<BalanceSettings, 'exclusions' | 'pressureWindowMs'>,
   /** The nodes that take part in the plan, by name. */
-  parts: ReadonlyMap<string, NodeOutcome>,
+  outcomes: ReadonlyMap<string, NodeOutcome>,
 ): NodeAssessment[] {
   const running = Map.groupBy(
     cluster.guests.filter(({ status }) => status === 'running'),
@@ -22,16 +22,16 @@ export function assessNodes(
   return cluster.nodes
     .toSorted((left, right) => compareNames(left.name, right.name))
     .map((node) => {
-      const part = parts.get(node.name);
+      const outcome = outcomes.get(node.name);
       const isExcluded = node.availability === 'Online' || isExcludedNode(node.name, settings.exclusions);
       const pressure = node.availability === 'Online' ? averagePressure(node, settings) : undefined;
       return {
         name: node.name,
-        role: part?.role ?? (isExcluded ? 'Excluded' : node.availability),
-        weight: part?.weight,
+        role: outcome?.role ?? (isExcluded ? 'Excluded' : node.availability),
+        weight: outcome?.weight,
         ...nodeUtilization(node),
         ...(pressure && { pressure }),
-        ...(part?.planned && { planned: part.planned }),
+        ...(outcome?.planned && { planned: outcome.planned }),
         guests: running.get(node.name)?.length ?? 0,
       };
     });

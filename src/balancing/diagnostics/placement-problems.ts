@@ -21,12 +21,12 @@ export function findPlacementProblems(
   settings: BalanceSettings,
 ): readonly PlacementProblem[] {
   const { rules, proxlbTags } = settings.placement;
-  const ofExclusions = [
+  const exclusionProblems = [
     ...findUnhonouredTags(cluster, settings),
     ...findUnmatchedExclusions(cluster, settings.exclusions),
   ];
-  const ofNodes = findNodeProblems(cluster, settings);
-  if (rules.length === 0 && !proxlbTags) return [...ofExclusions, ...ofNodes];
+  const nodeProblems = findNodeProblems(cluster, settings);
+  if (rules.length === 0 && !proxlbTags) return [...exclusionProblems, ...nodeProblems];
   const names = cluster.nodes.map(({ name }) => name);
   const context = {
     index,
@@ -35,7 +35,7 @@ export function findPlacementProblems(
     ruleAgainst: (vmid: number, node: string) => ruleAgainstNode(vmid, node, index),
   };
   const globsOf = new Map(rules.map(({ name, nodes }) => [name, nodes]));
-  const ofRules = index.placementRules.flatMap((rule): readonly PlacementProblem[] => {
+  const ruleProblems = index.placementRules.flatMap((rule): readonly PlacementProblem[] => {
     const subject = `rule '${rule.name}'`;
     if (rule.vmids.length + rule.possibleMembers.length === 0)
       return [{ subject, kind: 'NoGuests', reason: 'matches no guest of the cluster now' }];
@@ -48,8 +48,8 @@ export function findPlacementProblems(
     const reason = RULE_TYPES[rule.type].findConflict(rule, context);
     return reason === undefined ? [] : [{ subject, kind: 'Conflict', reason }];
   });
-  const others = [...ofNodes, ...tooManyTags(cluster, rules), ...ofRules];
-  return [...ofExclusions, ...others.sort((left, right) => compareNames(left.subject, right.subject))];
+  const others = [...nodeProblems, ...tooManyTags(cluster, rules), ...ruleProblems];
+  return [...exclusionProblems, ...others.sort((left, right) => compareNames(left.subject, right.subject))];
 }
 
 function tooManyTags(cluster: Cluster, rules: readonly PlacementRule[]): readonly PlacementProblem[] {
@@ -68,10 +68,10 @@ function tooManyTags(cluster: Cluster, rules: readonly PlacementRule[]): readonl
  * rules.
  */
 function groupsTogether(index: ClusterIndex): ReadonlyMap<number, string> {
-  const ofPolicy = index.placementRules.filter(
+  const policyRules = index.placementRules.filter(
     (rule) => keepsTogether(rule) && rule.enforcement === 'Required',
   );
-  const ofHa = index.ha.rules.filter(
+  const haRules = index.ha.rules.filter(
     (rule) => rule.kind === 'ResourceAffinity' && rule.affinity === 'Positive',
   );
   const groupOf = new Map<number, string>();
@@ -81,7 +81,7 @@ function groupsTogether(index: ClusterIndex): ReadonlyMap<number, string> {
     for (const vmid of vmids) groupOf.set(vmid, name);
     for (const [vmid, group] of groupOf) if (joined.has(group)) groupOf.set(vmid, name);
   };
-  for (const { name, vmids } of ofPolicy) join(`rule '${name}'`, vmids);
-  for (const { name, vmids } of ofHa) join(`HA rule '${name}'`, vmids);
+  for (const { name, vmids } of policyRules) join(`rule '${name}'`, vmids);
+  for (const { name, vmids } of haRules) join(`HA rule '${name}'`, vmids);
   return groupOf;
 }

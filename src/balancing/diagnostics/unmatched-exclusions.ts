@@ -50,10 +50,10 @@ function unmatchedByList(
   const { nodes, guests, unreadable } = cluster;
   const all = [...guests, ...unreadable];
   const known = new Set(all.map(({ vmid }) => vmid));
-  const ofNodes = nodes.map(({ name }) => name);
-  const ofPools = all.flatMap(({ pool }) => pool || []);
-  const ofTags = all.flatMap(({ tags }) => tags ?? []);
-  const ofTypes = guests.map(({ type }) => type);
+  const nodeNames = nodes.map(({ name }) => name);
+  const poolNames = all.flatMap(({ pool }) => pool || []);
+  const guestTags = all.flatMap(({ tags }) => tags ?? []);
+  const guestTypes = guests.map(({ type }) => type);
   const unknown = exclusions.vmids.filter((vmid) => !known.has(vmid));
   return [
     [
@@ -66,10 +66,10 @@ function unmatchedByList(
           )
         : [],
     ],
-    ['nodes', findUnmatched(exclusions.nodes, ofNodes)],
-    ['pools', findUnmatched(exclusions.pools, ofPools)],
-    ['tags', findUnmatched(exclusions.tags, ofTags, (globs, tag) => matchesAnyTag(globs, tag, cluster))],
-    ['types', findUnmatched(exclusions.types, ofTypes)],
+    ['nodes', findUnmatched(exclusions.nodes, nodeNames)],
+    ['pools', findUnmatched(exclusions.pools, poolNames)],
+    ['tags', findUnmatched(exclusions.tags, guestTags, (globs, tag) => matchesAnyTag(globs, tag, cluster))],
+    ['types', findUnmatched(exclusions.types, guestTypes)],
     ['vmids', unknown.map((vmid) => ({ entry: String(vmid), similar: undefined }))],
   ];
 }

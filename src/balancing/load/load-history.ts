@@ -72,14 +72,14 @@ export function splitLoads(
 ): Map<LoadKey, Load> {
   const loads = new Map<LoadKey, Load>(nodes);
   for (const { vmid, node, load, settling } of guests) {
-    const rest = loads.get(node);
+    const overhead = loads.get(node);
     if (settling) loads.delete(node);
     if (settling) continue;
     loads.set(vmid, load);
-    if (rest === undefined) continue;
+    if (overhead === undefined) continue;
     loads.set(node, {
-      busyCpus: rest.busyCpus - load.busyCpus,
-      memoryBytes: rest.memoryBytes - load.memoryBytes,
+      busyCpus: overhead.busyCpus - load.busyCpus,
+      memoryBytes: overhead.memoryBytes - load.memoryBytes,
     });
   }
   return loads;

@@ -58,8 +58,8 @@ export function excessPressure(
     return wasAbove(limit, node, resource, settings) ? { share, limit, needsRelief: false } : undefined;
   }
   const { pressureWindowMs = DEFAULT_WINDOW_MS, relievesNoPressure = false } = settings;
-  const shownSince = (node.pressures?.at(-1)?.time ?? 0) - pressureWindowMs;
-  const isSettled = node.lastLeftTime === undefined || node.lastLeftTime < shownSince;
+  const windowStart = (node.pressures?.at(-1)?.time ?? 0) - pressureWindowMs;
+  const isSettled = node.lastLeftTime === undefined || node.lastLeftTime < windowStart;
   return { share, limit, needsRelief: isSettled && !relievesNoPressure };
 }
 
@@ -85,11 +85,11 @@ export function findUnreportedPressure(
   const fields = (['memory', 'cpu'] as const)
     .filter((resource) => (pressureAbove[resource] ?? 1) < 1)
     .map((resource) => `${resource}Pressure`);
-  const silent = onlineNodes(cluster).filter(
+  const unreportedNodes = onlineNodes(cluster).filter(
     ({ name, pressures }) => pressures?.length === 0 && !isExcludedNode(name, exclusions),
   );
-  if (fields.length === 0 || silent.length === 0) return [];
-  const names = abbreviateList(silent.map(({ name }) => name));
+  if (fields.length === 0 || unreportedNodes.length === 0) return [];
+  const names = abbreviateList(unreportedNodes.map(({ name }) => name));
   return [
     {
       subject: fields.join(' and '),

@@ -11,9 +11,9 @@ const MIN_ARC_FRACTION = 1 / 32;
  */
 export function withoutZfsCache(
   cluster: Cluster,
-  { zfsCacheBytes: stated = 0 }: Pick<BalanceSettings, 'zfsCacheBytes'>,
+  { zfsCacheBytes: configuredBytes = 0 }: Pick<BalanceSettings, 'zfsCacheBytes'>,
 ): Cluster {
-  const cacheOf = ({ stats }: OnlineNode) => stats.zfsCacheBytes ?? stated;
+  const cacheOf = ({ stats }: OnlineNode) => stats.zfsCacheBytes ?? configuredBytes;
   if (!cluster.nodes.some((node) => node.availability === 'Online' && cacheOf(node) > 0)) return cluster;
   const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
   const nodes = cluster.nodes.map((node) => {
@@ -22,8 +22,8 @@ export function withoutZfsCache(
     const guests = byNode.get(node.name) ?? [];
     const cacheBytes = Math.max(0, cacheOf(node) - MIN_ARC_FRACTION * memoryTotalBytes);
     const inUse = (load: Load, loadOf: (guest: Guest) => Load) => {
-      const least = Math.min(load.memoryBytes, sumOfLoads(guests.map(loadOf)).memoryBytes);
-      return Math.max(least, load.memoryBytes - cacheBytes);
+      const minUsedBytes = Math.min(load.memoryBytes, sumOfLoads(guests.map(loadOf)).memoryBytes);
+      return Math.max(minUsedBytes, load.memoryBytes - cacheBytes);
     };
     const averageInUse = (load: Load) => ({ ...load, memoryBytes: inUse(load, comparedLoad) });
     const present = currentNodeLoad(node);

@@ -298,7 +298,7 @@ const MIN_USED_FRACTION = 0.04;
 /**
  * The minimum VM size that `mayHideHugepages` considers. In a smaller VM, QEMU's overhead distorts the usage.
  */
-const LARGE_BYTES = 8 * 2 ** 30;
+const MIN_HUGEPAGE_SUSPECT_BYTES = 8 * 2 ** 30;
 
 /**
  * Whether a large VM reports so little memory usage that it might use hugepages. Only its configuration can
@@ -310,7 +310,7 @@ export function mayHideHugepages(guest: Guest): boolean {
     type === 'qemu' &&
     status === 'running' &&
     examination === undefined &&
-    memoryMaxBytes >= LARGE_BYTES &&
+    memoryMaxBytes >= MIN_HUGEPAGE_SUSPECT_BYTES &&
     Math.max(memoryBytes, memoryHostBytes) < MIN_USED_FRACTION * memoryMaxBytes
   );
 }

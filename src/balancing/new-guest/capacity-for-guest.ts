@@ -72,7 +72,7 @@ function search(
   const arrival = found.findLast((each) => each.unit === unit);
   if (arrival === undefined) return undefined;
   const before = found.slice(0, found.indexOf(arrival)).filter((each) => each.unit !== unit);
-  const needed = withoutNeedless(problem, before, arrival);
+  const needed = withoutUnneededMigrations(problem, before, arrival);
   return fullnessAfter(problem, [...needed, arrival]) > 0 ? undefined : describe(problem, needed, arrival);
 }
 
@@ -81,9 +81,9 @@ function buildPlacementProblem(
   guest: Guest,
   settings: BalanceSettings,
 ): Problem | undefined {
-  const like = onlineNodes(cluster).find(hasCapacity);
-  if (like === undefined) return undefined;
-  const stats = { ...like.stats, cpuUsedShare: 0, memoryUsedBytes: 0 };
+  const referenceNode = onlineNodes(cluster).find(hasCapacity);
+  if (referenceNode === undefined) return undefined;
+  const stats = { ...referenceNode.stats, cpuUsedShare: 0, memoryUsedBytes: 0 };
   const place = nodeWithGuest(guest, {
     name: PLACEHOLDER_NODE,
     availability: 'Online',
@@ -114,7 +114,7 @@ function withoutAffinities(problem: Problem): Problem {
 }
 
 /** Removes the migrations that the new guest does not need, such as those that repair a rule. */
-function withoutNeedless(
+function withoutUnneededMigrations(
   problem: Problem,
   before: readonly Migration[],
   arrival: Migration,
@@ -142,12 +142,12 @@ function describe(problem: Problem, migrations: readonly Migration[], arrival: M
     return moved === undefined ? [] : [{ ...moved, source: nameOf(source), target: nameOf(target) }];
   });
   moveUnit(assignment, arrival.unit, arrival.target);
-  const shareOf = (resource: Resource) =>
+  const fractionOf = (resource: Resource) =>
     utilizationOf(assignment, arrival.target)[resources.findIndex(({ name }) => name === resource)];
   return {
     node: nameOf(arrival.target),
-    cpuUsedShare: shareOf('cpu'),
-    memoryUsedShare: shareOf('memory'),
+    cpuUsedShare: fractionOf('cpu'),
+    memoryUsedShare: fractionOf('memory'),
     migrations: described,
   };
 }

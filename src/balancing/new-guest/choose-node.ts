@@ -17,7 +17,7 @@ import { isBetterIgnoringCost, type Score, scoreOf } from '../optimize/state/obj
 import type { TimeCheck } from '../optimize/state/search-context.ts';
 import { EPSILON, utilizationOf } from '../optimize/state/spread.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
-import { type ExpectedGuest, expectAnother, withGuestOn, withStoppedRunning } from './new-guest.ts';
+import { type ExpectedGuest, modelNextGuest, withGuestOn, withStoppedRunning } from './new-guest.ts';
 
 /** The best node for a new guest, and why the others are worse. */
 export interface NodeChoice {
@@ -107,7 +107,7 @@ export function chooseNodes(
     const choice = chooseNode(expected, settings, shouldStop);
     choices.push(choice);
     if (choice.best === undefined) break;
-    expected = expectAnother(expected, choice.best.name);
+    expected = modelNextGuest(expected, choice.best.name);
   }
   return choices;
 }

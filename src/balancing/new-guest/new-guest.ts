@@ -38,7 +38,7 @@ const NOWHERE = '';
  * Models the requested guest as running, with all of its configured memory in use. Its CPU utilisation is
  * copied from a running `like` guest, or else is the average of all running guests.
  */
-export function expectGuest(
+export function modelNewGuest(
   cluster: Cluster,
   request: GuestRequest,
   settings: Pick<BalanceSettings, 'exclusions' | 'placement'>,
@@ -73,7 +73,7 @@ export function expectGuest(
 }
 
 /** Places the new guest on the named node, and returns an identical guest to place next. */
-export function expectAnother(expected: ExpectedGuest, name: string): ExpectedGuest {
+export function modelNextGuest(expected: ExpectedGuest, name: string): ExpectedGuest {
   const { guest } = expected;
   const vmid = guest.vmid + 1;
   return {
@@ -112,7 +112,7 @@ export function withGuestOn({ cluster, guest }: ExpectedGuest, name: string): Cl
 /** Returns the cluster with one copy of the guest on each named node. The copies have consecutive VMIDs. */
 export function withGuestsOn({ cluster, guest }: ExpectedGuest, names: readonly string[]): Cluster {
   // For speed, start with an empty guest list and add the existing guests last. Each step copies the list.
-  const added = names.reduce(expectAnother, { cluster: { ...cluster, guests: [] }, guest }).cluster;
+  const added = names.reduce(modelNextGuest, { cluster: { ...cluster, guests: [] }, guest }).cluster;
   return { ...added, guests: [...cluster.guests, ...added.guests] };
 }
 

@@ -53,23 +53,23 @@ export function planOptimize(
   shouldStop: TimeCheck = () => false,
 ): Plan {
   let cutShort = false;
-  const isTimeUp: TimeCheck = (share) => {
-    const isUp = shouldStop(share);
+  const isTimeUp: TimeCheck = (fraction) => {
+    const isUp = shouldStop(fraction);
     cutShort ||= isUp;
     return isUp;
   };
-  const watch = { isTimeUp, wasUp: () => cutShort };
-  const plan = planOnce(cluster, settings, watch);
+  const timeoutTracker = { isTimeUp, wasUp: () => cutShort };
+  const plan = planOnce(cluster, settings, timeoutTracker);
   const overfill = plan.problems.find(({ kind }) => kind === 'Overfill');
   if (overfill === undefined || !settings.placement.waitsForCapacity) return plan;
-  const waiting = planOnce(cluster, settings, watch, WAITS_FOR_CAPACITY);
+  const waiting = planOnce(cluster, settings, timeoutTracker, WAITS_FOR_CAPACITY);
   const reason = `waits, because it ${overfill.reason}`;
   return { ...waiting, problems: [...waiting.problems, { ...overfill, reason }] };
 }
 
 const WAITS_FOR_CAPACITY = 'other nodes would be above relieveAbove with its memory';
 
-interface TimeWatch {
+interface TimeoutTracker {
   readonly isTimeUp: TimeCheck;
   /** Whether `isTimeUp` has ever returned true. */
   readonly wasUp: () => boolean;
@@ -79,19 +79,19 @@ interface TimeWatch {
 function planOnce(
   cluster: Cluster,
   settings: BalanceSettings,
-  { isTimeUp, wasUp }: TimeWatch,
+  { isTimeUp, wasUp }: TimeoutTracker,
   whyNotDrained?: string,
 ): Plan {
   const index = indexCluster(cluster, settings);
-  const sorted = partitionGuests(cluster, index, settings, whyNotDrained);
-  const units = formUnits([...sorted.movable.values()].flat(), index);
+  const partitioned = partitionGuests(cluster, index, settings, whyNotDrained);
+  const units = formUnits([...partitioned.movable.values()].flat(), index);
   const undecided = describeMissingStats(cluster, settings.exclusions);
   const cpu = assessCpu(cluster, settings);
   const searched = { ...settings, ignoresCpuSpread: cpu?.isSteady === false };
   const strict = buildProblem(cluster, units, index, searched, true);
   let relaxed: Problem | undefined;
-  const createProblem = (keepsConfigured: boolean) => {
-    if (keepsConfigured || !strict.isStrict) return strict;
+  const createProblem = (isStrictMode: boolean) => {
+    if (isStrictMode || !strict.isStrict) return strict;
     relaxed ??= buildProblem(cluster, units, index, searched);
     return relaxed;
   };
@@ -117,7 +117,7 @@ function planOnce(
     undecided !== undefined || isAcceptable(end)
       ? []
       : explainStayingGuests(cluster, end.assignment, settings);
-  const skipped = [...sorted.skipped, ...staying].sort((left, right) => left.vmid - right.vmid);
+  const skipped = [...partitioned.skipped, ...staying].sort((left, right) => left.vmid - right.vmid);
   const plan = {
     strategy: 'Optimize',
     imbalance: now.imbalance,

@@ -67,7 +67,7 @@ export function solve(options: SolveOptions): Solution {
   if (relief) return relief;
   const searched = isSatisfied(scoreOf(present))
     ? { problem: present.problem, found: undefined }
-    : searchAmongBursts(options, timeline);
+    : searchWithBurstyLoad(options, timeline);
   return searched.found ? searched : (narrow() ?? searched);
 }
 
@@ -86,7 +86,7 @@ function isUrgent(present: Assignment, { contentionThreshold }: BalanceSettings)
  * is not enough. Fine-tuning the balance is pointless, because the next migration that relieves CPU
  * contention would undo it.
  */
-function searchAmongBursts(options: SolveOptions, timeline: Timeline): Solution {
+function searchWithBurstyLoad(options: SolveOptions, timeline: Timeline): Solution {
   const createProblem = (isStrictMode: boolean) => withPeaks(options.createProblem(isStrictMode), timeline);
   const coarse = search({
     ...options,
@@ -119,8 +119,11 @@ function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
     return earlier.found && isStopped() && later.found?.isPartial !== false ? earlier : later;
   };
   const first = isEnough || !strict.problem.isStrict ? strict : retry(strict, () => createProblem(false));
-  const eased = first.found ? withoutSlightRelief(first.problem, first.found.whole) : first.problem;
-  return withoutSlightGain(eased === first.problem ? first : retry(first, () => eased), settings);
+  const relaxedProblem = first.found ? withoutSlightRelief(first.problem, first.found.whole) : first.problem;
+  return withoutSlightGain(
+    relaxedProblem === first.problem ? first : retry(first, () => relaxedProblem),
+    settings,
+  );
 }
 
 /**

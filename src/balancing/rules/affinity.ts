@@ -48,12 +48,12 @@ function noCommonNode({ vmids }: BoundRule, { usable, ruleAgainst }: ConflictCon
 
 /** Counts the rule's guests that are not in its largest co-located group. */
 function countScattered(counts: Int16Array): number {
-  let [sum, most] = [0, 0];
+  let [sum, maxCount] = [0, 0];
   for (const count of counts) {
     sum += count;
-    if (count > most) most = count;
+    if (count > maxCount) maxCount = count;
   }
-  return sum - most;
+  return sum - maxCount;
 }
 
 function scatteredChange(counts: Int16Array, { guests, source, target }: CountMove): number {

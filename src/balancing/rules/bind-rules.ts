@@ -87,12 +87,12 @@ function kubernetesRules(
 /** Expands a `perTag` rule into one rule for each matching tag. Returns any other rule unchanged. */
 function expandPerTag(rule: PlacementRule, cluster: Cluster): readonly PlacementRule[] {
   if (rule.perTag === undefined) return [rule];
-  const ofTag = (tag: string) => ({ ...rule, guests: { vmids: [], tags: [tag], pools: [] } });
+  const ruleForTag = (tag: string) => ({ ...rule, guests: { vmids: [], tags: [tag], pools: [] } });
   const tags = matchingTags(rule.perTag, cluster).slice(0, MAX_TAGS);
   // A Pin rule applies to each guest separately, so it needs no expansion. A rule without matching tags is
   // kept, so that the user can be warned that it matches nothing.
-  if (!dependsOnOtherGuests(rule) || tags.length === 0) return [ofTag(rule.perTag)];
-  return tags.map((tag) => ({ ...ofTag(tag), name: `${rule.name}/${tag}` }));
+  if (!dependsOnOtherGuests(rule) || tags.length === 0) return [ruleForTag(rule.perTag)];
+  return tags.map((tag) => ({ ...ruleForTag(tag), name: `${rule.name}/${tag}` }));
 }
 
 /** Returns the guest tags that match the glob, sorted. */

@@ -26,9 +26,9 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
     return byVmid.get(vmid);
   };
   // Sort the HA rules, because PVE lists them in no particular order.
-  const statedRules = [...cluster.ha.rules].sort((left, right) => compareNames(left.name, right.name));
-  const partners = partnersByRules(statedRules);
-  const haRules = withImpliedRules(statedRules, partners);
+  const explicitRules = [...cluster.ha.rules].sort((left, right) => compareNames(left.name, right.name));
+  const partners = partnersByRules(explicitRules);
+  const haRules = withImpliedRules(explicitRules, partners);
   const rules = byGuest(haRules);
   const placementRules = bindRules(cluster, settings);
   const required = byGuest(placementRules.filter(({ enforcement }) => enforcement === 'Required'));

@@ -30,10 +30,10 @@ export function withImpliedRules(rules: readonly HaRule[], partners: Partners): 
       return [{ ...rule, vmids: [...new Set(rule.vmids.flatMap((vmid) => [vmid, ...partners(vmid)]))] }];
     }
     if (rule.affinity === 'Positive') return [rule];
-    const ofPartners = rule.vmids.flatMap((vmid) => {
+    const partnerRules = rule.vmids.flatMap((vmid) => {
       const others = rule.vmids.filter((each) => each !== vmid);
       return partners(vmid).map((partner) => ({ ...rule, vmids: [partner, ...others] }));
     });
-    return [rule, ...ofPartners];
+    return [rule, ...partnerRules];
   });
 }

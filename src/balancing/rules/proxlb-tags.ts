@@ -71,7 +71,7 @@ export function proxlbRules(cluster: Cluster, settings: PlacementSettings): read
   const names = cluster.nodes.map(({ name }) => name);
   const nodeCount = names.filter((name) => !isExcludedNode(name, exclusions)).length;
   const groups = findTagGroups(cluster, settings);
-  const ofGroups = groups.flatMap(({ tag, meaning, guests }): readonly PlacementRule[] => {
+  const groupRules = groups.flatMap(({ tag, meaning, guests }): readonly PlacementRule[] => {
     if (meaning === 'Ignore' || meaning === 'Pin' || guests.length < 2) return [];
     if (meaning === 'AntiAffinity')
       return [ruleFor(tag, guests.length > nodeCount ? 'Spread' : meaning, guests)];
@@ -87,7 +87,7 @@ export function proxlbRules(cluster: Cluster, settings: PlacementSettings): read
   const pins = [...Map.groupBy(pinned, ({ tags = [] }) => pinnedNodes(tags, names).join('+'))]
     .filter(([nodes]) => nodes !== '')
     .map(([nodes, guests]) => ({ ...ruleFor(PIN_PREFIX + nodes, 'Pin', guests), nodes: nodes.split('+') }));
-  return [...ofGroups, ...pins];
+  return [...groupRules, ...pins];
 }
 
 function ruleFor(title: string, type: PlacementRule['type'], guests: readonly TaggedGuest[]): PlacementRule {

@@ -17,7 +17,7 @@ export function countUneven(counts: Int16Array, maxSkew: number): number {
   if (isEven(counts, maxSkew)) return 0;
   let total = 0;
   for (const count of counts) total += count;
-  let least = total;
+  let minMoves = total;
   // In the end, all counts must lie in a range [lowest, lowest + maxSkew]. Try each value of `lowest` in
   // descending order.
   for (let lowest = Math.floor(total / Math.max(1, counts.length)); lowest >= 0; lowest -= 1) {
@@ -26,11 +26,11 @@ export function countUneven(counts: Int16Array, maxSkew: number): number {
       if (count > lowest + maxSkew) above += count - lowest - maxSkew;
       else if (count < lowest) below += lowest - count;
     }
-    least = Math.min(least, Math.max(above, below));
+    minMoves = Math.min(minMoves, Math.max(above, below));
     // Stop here: a lower range would only increase `above`, so it cannot need fewer moves.
     if (above >= below) break;
   }
-  return least;
+  return minMoves;
 }
 
 function isEven(counts: Int16Array, maxSkew: number): boolean {
@@ -53,8 +53,10 @@ export function unevenChange(counts: Int16Array, maxSkew: number, move: CountMov
  * compared with the fullest domain instead.
  */
 export function staysEven(counts: Int16Array, maxSkew: number, move: CountMove): boolean {
-  const most = counts[move.source] ?? Math.max(...counts);
-  return (counts[move.target] ?? 0) + move.guests <= most || countUnevenAfter(counts, maxSkew, move) === 0;
+  const maxCount = counts[move.source] ?? Math.max(...counts);
+  return (
+    (counts[move.target] ?? 0) + move.guests <= maxCount || countUnevenAfter(counts, maxSkew, move) === 0
+  );
 }
 
 /**

@@ -68,9 +68,9 @@ function findSkewConflict(rule: BoundRule, context: ConflictContext): string | u
 function mayBeEven({ vmids, domainOf, maxSkew }: BoundRule, confinement: Confinement): boolean {
   const others = new Set(domainOf.values()).size - confinement.domains;
   if (others <= 0) return true;
-  const most = Math.ceil(confinement.vmids.length / confinement.domains);
-  const least = Math.floor((vmids.length - confinement.vmids.length) / others);
-  return most - least <= maxSkew;
+  const maxCount = Math.ceil(confinement.vmids.length / confinement.domains);
+  const minCount = Math.floor((vmids.length - confinement.vmids.length) / others);
+  return maxCount - minCount <= maxSkew;
 }
 
 /**

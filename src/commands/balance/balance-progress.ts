@@ -54,15 +54,15 @@ export function createBalanceProgress({ info, steps, warnings }: ProgressOutput,
       ({ type, message }) => print(type === 'Warning' ? warnings : info, message),
       logger,
     ),
-    planned(made) {
-      plan = made;
-      for (const message of describeSpecWarnings(made, BALANCE_TERMS)) print(warnings, `cslb: ${message}`);
-      const change = `${formatPercent(made.imbalance.value)} → ${formatPercent(made.predicted.value)}`;
+    planned(newPlan) {
+      plan = newPlan;
+      for (const message of describeSpecWarnings(newPlan, BALANCE_TERMS)) print(warnings, `cslb: ${message}`);
+      const change = `${formatPercent(newPlan.imbalance.value)} → ${formatPercent(newPlan.predicted.value)}`;
       print(info, `Plan, imbalance ${change}:`);
-      for (const { type, vmid, name, source, target, reason } of made.migrations) {
+      for (const { type, vmid, name, source, target, reason } of newPlan.migrations) {
         print(info, `  ${type}/${vmid} '${name}' ${source} → ${target}: ${reason}`);
       }
-      if (made.evensOut === 'InPart') print(info, 'More follow in the next run.');
+      if (newPlan.evensOut === 'InPart') print(info, 'More follow in the next run.');
     },
     ended(entry, end) {
       ended.push({ ...end, entry });

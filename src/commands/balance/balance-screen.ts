@@ -5,7 +5,7 @@ import { createLiveScreen, type View } from '../terminal/live-screen.ts';
 import { migrationTable } from '../terminal/migration-table.ts';
 import { observe, type StatusObservation } from '../terminal/observation.ts';
 import type { Style } from '../terminal/style.ts';
-import { fit } from '../terminal/table.ts';
+import { fitsWidth } from '../terminal/table.ts';
 
 /** Creates the live table that shows a run's migrations on a terminal. */
 export function createBalanceScreen(
@@ -65,6 +65,6 @@ function renderScreen(observation: StatusObservation, view: View): readonly stri
   const migrations = migrationTable(observation, { ...view, rows: view.rows - 2 });
   const loads = nodeTable({ ...status, nodes }, maxWeight, view);
   const loadsFit =
-    nodes.length > 0 && loads.length + migrations.length + 3 < view.rows && fit(loads, view.columns);
+    nodes.length > 0 && loads.length + migrations.length + 3 < view.rows && fitsWidth(loads, view.columns);
   return withGap(loadsFit && migrations.length > 0 ? [...loads, '', ...migrations] : migrations);
 }

@@ -12,6 +12,6 @@ export function pveCslbArguments(
   exists: (file: string) => boolean,
 ): readonly string[] {
   if (args[0] === '--version') return args;
-  const isNamed = Boolean(env.CSLB_CONFIG_FILE) || !exists(CONFIG_FILE);
-  return ['balance', ...(isNamed ? [] : ['--config-file', CONFIG_FILE]), ...args];
+  const skipsDefaultFile = Boolean(env.CSLB_CONFIG_FILE) || !exists(CONFIG_FILE);
+  return ['balance', ...(skipsDefaultFile ? [] : ['--config-file', CONFIG_FILE]), ...args];
 }

@@ -75,7 +75,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
         }
       }
       run.onStep(context.memory.run?.remaining ?? []);
-      if (isOver(context, run.wait)) return;
+      if (isRunFinished(context, run.wait)) return;
       failures = 0;
     } catch (error) {
       if (signal.aborted) dropRun(context, 'the run was stopped');
@@ -136,7 +136,7 @@ function hasEvaluated({ policy, status }: PolicyStore): boolean {
   return status.observedGeneration === policy.generation;
 }
 
-function isOver(context: EvaluationContext, wait: boolean): boolean {
+function isRunFinished(context: EvaluationContext, wait: boolean): boolean {
   const { migrations = [] } = context.record.status;
   if (migrations.some(({ state }) => state === 'Overdue')) return true;
   if (migrations.length > 0 && !wait) {

@@ -29,7 +29,7 @@ export interface RunRecordOptions {
  * @throws OperatorError `InvalidInput` if the stored state is invalid or has another cluster's migrations
  */
 export async function createRunRecord({ store, spec, identity }: RunRecordOptions): Promise<PolicyStore> {
-  const before = parseRuns(await store.read(), store.name);
+  const before = parseStateFile(await store.read(), store.name);
   const { migrations = [] } = before?.status ?? {};
   if (before && before.identity !== identity && migrations.length > 0) {
     throw invalidInput(
@@ -48,7 +48,7 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
   const write: PolicyStore['store'] = async (change) => {
     const status = withInFlightCount(change(policy.status));
     if (statusEquals(status, policy.status)) return;
-    const stored: ReturnType<typeof parseRuns> = { version: 1, identity, uid, runs, status };
+    const stored: ReturnType<typeof parseStateFile> = { version: 1, identity, uid, runs, status };
     await store.write(`${JSON.stringify(stored, undefined, 1)}\n`);
     policy = { ...policy, status };
   };
@@ -66,7 +66,7 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
 }
 
 /** Parses a cluster's state file. `runs` counts the runs so far. */
-function parseRuns(text: string | undefined, name: string) {
+function parseStateFile(text: string | undefined, name: string) {
   if (!text) return undefined;
   const { version, identity, uid, runs, status: stored } = parseFields(text);
   const status = readPolicyStatus(stored);

@@ -42,22 +42,22 @@ export function formatCheck(check: ExplainedCheck, style: Style): string {
   const details = verdicts.flatMap((verdict) => detailsOf(verdict).slice(verdict === worst ? 1 : 0));
   return paragraphs([
     [style(FAILOVER_RESULTS[answer].colour, printable(failoverHeadline(check)))],
-    [...tableOf(verdicts.slice(0, MAX_ROWS), COLUMNS, style), ...more(verdicts.length - MAX_ROWS)],
+    [...tableOf(verdicts.slice(0, MAX_ROWS), COLUMNS, style), ...overflowLines(verdicts.length - MAX_ROWS)],
     [
       ...details.slice(0, MAX_DETAILS).flatMap((text) => wrapWithPrefix('- ', printable(text))),
-      ...more(details.length - MAX_DETAILS),
+      ...overflowLines(details.length - MAX_DETAILS),
     ],
     waitingLines(verdicts.flatMap(({ waiting }) => waiting)),
     noteLines(notes),
   ]);
 }
 
-function more(count: number): readonly string[] {
+function overflowLines(count: number): readonly string[] {
   return count > 0 ? [`and ${count} more, which --output json lists`] : [];
 }
 
-function restartedBy({ restarts }: LossVerdict, starter: Restart['by']): readonly Restart[] {
-  return restarts.filter(({ by }) => by === starter);
+function restartedBy({ restarts }: LossVerdict, restartActor: Restart['by']): readonly Restart[] {
+  return restarts.filter(({ by }) => by === restartActor);
 }
 
 const COLUMNS: readonly ItemColumn<LossVerdict>[] = [

@@ -59,17 +59,17 @@ export async function explainCheck(
   ]);
   const cluster = newNodes.reduce(addNode, { ...examined, failoverFacts: facts });
   const losses = lossesOf(cluster, settings, scenario);
-  const known = buildFailoverModel(cluster, settings, {
+  const model = buildFailoverModel(cluster, settings, {
     growth,
     configured: isConfigured ? 'All' : 'Booting',
   });
-  const failover = assessFailover(known, losses, {
+  const failover = assessFailover(model, losses, {
     shouldStop: cpuTimeLimit(cpuMs),
     startSearch: () => cpuTimeLimit(LOSS_CPU_MS),
     onProgress,
   });
   const overcommitment =
-    failover.answer === 'Yes' && !isConfigured && describeOvercommitment(known, failover);
+    failover.answer === 'Yes' && !isConfigured && describeOvercommitment(model, failover);
   const absent = cluster.nodes.flatMap((node) =>
     node.availability === 'Online'
       ? []
@@ -80,8 +80,8 @@ export async function explainCheck(
     loaded.assumed(),
     ...describeUnmatchedExclusions(cluster, settings),
     ...absent.slice(0, 5),
-    describeCpuShortage(known, failover),
-    !isConfigured && growth === 0 && describeBooting(known.resized),
+    describeCpuShortage(model, failover),
+    !isConfigured && growth === 0 && describeBooting(model.resized),
     overcommitment && `${overcommitment} --configured-memory counts all of it.`,
   ]);
   return {

@@ -1,6 +1,6 @@
 import {
-  type CompletedCommand,
-  type CompletedProgram,
+  type CommandCompletionSpec,
+  type CompletionSpec,
   completionFunctionName,
   valuePatterns,
   valueScript,
@@ -12,7 +12,7 @@ const VALUES = { files: 'files=1', words: (words: string) => `words='${words}'`,
  * Returns the completion script for bash. It works without the bash-completion package, and with macOS's bash
  * 3.2.
  */
-export function bashCompletion({ name, commands, aliases }: CompletedProgram): string {
+export function bashCompletion({ name, commands, aliases }: CompletionSpec): string {
   const complete = completionFunctionName(name);
   return `# Completion of ${name} for bash, written by \`${name} completion bash\`.
 
@@ -55,14 +55,14 @@ ${Object.entries(aliases)
 }
 
 /** Returns the `case` branches that complete the values of a command's options. */
-function optionCases(command: CompletedCommand): readonly string[] {
+function optionCases(command: CommandCompletionSpec): readonly string[] {
   return valuePatterns(command).map(
     ({ option, patterns }) => `      ${patterns.join(' | ')}) ${valueScript(option, VALUES)} ;;`,
   );
 }
 
 /** Returns the `case` branch that completes a command's option names and operands. */
-function commandCase({ name, options, operand }: CompletedCommand): string {
+function commandCase({ name, options, operand }: CommandCompletionSpec): string {
   const words = [...(operand?.choices ?? []), ...options.map((option) => `--${option.name}`)];
   const files = operand?.value === 'FILE' ? ` ${VALUES.files}` : '';
   return `          '${name}') ${VALUES.words(words.join(' '))}${files} ;;`;

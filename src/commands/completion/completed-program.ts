@@ -9,8 +9,8 @@ export interface Program {
   readonly aliases?: Readonly<Record<string, string>>;
 }
 
-export type CompletedProgram = Awaited<ReturnType<typeof completedProgram>>;
-export type CompletedCommand = CompletedProgram['commands'][number];
+export type CompletionSpec = Awaited<ReturnType<typeof loadCompletionSpec>>;
+export type CommandCompletionSpec = CompletionSpec['commands'][number];
 
 /** The script fragments with which a shell completes each kind of value. */
 export interface ValueScripts {
@@ -28,7 +28,7 @@ const COMMON_OPTIONS: OptionTable = {
 };
 
 /** Loads all commands of a program, with the options and operands that a shell can complete. */
-export async function completedProgram({ name, commands, aliases = {} }: Program) {
+export async function loadCompletionSpec({ name, commands, aliases = {} }: Program) {
   const completed = commands.map(async ({ name, summary, load }) => {
     const { options, operand } = await load();
     const all = Object.entries<Option>({ ...options, ...COMMON_OPTIONS });
@@ -43,7 +43,7 @@ export function valueScript({ value, choices }: Operand = {}, { files, words, an
 }
 
 /** Returns the shell patterns for each option that takes a value: `'plan --output'`, `'plan -o'`. */
-export function valuePatterns({ name: command, options }: CompletedCommand) {
+export function valuePatterns({ name: command, options }: CommandCompletionSpec) {
   return options
     .filter(({ value }) => value !== undefined)
     .map((option) => {

@@ -1,8 +1,8 @@
-import { type CompletedCommand, type CompletedProgram, valueScript } from './completed-program.ts';
+import { type CommandCompletionSpec, type CompletionSpec, valueScript } from './completed-program.ts';
 
 const VALUES = { files: '-F', words: (words: string) => `-f -a '${words}'`, any: '-f' };
 
-export function fishCompletion({ name, commands, aliases }: CompletedProgram): string {
+export function fishCompletion({ name, commands, aliases }: CompletionSpec): string {
   const lines = [
     `# Completion of ${name} for fish, written by \`${name} completion fish\`.`,
     `complete -c ${name} -f`,
@@ -16,7 +16,7 @@ export function fishCompletion({ name, commands, aliases }: CompletedProgram): s
   return `${lines.join('\n')}\n`;
 }
 
-function argumentsOf({ name, options, operand }: CompletedCommand, program: string): readonly string[] {
+function argumentsOf({ name, options, operand }: CommandCompletionSpec, program: string): readonly string[] {
   const prefix = `complete -c ${program} -n '__fish_seen_subcommand_from ${name}'`;
   const operands = valueScript(operand, VALUES);
   return [

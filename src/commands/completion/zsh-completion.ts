@@ -1,6 +1,6 @@
 import {
-  type CompletedCommand,
-  type CompletedProgram,
+  type CommandCompletionSpec,
+  type CompletionSpec,
   completionFunctionName,
   valuePatterns,
   valueScript,
@@ -9,7 +9,7 @@ import {
 const VALUES = { files: '_files', words: (words: string) => `compadd -- ${words}`, any: ':' };
 
 /** Returns the completion script for zsh. It can be sourced or placed in `$fpath`. */
-export function zshCompletion({ name, commands, aliases }: CompletedProgram): string {
+export function zshCompletion({ name, commands, aliases }: CompletionSpec): string {
   const complete = completionFunctionName(name);
   const programs = [name, ...Object.keys(aliases)].join(' ');
   return `#compdef ${programs}
@@ -50,13 +50,13 @@ if [[ "\${funcstack[1]}" == ${complete} ]]; then ${complete} "$@"; fi
 `;
 }
 
-function optionCases(command: CompletedCommand): readonly string[] {
+function optionCases(command: CommandCompletionSpec): readonly string[] {
   return valuePatterns(command).map(
     ({ option, patterns }) => `    (${patterns.join('|')}) ${valueScript(option, VALUES)}; return ;;`,
   );
 }
 
-function commandCase({ name, options, operand }: CompletedCommand): string {
+function commandCase({ name, options, operand }: CommandCompletionSpec): string {
   const list = options.map((option) => `        ${described(`--${option.name}`, option.help)}`);
   return `    ('${name}')
       options=(

@@ -142,13 +142,15 @@ export function backendOf({ 'proxmox-backend': name = 'https' }: ConnectionSetti
  * with every backend, so that files and scripts written for pve-cslb keep working.
  * @throws OperatorError `Usage`
  */
-function rejectUnusedOptions(typed: ConnectionSettings, backend: 'local' | 'ssh'): void {
-  const name = HTTPS_ONLY_OPTIONS.find((each) => typed[each] !== undefined && typed[each] !== false);
+function rejectUnusedOptions(commandLineOptions: ConnectionSettings, backend: 'local' | 'ssh'): void {
+  const name = HTTPS_ONLY_OPTIONS.find(
+    (each) => commandLineOptions[each] !== undefined && commandLineOptions[each] !== false,
+  );
   if (name !== undefined) {
     const message = `--${name} only applies to --proxmox-backend https, and this is ${backend}: leave it out.`;
     throw usageError(message);
   }
-  const other = (typed['proxmox-node'] ?? []).find((host) => !LOCAL_HOSTS.includes(host));
+  const other = (commandLineOptions['proxmox-node'] ?? []).find((host) => !LOCAL_HOSTS.includes(host));
   if (backend === 'local' && other !== undefined) {
     const message = `--proxmox-backend local connects to this machine, not ${other}: leave out --proxmox-node, or use ssh.`;
     throw usageError(message);

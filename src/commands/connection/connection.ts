@@ -69,9 +69,10 @@ export function sshDestinations(settings: ConnectionSettings): readonly string[]
   const port = portOf(settings) ?? '';
   return hostsOf(settings).map((host) => {
     const address = isIPv6(host) ? `[${host}]` : host.replace(/^\w+:\/\//, '');
-    const [, bare, own = port] = /^(\w[\w.-]*|\[[\da-f:]+\])(?::(\d{1,5}))?\/?$/i.exec(address) ?? [];
-    if (bare !== undefined) {
-      return `ssh://${name}@${bare}${own === '' || own === API_PORT ? '' : `:${own}`}`;
+    const [, hostname, hostPort = port] =
+      /^(\w[\w.-]*|\[[\da-f:]+\])(?::(\d{1,5}))?\/?$/i.exec(address) ?? [];
+    if (hostname !== undefined) {
+      return `ssh://${name}@${hostname}${hostPort === '' || hostPort === API_PORT ? '' : `:${hostPort}`}`;
     }
     throw usageError(`--proxmox-node is a host or HOST:PORT, not '${host}'.`);
   });

@@ -30,17 +30,17 @@ export async function readPolicyFile(file: string, io: CommandIo): Promise<Balan
 
 /**
  * Validates a policy and fills in its defaults.
- * @param shown The name of the policy's source in messages.
+ * @param sourceName The name of the policy's source in messages.
  * @throws {OperatorError} `InvalidInput` if the policy is invalid
  */
-export function checkPolicy(shown: string, policy: unknown): BalancePolicy {
+export function checkPolicy(sourceName: string, policy: unknown): BalancePolicy {
   const validation = validatePolicy(policy);
   if (validation.kind !== 'Valid') {
     const problems = validation.problems.map(({ path, message }) => `${path} ${message}.`);
-    throw invalidInput(`${shown}: ${problems.join(' ')}`);
+    throw invalidInput(`${sourceName}: ${problems.join(' ')}`);
   }
   const problem = windowProblem(validation.object.spec.windows);
-  if (problem !== undefined) throw invalidInput(`${shown}: ${problem}`);
+  if (problem !== undefined) throw invalidInput(`${sourceName}: ${problem}`);
   return validation.object;
 }
 

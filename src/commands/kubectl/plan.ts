@@ -80,8 +80,8 @@ function headline(
   if (plan.migrationCount === 0) return `${made} and migrates nothing.`;
   if (view?.steps.some(({ state }) => state === 'Failed')) return `${made}. Migrations: ${view.summary}.`;
   const after = plan.predictedImbalance;
-  const course = present([status?.imbalance?.value, after]).join(' → ');
-  const effect = after === undefined ? '' : ` Imbalance: ${course} afterwards.`;
+  const trend = present([status?.imbalance?.value, after]).join(' → ');
+  const effect = after === undefined ? '' : ` Imbalance: ${trend} afterwards.`;
   return `${made}. Migrations: ${plan.migrationCount}.${effect}`;
 }
 

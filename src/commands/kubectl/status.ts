@@ -173,10 +173,10 @@ function onePolicy(
   const now = io.clock.now();
   const { headline, why, problems } = summarizeCluster(facts, now);
   const isStale = isOutdated(problems);
-  const due = policy.status?.nextEvaluationTime;
+  const nextEvaluationTime = policy.status?.nextEvaluationTime;
   // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
   // An overdue evaluation is still shown.
-  const next = isStale && Date.parse(due ?? '') > now ? undefined : due;
+  const next = isStale && Date.parse(nextEvaluationTime ?? '') > now ? undefined : nextEvaluationTime;
   const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
   const above = [
     `${style('bold', titleOf(policy))}, ${policy.spec.mode}${policy.spec.suspend ? ', suspended' : ''}`,

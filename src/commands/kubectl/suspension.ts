@@ -130,9 +130,9 @@ async function remainingWork(
 export function rebootLines({ metadata, status }: StoredMaintenance): readonly string[] {
   if (status?.reboot === undefined) return [];
   const { node, guests = [] } = status.reboot;
-  const and = guests.length === 0 ? '' : `, and then starts the guests ${guests.join(', ')} again`;
+  const restartClause = guests.length === 0 ? '' : `, and then starts the guests ${guests.join(', ')} again`;
   return [
-    `${node} is being rebooted for ${metadata.namespace}/${metadata.name}. The operator waits for it${and}.`,
+    `${node} is being rebooted for ${metadata.namespace}/${metadata.name}. The operator waits for it${restartClause}.`,
   ];
 }
 
@@ -156,7 +156,7 @@ export function inFlightLines(objects: readonly (StoredPolicy | StoredMaintenanc
   return ['These migrations continue until they finish:', ...tableOf(entries, columns)];
 }
 
-const GITOPS_MARK = /^(kustomize\.toolkit\.fluxcd\.io|helm\.toolkit\.fluxcd\.io|argocd\.argoproj\.io)\//;
+const GITOPS_KEY = /^(kustomize\.toolkit\.fluxcd\.io|helm\.toolkit\.fluxcd\.io|argocd\.argoproj\.io)\//;
 const POLICIES_CHART = /^pve-cslb-policies-/;
 
 /**
@@ -167,8 +167,8 @@ export function gitAdvice(objects: readonly (StoredPolicy | StoredMaintenance)[]
   const entries = objects.flatMap(({ metadata, spec }) => {
     const { name, namespace, labels = {}, annotations = {} } = metadata;
     const release = annotations['meta.helm.sh/release-name'];
-    const isKept = Object.keys({ ...labels, ...annotations }).some((key) => GITOPS_MARK.test(key));
-    if (release === undefined && !isKept) return [];
+    const isGitOpsManaged = Object.keys({ ...labels, ...annotations }).some((key) => GITOPS_KEY.test(key));
+    if (release === undefined && !isGitOpsManaged) return [];
     const field = `spec: {suspend: ${spec.suspend}}`;
     return POLICIES_CHART.test(labels['helm.sh/chart'] ?? '')
       ? [`  ${namespace}/${name}: policies: {${name}: {${field}}} in the values of the release ${release}`]

@@ -1,10 +1,10 @@
 import { loadKubeConfig } from '../../kubernetes/kubeconfig/load-kubeconfig.ts';
-import type { ActionResult, PageAction } from '../../presentation/ui-data.ts';
+import type { ActionResult, UiAction } from '../../presentation/ui-data.ts';
 import type { Command, CommandEntry, CommandIo } from '../command.ts';
 import { runCommandLine } from '../command-line.ts';
 import { describeOptions, parseOptions } from '../option-table.ts';
 import { createKubernetesFeed } from '../ui/kubernetes-feed.ts';
-import { PAGE_OPTIONS, portOf, showPage } from '../ui/serve-ui.ts';
+import { portOf, serveUi, UI_OPTIONS } from '../ui/serve-ui.ts';
 import { approve } from './approve.ts';
 import { run } from './run.ts';
 import {
@@ -17,7 +17,7 @@ import { INCOMPLETE_WARNING } from './shared/suspend-all.ts';
 import { stop } from './stop.ts';
 import { resume, suspend } from './suspension.ts';
 
-const OPTIONS = { ...PAGE_OPTIONS, ...KUBERNETES_OPTIONS } as const;
+const OPTIONS = { ...UI_OPTIONS, ...KUBERNETES_OPTIONS } as const;
 
 export const ui: Command = {
   help: `Usage: kubectl cslb ui [OPTIONS]
@@ -40,11 +40,7 @@ Examples:
       const lifetime = new AbortController();
       try {
         const feed = await createKubernetesFeed(client, namespace, values, io.clock, lifetime.signal);
-        await showPage(
-          { ...feed, act: (action) => act(action, client, values, io) },
-          { ...values, port },
-          io,
-        );
+        await serveUi({ ...feed, act: (action) => act(action, client, values, io) }, { ...values, port }, io);
       } finally {
         lifetime.abort();
       }
@@ -66,7 +62,7 @@ const UNWRAPPED = { columns: 1_000, rows: 1_000 } as const;
  * context now points to another server.
  */
 async function act(
-  action: PageAction,
+  action: UiAction,
   { context, server }: CommandClient,
   values: KubernetesValues,
   io: CommandIo,
@@ -111,7 +107,7 @@ async function act(
   };
 }
 
-function commandLineOf(action: PageAction): readonly [string, ...string[]] {
+function commandLineOf(action: UiAction): readonly [string, ...string[]] {
   switch (action.kind) {
     case 'StopEverything':
       return ['stop', '--all'];

@@ -8,7 +8,7 @@ import { relativeTime } from '../../presentation/relative-time.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { OptionTable } from '../option-table.ts';
 import { unreadableNotes } from './shared/cluster-reader.ts';
-import { findVmid, isReported } from './shared/find-guest.ts';
+import { findVmid, hasGuestReports } from './shared/find-guest.ts';
 import { type PolicyRequest, policyCommand, reportOf } from './shared/policy-command.ts';
 
 export const undo = policyCommand({
@@ -55,7 +55,7 @@ async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<Op
   const all = await Promise.all(
     (await clusters.withMaintenances()).map(async (facts) => {
       const reported = facts.policy && (await guestsOf(facts.policy));
-      if (reported && isReported(reported)) return { facts, guests: reported.guests, isComplete: true };
+      if (reported && hasGuestReports(reported)) return { facts, guests: reported.guests, isComplete: true };
       const guests = clusterHistory(facts).flatMap((entry) => [entry, ...(entry.companions ?? [])]);
       return { facts, guests, isComplete: false };
     }),

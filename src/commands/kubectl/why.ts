@@ -13,7 +13,7 @@ import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { movesGuest } from '../../presentation/guest-migrations.ts';
 import { type ExplainedGuest, type ExplainedGuests, explainGuest } from '../../presentation/guest-reasons.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
-import { findVmid, isReported } from './shared/find-guest.ts';
+import { findVmid, hasGuestReports } from './shared/find-guest.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
 
 export const why = policyCommand({
@@ -22,12 +22,12 @@ export const why = policyCommand({
   about: `Explains why a guest is migrated, or why it stays, and where else it could go. GUEST is its VMID or its name.`,
   examples: ['why 104', 'why web-1 lab --namespace proxmox'],
   async execute({ policies, guestsOf, guest = '', io, style, wrap }) {
-    const asked = await policies.all();
+    const selected = await policies.all();
     const explained = new Map(
-      await Promise.all(asked.map(async (policy) => [policy, await guestsOf(policy)] as const)),
+      await Promise.all(selected.map(async (policy) => [policy, await guestsOf(policy)] as const)),
     );
     const reports = [...explained.values()];
-    const isComplete = reports.every(isReported);
+    const isComplete = reports.every(hasGuestReports);
     const vmid = findVmid(
       guest,
       reports.flatMap(({ guests }) => guests),
@@ -40,7 +40,7 @@ export const why = policyCommand({
     if (isComplete && [...facts.values()].flat().every(({ kind }) => kind === 'NotNamed')) {
       throw invalidInput(`there is no guest ${vmid}, or the operator has not seen it yet.`);
     }
-    return outputPerPolicy(asked, style, (policy) => {
+    return outputPerPolicy(selected, style, (policy) => {
       const found = facts.get(policy) ?? [];
       return { lines: found.flatMap(({ message }) => wrap(message)), report: { vmid, facts: found } };
     });
@@ -111,7 +111,7 @@ const MAX_NODES = 5;
 /** Returns two facts from the guest's report: why it stays, and where it could go. */
 function reportedFacts(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): readonly GuestFact[] {
   const { why, rules, possible, uncertainty, obstacles } = explainGuest(guest, nodes, MAX_NODES);
-  const held = rules.length === 0 ? '' : ` Rules that apply to it: ${rules.join(', ')}.`;
+  const rulesNote = rules.length === 0 ? '' : ` Rules that apply to it: ${rules.join(', ')}.`;
   const where =
     possible.length === 0
       ? 'It could go to no other node.'
@@ -120,7 +120,10 @@ function reportedFacts(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): 
     obstacles.length === 0 ? '' : ` Other nodes: ${abbreviateList(obstacles.map((each) => each.why))}.`;
   const isFree = guest.reason === 'NotNeeded' || guest.reason === 'Stopped';
   return [
-    { kind: guest.reason === 'Planned' ? 'Planned' : isFree ? 'Stays' : 'Blocked', message: `${why}${held}` },
+    {
+      kind: guest.reason === 'Planned' ? 'Planned' : isFree ? 'Stays' : 'Blocked',
+      message: `${why}${rulesNote}`,
+    },
     { kind: 'Target', message: `${uncertainty ?? where}${others}` },
   ];
 }
@@ -148,7 +151,7 @@ function describeUnnamed(
   { plan, conditions }: BalancePolicyStatus,
   explained: ExplainedGuests,
 ): string {
-  if (isReported(explained)) {
+  if (hasGuestReports(explained)) {
     return `This cluster has no guest ${vmid}, or the operator has not seen it yet.`;
   }
   const more = (plan?.blocked ?? [])

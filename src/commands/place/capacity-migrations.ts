@@ -16,9 +16,9 @@ export type CapacityMigrations = ReturnType<typeof withCommands>;
  * Adds a shell command to each migration that frees capacity for a new guest. The command must run as root on
  * the source node, because `qm` and `pct` only find local guests.
  */
-export function withCommands(room: CapacityForGuest, index: ClusterIndex) {
-  const migrations = room.migrations.map((each) => ({ ...each, command: commandFor(each, index) }));
-  return { ...room, migrations };
+export function withCommands(capacity: CapacityForGuest, index: ClusterIndex) {
+  const migrations = capacity.migrations.map((each) => ({ ...each, command: commandFor(each, index) }));
+  return { ...capacity, migrations };
 }
 
 /** Returns the migrations for `cslb place --output json`. */
@@ -47,8 +47,8 @@ function commandFor({ guest, target }: CapacityMigration, index: ClusterIndex): 
 }
 
 /** Formats the table of migrations. */
-export function formatMigrations(room: CapacityMigrations, style: Style): readonly string[] {
-  const { node, migrations } = room;
+export function formatMigrations(capacity: CapacityMigrations, style: Style): readonly string[] {
+  const { node, migrations } = capacity;
   const columns: readonly ItemColumn<CapacityMigrations['migrations'][number]>[] = [
     { title: '#', align: 'right', cell: (_, position) => String(position + 1) },
     { title: 'RUN ON', cell: ({ source }) => printable(source, 63) },
@@ -59,7 +59,7 @@ export function formatMigrations(room: CapacityMigrations, style: Style): readon
   const queued = migrations.flatMap(({ guest }) => (guest.ha ? [String(guest.vmid)] : []));
   return [
     ...wrapText(
-      `These migrations make room on ${printable(node, 63)}. With the guest it then uses ${describeLoads(room)}. Run one command after the other; nothing has been migrated.`,
+      `These migrations make room on ${printable(node, 63)}. With the guest it then uses ${describeLoads(capacity)}. Run one command after the other; nothing has been migrated.`,
     ),
     '',
     ...tableOf(migrations, columns, style),

@@ -5,7 +5,7 @@ import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { findCapacityForGuest } from '../../balancing/new-guest/capacity-for-guest.ts';
 import type { NodeChoice } from '../../balancing/new-guest/choose-node.ts';
 import { describeCloneSnapshot } from '../../balancing/new-guest/clone.ts';
-import { expectGuest, type GuestRequest, withGuestsOn } from '../../balancing/new-guest/new-guest.ts';
+import { type GuestRequest, modelNewGuest, withGuestsOn } from '../../balancing/new-guest/new-guest.ts';
 import { placeMany } from '../../balancing/new-guest/place-many.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { invalidInput } from '../../lib/errors.ts';
@@ -35,14 +35,14 @@ export async function explainChoice(cluster: LoadedCluster, settings: BalanceSet
   const like =
     found && cluster.hasExamination(found) ? { ...found, examination: await cluster.examine(found) } : found;
   rejectUnknown(inventory, wanted);
-  const expected = expectGuest(inventory.cluster, { ...wanted, like }, settings);
+  const expected = modelNewGuest(inventory.cluster, { ...wanted, like }, settings);
   const choices = placeMany(expected, wanted.count, settings, cpuTimeLimit(PLANNING_CPU_MS));
-  const isTight = choices.some(({ best, overfilled }) => best === undefined || overfilled.length > 0);
+  const lacksCapacity = choices.some(({ best, overfilled }) => best === undefined || overfilled.length > 0);
   const room =
-    wanted.makeRoom && isTight ? await makeRoom(cluster, { ...wanted, like }, settings) : undefined;
+    wanted.makeRoom && lacksCapacity ? await makeRoom(cluster, { ...wanted, like }, settings) : undefined;
   const places = choices.flatMap(({ best }) => best?.name ?? []);
   const withNewGuests = (known: Cluster) =>
-    withGuestsOn(expectGuest(known, { ...wanted, like }, settings), places);
+    withGuestsOn(modelNewGuest(known, { ...wanted, like }, settings), places);
   const used = places.length === 0 ? undefined : await checkUsedCapacity(cluster, settings, withNewGuests);
   const notes = present([
     used?.note,
@@ -52,8 +52,8 @@ export async function explainChoice(cluster: LoadedCluster, settings: BalanceSet
     ...(like === undefined ? [] : modelGuestNotes(like, wanted, indexCluster(inventory.cluster, settings))),
     wanted.isClone && like && describeCloneSnapshot(like),
     overfilledNote(choices, settings),
-    crowdedNote(choices),
-    isTight && room === undefined && adviceFor(wanted),
+    stoppedGuestsNote(choices),
+    lacksCapacity && room === undefined && adviceFor(wanted),
     ...describeUnmatchedExclusions(inventory.cluster, settings),
     choices.some(({ best, stays }) => best !== undefined && !stays) &&
       `Optimize may migrate ${wanted.count === 1 ? 'the guest' : 'some of the guests'} later, when it evens out the cluster.`,
@@ -64,7 +64,7 @@ export async function explainChoice(cluster: LoadedCluster, settings: BalanceSet
 /** Finds migrations that free enough capacity for the guest. Undefined if there are none. */
 async function makeRoom(loaded: LoadedCluster, request: GuestRequest, settings: BalanceSettings) {
   const cluster = await examineRunning(loaded);
-  const expected = expectGuest(cluster, request, settings);
+  const expected = modelNewGuest(cluster, request, settings);
   const room = findCapacityForGuest(expected, settings, cpuTimeLimit(PLANNING_CPU_MS));
   return room && withCommands(room, indexCluster(cluster, settings));
 }
@@ -104,16 +104,16 @@ function rejectUnknown({ cluster, pools }: Inventory, { disk, pool }: PlaceReque
 }
 
 function overfilledNote(choices: readonly NodeChoice[], { relieveAbove }: BalanceSettings) {
-  const enough = choices.findIndex(({ overfilled }) => overfilled.length > 0);
-  const { best, overfilled = [] } = choices[enough] ?? {};
+  const fittingCount = choices.findIndex(({ overfilled }) => overfilled.length > 0);
+  const { best, overfilled = [] } = choices[fittingCount] ?? {};
   if (best === undefined) return undefined;
   const thresholds = overfilled.map(
     (name) => `${formatPercent(relieveAbove[name])} of its ${RESOURCE_NAMES[name]}`,
   );
   const [who, guest] =
-    enough === 0
+    fittingCount === 0
       ? ['No node has enough capacity', 'the guest']
-      : [`There is enough capacity for only ${enough} of them`, 'one more'];
+      : [`There is enough capacity for only ${fittingCount} of them`, 'one more'];
   return `${who}: with ${guest}, ${best.name} would use more than ${thresholds.join(' and ')} (relieveAbove).`;
 }
 
@@ -121,7 +121,7 @@ function overfilledNote(choices: readonly NodeChoice[], { relieveAbove }: Balanc
  * Warns about nodes that would be overloaded if their stopped guests were started. The loads that `cslb
  * place` prints exclude stopped guests, because many stopped guests never run again.
  */
-function crowdedNote(choices: readonly NodeChoice[]): string | undefined {
+function stoppedGuestsNote(choices: readonly NodeChoice[]): string | undefined {
   const loads = new Map(choices.map(({ crowded }) => [crowded?.name, crowded]));
   const crowded = [...loads.values()]
     .flatMap((load) => load ?? [])

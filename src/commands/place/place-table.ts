@@ -19,7 +19,7 @@ import { type CapacityMigrations, describeLoads, formatMigrations } from './capa
 export function formatChoices(
   choices: readonly NodeChoice[],
   wanted: number | undefined,
-  room: CapacityMigrations | undefined,
+  capacityMigrations: CapacityMigrations | undefined,
   notes: readonly string[],
   style: Style,
 ): string {
@@ -33,11 +33,11 @@ export function formatChoices(
   ];
   const isOne = wanted === undefined;
   return paragraphs([
-    isOne ? [answer(best, style)] : wrapText(answerForAll(nodes, wanted, style)),
+    isOne ? [describeBestNode(best, style)] : wrapText(summarizePlacements(nodes, wanted, style)),
     isOne || nodes.length === 0 ? [] : tableOf(nodes, columns, style),
     left.length > 0 ? otherLines(left, style, isOne || best ? 'OTHERS' : 'NO MORE ON') : [],
     notes,
-    room === undefined ? [] : formatMigrations(room, style),
+    capacityMigrations === undefined ? [] : formatMigrations(capacityMigrations, style),
   ]);
 }
 
@@ -52,7 +52,7 @@ export function receivingNodes(choices: readonly NodeChoice[]) {
     .sort((left, right) => right.guests - left.guests);
 }
 
-function answerForAll(nodes: ReturnType<typeof receivingNodes>, wanted: number, style: Style): string {
+function summarizePlacements(nodes: ReturnType<typeof receivingNodes>, wanted: number, style: Style): string {
   const placed = nodes.reduce((sum, { guests }) => sum + guests, 0);
   if (placed === 0) return style('red', 'No node can take any of the guests.');
   const places = nodes.map(({ name, guests }) => `${guests} on ${printable(name, 63)}`).join(', ');
@@ -61,7 +61,7 @@ function answerForAll(nodes: ReturnType<typeof receivingNodes>, wanted: number, 
     : `${style('red', `Only ${placed} of ${wanted} guests have a place`)}: ${places}.`;
 }
 
-function answer(node: ConsideredNode | undefined, style: Style): string {
+function describeBestNode(node: ConsideredNode | undefined, style: Style): string {
   if (node === undefined) return style('red', 'No node can take the guest.');
   return `${style('green', printable(node.name, 63))} is the best node. With the guest it uses ${describeLoads(node)}.`;
 }

@@ -92,7 +92,7 @@ function verdict(plan: Plan, style: Style): string {
   const outlook =
     plan.migrations.length === 0
       ? nothing
-      : `${countOf(plan.migrations.length, 'migration')} ${outcome(plan.imbalance, plan.predicted)}${continues(plan)}`;
+      : `${countOf(plan.migrations.length, 'migration')} ${outcome(plan.imbalance, plan.predicted)}${partialPlanClause(plan)}`;
   // Strategy Optimize reports a separate imbalance, called the spread, for each resource.
   const load = resources.length === 0 ? `imbalance ${percent(value)}` : `spread ${spreads(resources)}`;
   const found = present([
@@ -126,7 +126,7 @@ function outcome(before: Imbalance, after: Imbalance): string {
  * Returns a clause that announces more migrations if the plan balances the cluster only in part. The clause
  * explains why a plan may, for example, reduce the memory imbalance but increase the CPU imbalance.
  */
-function continues({ evensOut }: Plan): string {
+function partialPlanClause({ evensOut }: Plan): string {
   return evensOut === 'InPart' ? ', and more would follow in the next run' : '';
 }
 

@@ -31,19 +31,19 @@ export function dashboard(observation: Observation, view: View): readonly string
 /** Renders each node's load at the last evaluation. */
 export function nodeTable(
   { nodes = [], imbalance }: BalancePolicyStatus,
-  largestWeight: number,
+  scaleMax: number,
   { columns, style }: Pick<View, 'columns' | 'style'>,
 ): readonly string[] {
   const barOf = (load: number, width: number) =>
     imbalance?.mean === undefined
       ? bar(load, width)
-      : markedBar(load, Number(imbalance.mean) / largestWeight, width);
+      : markedBar(load, Number(imbalance.mean) / scaleMax, width);
   // Only strategy Cslb gives each node a weight, which is a combined CPU and memory load score.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
   const formatOf = (role: NodeEntry['role']) => ROLE_FORMATS[role] ?? 'cyan';
   const loadOf = ({ role, weight = 0, cpu, memory }: NodeEntry) => {
     if (role === 'Overloaded') return 1;
-    return hasWeights ? weight / largestWeight : Math.max(fractionOf(cpu), fractionOf(memory));
+    return hasWeights ? weight / scaleMax : Math.max(fractionOf(cpu), fractionOf(memory));
   };
   const table = (width: number, nameWidth: number) => {
     const all: readonly (ItemColumn<NodeEntry> | false)[] = [

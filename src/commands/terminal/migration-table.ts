@@ -7,7 +7,7 @@ import { GUEST, MIGRATION, nameColumn } from './guest-columns.ts';
 import type { View } from './live-screen.ts';
 import type { StatusObservation } from './observation.ts';
 import type { Style } from './style.ts';
-import { fit, type ItemColumn, tableOf } from './table.ts';
+import { fitsWidth, type ItemColumn, tableOf } from './table.ts';
 
 type Row = Pick<PlanEntry, 'type' | 'vmid' | 'name' | 'source' | 'target'> & {
   readonly memory?: string;
@@ -52,7 +52,7 @@ export function migrationTable(
   const tables = LAYOUTS.map((layout) => tableOf(shown, columnsOf(layout), style));
   const hidden = all.length - shown.length;
   return [
-    ...(tables.find((table) => fit(table, columns)) ?? tables.at(-1) ?? []),
+    ...(tables.find((table) => fitsWidth(table, columns)) ?? tables.at(-1) ?? []),
     ...(hidden > 0 ? [style('dim', `and ${hidden} more`)] : []),
   ];
 }

@@ -34,7 +34,7 @@ export function observe<P extends Pick<StoredPolicy, 'status'>>(
 ): Observation<P> {
   const { status = {} } = policy;
   const { migrations = [], nodes = [], history = [], plan } = status;
-  const taken = [...migrations, ...history].filter((entry) => plan && belongsToPlan(entry, plan.id));
+  const startedEntries = [...migrations, ...history].filter((entry) => plan && belongsToPlan(entry, plan.id));
   const waiting = status.activity === 'Migrating' ? (plan?.migrations ?? []) : [];
   const weights = nodes.map(({ weight }) => weight ?? 0);
   const evaluated = status.lastEvaluationTime !== before?.policy.status?.lastEvaluationTime;
@@ -48,7 +48,7 @@ export function observe<P extends Pick<StoredPolicy, 'status'>>(
     policy,
     imbalances: value === undefined ? imbalances : [...imbalances, value],
     maxWeight: Math.max(1, before?.maxWeight ?? 0, ...weights),
-    waiting: waiting.filter(({ vmid }) => !taken.some((entry) => entry.vmid === vmid)),
+    waiting: waiting.filter(({ vmid }) => !startedEntries.some((entry) => entry.vmid === vmid)),
     startTimes: new Map(started),
   };
 }

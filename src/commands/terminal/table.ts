@@ -109,7 +109,7 @@ function pad(cell: string, width: number, align: 'left' | 'right'): string {
 }
 
 /** Whether every line is shorter than the terminal's width. */
-export function fit(lines: readonly string[], columns: number): boolean {
+export function fitsWidth(lines: readonly string[], columns: number): boolean {
   return lines.every((line) => visibleLength(line) < columns);
 }
 

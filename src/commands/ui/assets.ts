@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import type { Metafile } from 'esbuild';
 
 /** The code that the browser runs. */
-export interface PageAssets {
+export interface UiAssets {
   readonly script: string;
   readonly style: string;
 }
@@ -11,12 +11,12 @@ export interface PageAssets {
  * Bundles the web UI from source and returns the assets. A release contains neither the UI sources nor a
  * bundler, so the build replaces this module with one that returns prebuilt assets.
  */
-export async function pageAssets(): Promise<PageAssets> {
+export async function pageAssets(): Promise<UiAssets> {
   return (await bundlePage()).assets;
 }
 
 /** Bundles `src/ui`. */
-export async function bundlePage(): Promise<{ readonly assets: PageAssets; readonly metafile: Metafile }> {
+export async function bundlePage(): Promise<{ readonly assets: UiAssets; readonly metafile: Metafile }> {
   const { build } = await import('esbuild');
   const { outputFiles, metafile } = await build({
     absWorkingDir: fileURLToPath(new URL('../../../', import.meta.url)),

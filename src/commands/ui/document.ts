@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { SavedPage } from '../../presentation/ui-data.ts';
-import type { PageAssets } from './assets.ts';
+import type { UiAssets } from './assets.ts';
 
 const ICON = `data:image/svg+xml,${encodeURIComponent(
   '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="4" cy="8" r="3" fill="#2f6fde"/><circle cx="12" cy="8" r="3" fill="#157a51"/></svg>',
@@ -31,10 +31,10 @@ function contentPolicy(script: string, style: string): string {
  * The Content Security Policy for the live web UI. It allows requests to the UI's own server, and forbids
  * embedding the UI in a frame.
  */
-export const LIVE_POLICY = `${contentPolicy("'self'", "'self'")}; connect-src 'self'; frame-ancestors 'none'`;
+export const LIVE_CSP = `${contentPolicy("'self'", "'self'")}; connect-src 'self'; frame-ancestors 'none'`;
 
 /** Returns the web UI as one self-contained HTML file. Guest names are embedded as JSON, never as markup. */
-export function savedDocument({ script, style }: PageAssets, page: SavedPage): string {
+export function savedDocument({ script, style }: UiAssets, page: SavedPage): string {
   // Escaping `<` keeps a name from closing the script element.
   const data = JSON.stringify(page).replaceAll('<', '\\u003c');
   const code = script.replaceAll('</script', '<\\/script');

@@ -1,42 +1,42 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReportContents } from '../../presentation/guest-reasons.ts';
-import type { ActionResult, PageAction, PageChanges, PageState } from '../../presentation/ui-data.ts';
+import type { ActionResult, UiAction, UiChanges, UiState } from '../../presentation/ui-data.ts';
 
 /** The web UI's backend: its data and its actions. */
-export interface PageFeed {
-  state(): PageState;
+export interface UiFeed {
+  state(): UiState;
   /** Calls `listener` on every change, and returns a function that unsubscribes. */
-  follow(listener: (changes: PageChanges) => void): () => void;
+  follow(listener: (changes: UiChanges) => void): () => void;
   /** Returns the guest reports of a cluster. */
   guests(cluster: string): Promise<readonly ReportContents[]>;
   /** Executes an action. Undefined if the UI is read-only. */
-  readonly act?: (action: PageAction) => Promise<ActionResult>;
+  readonly act?: (action: UiAction) => Promise<ActionResult>;
 }
 
 /** The observable state of a feed. */
-export interface PublishedState extends Pick<PageFeed, 'state' | 'follow'> {
+export interface PublishedState extends Pick<UiFeed, 'state' | 'follow'> {
   /** Updates the state, and sends the changed fields to the listeners. */
-  publish(found: Partial<PageState>): void;
+  publish(update: Partial<UiState>): void;
 }
 
-export function publishState(initial: PageState): PublishedState {
+export function publishState(initial: UiState): PublishedState {
   let state = initial;
-  const listeners = new Set<(changes: PageChanges) => void>();
+  const listeners = new Set<(changes: UiChanges) => void>();
   return {
     state: () => state,
     follow(listener) {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
-    publish(found) {
+    publish(update) {
       const before = new Map<string, unknown>(Object.entries(state));
-      const changed = Object.entries(found).filter(
+      const changed = Object.entries(update).filter(
         ([name, value]) => !isDeepStrictEqual(value, before.get(name)),
       );
       if (changed.length === 0) return;
       const known = new Map(state.clusters.map((cluster) => [cluster.id, cluster]));
-      state = { ...state, ...found };
-      const changes: PageChanges = Object.fromEntries(changed);
+      state = { ...state, ...update };
+      const changes: UiChanges = Object.fromEntries(changed);
       const clusters = changes.clusters && {
         clusters: state.clusters.map((cluster) =>
           isDeepStrictEqual(cluster, known.get(cluster.id)) ? cluster.id : cluster,

@@ -22,7 +22,7 @@ import {
 import { describeMissingPermission, explainAuthError } from '../kubectl/shared/auth-errors.ts';
 import type { CommandClient, KubernetesValues } from '../kubectl/shared/kubernetes-options.ts';
 import { readOperatorLease } from '../kubectl/shared/operator-lease.ts';
-import { type PageFeed, publishState } from './feed.ts';
+import { publishState, type UiFeed } from './feed.ts';
 
 /**
  * How often to probe the API server. Probes are needed because a broken watch can go unnoticed for minutes.
@@ -34,24 +34,24 @@ const DEBOUNCE_MS = 50;
 
 /**
  * Watches the objects that the user may read and feeds them to the web UI, until the signal is aborted.
- * @param home The namespace from `--namespace`, or else from the context.
+ * @param defaultNamespace The namespace from `--namespace`, or else from the context.
  * @throws OperatorError if the user may not list BalancePolicies
  */
 export async function createKubernetesFeed(
   client: CommandClient,
-  home: string,
+  defaultNamespace: string,
   values: KubernetesValues,
   clock: Clock,
   signal: AbortSignal,
-): Promise<PageFeed> {
-  const namespace = await visibleNamespace(client, home, values, signal);
+): Promise<UiFeed> {
+  const namespace = await visibleNamespace(client, defaultNamespace, values, signal);
   const watched = await watchObjects(client, namespace, clock, signal);
   const origin = client.context === undefined ? client.server : `Context ${client.context}`;
   const { state, publish, follow } = publishState({
     source: `${origin}, ${namespace === undefined ? 'all namespaces' : `namespace ${namespace}`}`,
     clusters: [],
-    trouble: null,
-    rights: {},
+    outage: null,
+    denials: {},
   });
   const denials = new Map<string, string | null>();
   let leaseReadAt = clock.now();
@@ -79,7 +79,7 @@ export async function createKubernetesFeed(
         isAllowed ? null : describeMissingPermission('patch', kind.plural, metadata.namespace),
       );
     }
-    publish({ rights: Object.fromEntries(denials) });
+    publish({ denials: Object.fromEntries(denials) });
   }
 
   async function refreshSoon(): Promise<void> {
@@ -106,10 +106,10 @@ export async function createKubernetesFeed(
       try {
         await probe();
         respondedAt = clock.now();
-        publish({ trouble: null });
+        publish({ outage: null });
       } catch (error) {
         if (signal.aborted) return;
-        publish({ trouble: { since: new Date(respondedAt).toISOString(), message: describeOutage(error) } });
+        publish({ outage: { since: new Date(respondedAt).toISOString(), message: describeOutage(error) } });
       }
     }
   }
@@ -199,13 +199,13 @@ function describeOutage(error: unknown): string {
  */
 async function visibleNamespace(
   client: CommandClient,
-  home: string,
+  defaultNamespace: string,
   { namespace, 'all-namespaces': wantsAll }: KubernetesValues,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const everywhere = { verb: 'list', kind: BALANCE_POLICIES, namespace: undefined } as const;
   const seesAll = wantsAll || (namespace === undefined && (await client.may(everywhere, signal)));
-  const visible = seesAll ? undefined : home;
+  const visible = seesAll ? undefined : defaultNamespace;
   try {
     await client.list(
       BALANCE_POLICIES,

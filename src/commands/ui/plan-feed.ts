@@ -20,7 +20,7 @@ import { type LoadedCluster, settingsFor } from '../plan/cluster-source.ts';
 import { type ExplainedPlan, explainPlan, type PlanOptions } from '../plan/explained-plan.ts';
 import { pageAssets } from './assets.ts';
 import { savedDocument } from './document.ts';
-import { type PageFeed, publishState } from './feed.ts';
+import { publishState, type UiFeed } from './feed.ts';
 
 export type ShownPlan = ExplainedPlan & {
   readonly failover?: FailoverView | undefined;
@@ -58,22 +58,22 @@ const FAILOVER_CPU_MS = 2_000;
  *   make the failover check cheap, so each node then gets a failover result even without
  *   `placement.failures`.
  */
-export async function explainForPage(
-  seen: LoadedCluster,
-  wanted: PlanOptions,
+export async function explainForUi(
+  loaded: LoadedCluster,
+  planOptions: PlanOptions,
   signal: AbortSignal,
   examinations?: ReadonlyMap<number, GuestExamination>,
 ): Promise<ShownPlan> {
-  const explained = await explainPlan(seen, wanted, signal, examinations);
-  const plan = { ...explained, conditions: conditionsOf(explained, seen) };
+  const explained = await explainPlan(loaded, planOptions, signal, examinations);
+  const plan = { ...explained, conditions: conditionsOf(explained, loaded) };
   const isRequired = plan.policy.spec.placement.failures !== undefined;
   if (!isRequired && examinations === undefined) return plan;
-  const settings = settingsFor(seen, plan.policy, wanted.proxlbTags);
+  const settings = settingsFor(loaded, plan.policy, planOptions.proxlbTags);
   const examine: LoadedCluster['examine'] = async ({ vmid }) =>
     examinations?.get(vmid) ?? { kind: 'Unread', detail: 'it has not been read yet' };
-  const facts = await seen.failoverFacts();
+  const facts = await loaded.failoverFacts();
   const check = await explainCheck(
-    { ...seen, ...(examinations && { examine }), failoverFacts: async () => facts },
+    { ...loaded, ...(examinations && { examine }), failoverFacts: async () => facts },
     settings,
     {},
     FAILOVER_CPU_MS,
@@ -104,7 +104,7 @@ function conditionsOf(
 }
 
 /** A web UI data source that shows the plans for one Proxmox cluster. It does not need Kubernetes. */
-export interface PlanFeed extends PageFeed {
+export interface PlanFeed extends UiFeed {
   show(plan: ShownPlan): void;
   /** Marks the data as stale until the next `show`. */
   fail(message: string, now: number): void;
@@ -116,8 +116,8 @@ export function createPlanFeed(source: string, first: ShownPlan): PlanFeed {
   const published = publishState({
     source,
     clusters: [viewOfflinePlan(first)],
-    trouble: null,
-    rights: undefined,
+    outage: null,
+    denials: undefined,
   });
   const { publish, state } = published;
   return {
@@ -127,17 +127,17 @@ export function createPlanFeed(source: string, first: ShownPlan): PlanFeed {
       latest = plan;
       samples = withSample(samples, plan);
       const loadSeries = viewLoadSeries({ loadSeries: samples }, REFRESH_MS);
-      publish({ clusters: [{ ...viewOfflinePlan(plan), loadSeries }], trouble: null });
+      publish({ clusters: [{ ...viewOfflinePlan(plan), loadSeries }], outage: null });
     },
     fail(message, now) {
-      const since = state().trouble?.since ?? new Date(now).toISOString();
-      publish({ trouble: { since, message } });
+      const since = state().outage?.since ?? new Date(now).toISOString();
+      publish({ outage: { since, message } });
     },
   };
 }
 
 /** Renders a plan as a self-contained HTML file. */
-export async function planPage(plan: ShownPlan): Promise<string> {
+export async function renderPlanHtml(plan: ShownPlan): Promise<string> {
   const date = new Date(plan.time).toISOString().slice(0, 16).replace('T', ' ');
   const state = createPlanFeed(`Read ${date} UTC`, plan).state();
   const guests = Object.fromEntries(state.clusters.map(({ id }) => [id, [contentsOf(plan)]]));

@@ -3,17 +3,17 @@ import { OperatorError } from '../../lib/errors.ts';
 import type { CommandIo } from '../command.ts';
 import type { OptionValues } from '../option-table.ts';
 import { pageAssets } from './assets.ts';
-import type { PageFeed } from './feed.ts';
+import type { UiFeed } from './feed.ts';
 import { hasDisplay, openBrowser } from './open-browser.ts';
-import { servePage } from './server.ts';
+import { startUiServer } from './server.ts';
 
 /** The options shared by the commands that serve the web UI. */
-export const PAGE_OPTIONS = {
+export const UI_OPTIONS = {
   'no-browser': { help: 'print the address instead of opening a browser' },
   port: { value: 'PORT', help: 'the port on 127.0.0.1; default: any free one' },
 } as const;
 
-export interface PageValues {
+export interface UiOptionValues {
   readonly 'no-browser'?: boolean | undefined;
   readonly port: number;
 }
@@ -22,15 +22,15 @@ export interface PageValues {
  * Parses `--port`. The default, 0, picks a free port.
  * @throws OperatorError `Usage`
  */
-export function portOf({ port = '0' }: OptionValues<typeof PAGE_OPTIONS>): number {
+export function portOf({ port = '0' }: OptionValues<typeof UI_OPTIONS>): number {
   if (/^\d{1,5}$/.test(port) && Number(port) < 65_536) return Number(port);
   throw new OperatorError('Usage', `--port '${port}': must be a number from 1 to 65535.`);
 }
 
 /** Serves the web UI until Ctrl-C. */
-export async function showPage(feed: PageFeed, values: PageValues, io: CommandIo): Promise<void> {
+export async function serveUi(feed: UiFeed, values: UiOptionValues, io: CommandIo): Promise<void> {
   const signal = io.stopSignal();
-  const server = await servePage(await pageAssets(), feed, values.port);
+  const server = await startUiServer(await pageAssets(), feed, values.port);
   const wantsBrowser = !values['no-browser'] && hasDisplay(io.env);
   const browser = wantsBrowser ? await openBrowser(server.address, io.env) : undefined;
   try {

@@ -3,13 +3,13 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { json } from 'node:stream/consumers';
 import { messageOf, OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { HEARTBEAT_MS, OBJECT_ACTIONS, type PageAction, SECRET_HEADER } from '../../presentation/ui-data.ts';
+import { HEARTBEAT_MS, OBJECT_ACTIONS, SECRET_HEADER, type UiAction } from '../../presentation/ui-data.ts';
 import { listen } from '../operator/http-server.ts';
-import type { PageAssets } from './assets.ts';
-import { LIVE_DOCUMENT, LIVE_POLICY } from './document.ts';
-import type { PageFeed } from './feed.ts';
+import type { UiAssets } from './assets.ts';
+import { LIVE_CSP, LIVE_DOCUMENT } from './document.ts';
+import type { UiFeed } from './feed.ts';
 
-export interface PageServer {
+export interface UiServer {
   /**
    * The URL to open. Its fragment holds the secret that authenticates the user, because browsers do not
    * include fragments in requests.
@@ -29,7 +29,7 @@ const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/;
  */
 const MAX_STREAMS = 2;
 const HEADERS = {
-  'content-security-policy': LIVE_POLICY,
+  'content-security-policy': LIVE_CSP,
   'cache-control': 'no-store',
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
@@ -46,7 +46,7 @@ const MAX_ACTION_BYTES = 4_096;
  * @param port 0 picks a free port.
  * @throws OperatorError `Usage` if the port cannot be used
  */
-export async function servePage(assets: PageAssets, feed: PageFeed, port: number): Promise<PageServer> {
+export async function startUiServer(assets: UiAssets, feed: UiFeed, port: number): Promise<UiServer> {
   const secret = randomBytes(32).toString('base64url');
   const opened = Promise.withResolvers<void>();
   let streams = 0;
@@ -123,7 +123,7 @@ function isSecret(given: string | readonly string[] | undefined, secret: string)
   return typeof given === 'string' && timingSafeEqual(digest(given), digest(secret));
 }
 
-async function readAction(request: IncomingMessage): Promise<PageAction | undefined> {
+async function readAction(request: IncomingMessage): Promise<UiAction | undefined> {
   if (Number(request.headers['content-length'] ?? Number.POSITIVE_INFINITY) > MAX_ACTION_BYTES)
     return undefined;
   const { kind, namespace, name, plan } = fieldsOf(await json(request).catch(() => undefined));

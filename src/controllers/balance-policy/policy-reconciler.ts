@@ -91,17 +91,22 @@ function isDeletedAndIdle({ metadata, status }: StoredPolicy): boolean {
  *
  * @param notReady If set, in-flight migrations are tracked and then this error is thrown.
  */
-async function runSteps(cycle: PolicyContext, notReady: OperatorError | undefined): Promise<ReconcileResult> {
-  await backfillSpecDigest(cycle.record);
-  const nextPollMs = await followMigrations(cycle, notReady);
-  const result = isBusy(cycle) ? await reportMigrating(cycle) : await evaluateWhenDue(cycle);
+async function runSteps(
+  policyContext: PolicyContext,
+  notReady: OperatorError | undefined,
+): Promise<ReconcileResult> {
+  await backfillSpecDigest(policyContext.record);
+  const nextPollMs = await followMigrations(policyContext, notReady);
+  const result = isBusy(policyContext)
+    ? await reportMigrating(policyContext)
+    : await evaluateWhenDue(policyContext);
   if (result.kind !== 'RequeueAfter' || nextPollMs === undefined) return result;
   return { ...result, milliseconds: Math.min(result.milliseconds, nextPollMs) };
 }
 
-async function evaluateWhenDue(cycle: PolicyContext): Promise<ReconcileResult> {
-  const { record, memory, clock, signal } = cycle;
-  cycle.host.releaseCluster();
+async function evaluateWhenDue(policyContext: PolicyContext): Promise<ReconcileResult> {
+  const { record, memory, clock, signal } = policyContext;
+  policyContext.host.releaseCluster();
   if (record.object.metadata.deletionTimestamp !== undefined) return { kind: 'Done' };
   if (record.status.activity === 'Migrating') {
     const conditions = withDrained(settlingConditions(ruleConflictOf(record)), record.policy);
@@ -109,24 +114,27 @@ async function evaluateWhenDue(cycle: PolicyContext): Promise<ReconcileResult> {
   }
   const milliseconds = evaluationDelayMs(record.policy, memory, clock.now());
   if (milliseconds > 0) return { kind: 'RequeueAfter', milliseconds };
-  const statsDelayMs = await statisticsDelayMs(cycle);
-  if (statsDelayMs === 0) return await evaluateAndStart(cycle);
+  const statsDelayMs = await statisticsDelayMs(policyContext);
+  if (statsDelayMs === 0) return await evaluateAndStart(policyContext);
   // Adopt running migrations that the status does not list before waiting for fresh statistics. If such a
   // migration ended during the wait, it would never be recorded.
-  if (mayAdopt(cycle) && (await adoptUntrackedMigrations(cycle, await cycle.readInventory(signal))))
-    return await reportMigrating(cycle);
+  if (
+    mayAdopt(policyContext) &&
+    (await adoptUntrackedMigrations(policyContext, await policyContext.readInventory(signal)))
+  )
+    return await reportMigrating(policyContext);
   return { kind: 'RequeueAfter', milliseconds: Math.min(statsDelayMs, SETTLE_POLL_MS) };
 }
 
-async function evaluateAndStart(cycle: PolicyContext): Promise<ReconcileResult> {
-  const { record, memory } = cycle;
-  const inventory = await evaluatePolicy(cycle);
-  const acts = memory.run !== undefined;
-  await continueRun(cycle, inventory);
+async function evaluateAndStart(policyContext: PolicyContext): Promise<ReconcileResult> {
+  const { record, memory } = policyContext;
+  const inventory = await evaluatePolicy(policyContext);
+  const hasRun = memory.run !== undefined;
+  await continueRun(policyContext, inventory);
   memory.announcedFailure = undefined;
-  if (isBusy(cycle)) return await reportMigrating(cycle);
-  if (acts) await storeActivity(record, 'Idle', nothingStartedConditions(ruleConflictOf(record)));
-  const milliseconds = Math.max(1_000, evaluationDelayMs(record.policy, memory, cycle.clock.now()));
+  if (isBusy(policyContext)) return await reportMigrating(policyContext);
+  if (hasRun) await storeActivity(record, 'Idle', nothingStartedConditions(ruleConflictOf(record)));
+  const milliseconds = Math.max(1_000, evaluationDelayMs(record.policy, memory, policyContext.clock.now()));
   return { kind: 'RequeueAfter', milliseconds };
 }
 

@@ -47,7 +47,7 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
     const current = new Map<string, number>();
     abandonedSince.set(source.store, current);
     for (const node of nodes.filter((each) => isAbandoned(source, each, options))) {
-      if (!(await isOurs(source, node, options, signal))) continue;
+      if (!(await mayRemoveMark(source, node, options, signal))) continue;
       const name = describeNode(node);
       const since = before?.get(name) ?? clock.monotonic();
       current.set(name, since);
@@ -113,7 +113,7 @@ function isAbandoned(source: NodeSource, node: KubernetesNode, options: SweepOpt
  * is removed only under two conditions: the node is a guest of this PveCluster, and no operator holds the
  * Proxmox cluster's reboot lock.
  */
-async function isOurs(
+async function mayRemoveMark(
   source: NodeSource,
   node: KubernetesNode,
   { clusters, kubernetesNodes }: SweepOptions,

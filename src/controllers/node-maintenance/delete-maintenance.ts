@@ -16,10 +16,10 @@ export async function finishDeletion(context: BaseMaintenanceContext): Promise<R
   const { record, clock } = context;
   const { namespace, name, finalizers = [] } = record.object.metadata;
   context.clusterLocks.release(maintenancePeer(record.object).key);
-  const left = await releaseForDeletion(context);
-  if (left) {
-    const { reason, stalled = false } = left;
-    const message = `${left.message} To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`;
+  const releaseFailure = await releaseForDeletion(context);
+  if (releaseFailure) {
+    const { reason, stalled = false } = releaseFailure;
+    const message = `${releaseFailure.message} To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`;
     const conditions = failedConditions({ reason, message, stalled, event: false, level: 'warn' }, [
       'Complete',
     ]);
@@ -44,16 +44,16 @@ export async function finishDeletion(context: BaseMaintenanceContext): Promise<R
 async function releaseForDeletion(context: BaseMaintenanceContext) {
   const { record, clusters, signal, logger } = context;
   const proxmox = clusterOfReboot(record.object, clusters)?.proxmox;
-  const left = await releaseHold(context, proxmox);
-  if (!left) return undefined;
+  const releaseFailure = await releaseHold(context, proxmox);
+  if (!releaseFailure) return undefined;
   const key = clusterKeyOf(record.object);
   const isOtherCluster = !proxmox && clusters.directory.get(key)?.kind === 'Ready';
   const isGone = clusters.cluster(key) === undefined && (!proxmox || isReleaseOverdue(context));
-  if (!isOtherCluster && !isGone) return left;
+  if (!isOtherCluster && !isGone) return releaseFailure;
   // The PveCluster is gone or points to another cluster, so the reboot lock can never be released. Give up on
   // the lock, or deleting a maintenance together with its PveCluster would hang.
-  logger.warn({ detail: left.message }, 'Could not release the lock of a deleted maintenance');
-  return (await releaseKubernetesNodes(context, record.object, signal)) && left;
+  logger.warn({ detail: releaseFailure.message }, 'Could not release the lock of a deleted maintenance');
+  return (await releaseKubernetesNodes(context, record.object, signal)) && releaseFailure;
 }
 
 /** Drops the in-memory state of a deleted maintenance. */

@@ -29,11 +29,11 @@ export async function storeFailedReconcile(
   dropRun({ memory: runMemory, announce }, messageOf(error));
   if (!rebooting) context.clusterLocks.release(own);
   memory.failingSince ??= clock.monotonic();
-  const isUnwanted = spec.suspend || isOperatorError(error, 'ClusterNotFound');
+  const shouldRelease = spec.suspend || isOperatorError(error, 'ClusterNotFound');
   // Release the reboot lock and cordons with `graceSignal`, because the reconcile's own signal is already
   // aborted if the reconcile timed out.
-  const left =
-    isUnwanted && !rebooting && record.status.hold
+  const releaseFailure =
+    shouldRelease && !rebooting && record.status.hold
       ? await releaseHold(
           { ...context, signal: graceSignal },
           clusterOfReboot(record.object, clusters)?.proxmox,
@@ -42,17 +42,18 @@ export async function storeFailedReconcile(
   const { hold, reboot, nodes = [] } = record.status;
   const isHolding = hold !== undefined || rebooting !== undefined;
   const isOverdue = isHolding && clock.monotonic() - memory.failingSince > timeoutOf(spec, 'reboot');
-  const needsPerson = isOverdue || left?.stalled === true || nodes.some(({ state }) => state === 'Failed');
+  const needsUser =
+    isOverdue || releaseFailure?.stalled === true || nodes.some(({ state }) => state === 'Failed');
   const howToRelease =
     isOverdue &&
     !rebooting &&
-    !isUnwanted &&
+    !shouldRelease &&
     `To release the lock and any cordons meanwhile: \`kubectl patch -n ${metadata.namespace} nmaint ${metadata.name} --type merge -p '{"spec":{"suspend":true}}'\`.`;
   return await storeFailure({ ...context, memory: runMemory }, error, {
     logMessage: 'Could not maintain nodes',
     conditions(failure) {
-      const stalled = failure.stalled || needsPerson;
-      const advice = present([left?.message, stalled && howToStart(reboot), howToRelease]);
+      const stalled = failure.stalled || needsUser;
+      const advice = present([releaseFailure?.message, stalled && howToStart(reboot), howToRelease]);
       const message =
         advice.length > 0 ? [asSentence(failure.message), ...advice].join(' ') : failure.message;
       return failedConditions({ ...failure, stalled, message }, ['Complete']);

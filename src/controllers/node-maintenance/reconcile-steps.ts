@@ -64,12 +64,12 @@ async function takeStep(context: MaintenanceContext): Promise<number> {
   if (notReady) throw notReady;
   const inventory = await migrations.readInventory(context.signal, context.ended);
   if (await resumeReboot(context, inventory)) return IMMEDIATE_REQUEUE_MS;
-  const left = await releaseIfIdle(context, inventory);
+  const releaseFailure = await releaseIfIdle(context, inventory);
   // Wait for a pending release, unless a node failed during its reboot. That node has to recover first,
   // because its guests may be Kubernetes nodes, which stay cordoned until they run again.
-  if (left && !(failed && record.status.reboot?.node === failed.name))
-    return await awaitRelease(context, left);
-  if (!inventory.quorate && failed) return await awaitRecovery(context, failed, left);
+  if (releaseFailure && !(failed && record.status.reboot?.node === failed.name))
+    return await awaitRelease(context, releaseFailure);
+  if (!inventory.quorate && failed) return await awaitRecovery(context, failed, releaseFailure);
   if (!inventory.quorate) throw notQuorate();
   const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
   const started = node ?? failed;
@@ -81,7 +81,7 @@ async function takeStep(context: MaintenanceContext): Promise<number> {
     );
   if (failed && isMember(failed)) {
     const recovery = await recoveryOf(context, failed, inventory);
-    if (!recovery) return await awaitRecovery(context, failed, left);
+    if (!recovery) return await awaitRecovery(context, failed, releaseFailure);
     context.memory.releasingSince = undefined;
     await record.store(recovery);
     return IMMEDIATE_REQUEUE_MS;
@@ -156,8 +156,8 @@ async function awaitRecovery(
 ): Promise<number> {
   const { spec, status } = context.record.object;
   // Keep a node that failed during its reboot in `status.nodes`, because its guests may still be down.
-  const mayBeLeft = status?.reboot?.node !== failed.name;
-  if (mayBeLeft && !matchesAnyGlob(spec.nodes, failed.name)) return await release(context, failed);
+  const mayBeRemoved = status?.reboot?.node !== failed.name;
+  if (mayBeRemoved && !matchesAnyGlob(spec.nodes, failed.name)) return await release(context, failed);
   return await report(context, { why, requeueMs: FAILED_POLL_MS });
 }
 
@@ -253,11 +253,11 @@ async function decide(
   const { record, clock } = context;
   const facts = await readPreRebootFacts(context, node, inventory);
   const wanted = nextStep(node, facts, clock.now());
-  const acts = wanted.kind === 'Drain' || wanted.kind === 'Reboot';
-  const claim = acts ? (awaitPolicies(context, facts) ?? claimCluster(context)) : undefined;
+  const isDisruptive = wanted.kind === 'Drain' || wanted.kind === 'Reboot';
+  const claim = isDisruptive ? (awaitPolicies(context, facts) ?? claimCluster(context)) : undefined;
   const step: Decision['step'] = claim ? { kind: 'Claim', why: claim } : wanted;
   const isWaiting = step.kind === 'Claim' || (step.kind === 'Wait' && !facts.pause);
-  if (!(isWaiting ? needsHold(record.object) : acts)) return { step, facts, inventory };
+  if (!(isWaiting ? needsHold(record.object) : isDisruptive)) return { step, facts, inventory };
   const lock = await holdLock(context, node.name, inventory);
   if (lock.kind === 'Taken') return { step, facts, inventory, lockTime: lock.time };
   if (lock.kind === 'Forbidden') return { step, facts, inventory };
@@ -317,10 +317,10 @@ async function executeStep(
       if (state === 'Drained' && isKubernetesDrainLate(context)) return await failNode(context, node, why);
       // The drain timeout keeps running while the node does not respond.
       const timed = withDrainTime(node, facts.unreadable !== undefined && state === 'Draining', now);
-      const wasSeen = facts.unreadable === undefined && facts.pause === undefined;
+      const wasRead = facts.unreadable === undefined && facts.pause === undefined;
       const entry = {
         ...inState(timed, state, now, { why, guests, notes }),
-        ...(!wasSeen && guestsOf(node)),
+        ...(!wasRead && guestsOf(node)),
       };
       return await report(context, { why, entry, requeueMs: requeueDelayFor(context, why) });
     }
@@ -343,7 +343,7 @@ async function executeStep(
       if (starts) dropRun(migrations, 'another node is being drained');
       const { drainTime: _, ...reset } = node;
       // The drain timer is cleared during a backup, because guests cannot migrate then.
-      const timed = withDrainTime(starts ? reset : node, !facts.isBackedUp, now);
+      const timed = withDrainTime(starts ? reset : node, !facts.isBackupRunning, now);
       const entry = inState(timed, 'Draining', now, { guests, notes });
       const returns = starts && record.object.spec.afterwards === 'Return';
       const away = guestsToReturn(record.object, node, guests, now);
@@ -354,7 +354,7 @@ async function executeStep(
         change: ({ reboot: __, ...status }) => ({ ...status, ...(returns && { away, awayFrom: name }) }),
         event: starts ? [message, ...notes].join(' ') : undefined,
         // Poll less often during a backup, which may take hours.
-        requeueMs: facts.isBackedUp ? WAITING_POLL_MS : REBOOT_POLL_MS,
+        requeueMs: facts.isBackupRunning ? WAITING_POLL_MS : REBOOT_POLL_MS,
       });
       await watchContainers(migrations);
       if (facts.drain) await startMigrations(context, inventory, facts.drain);

@@ -5,7 +5,13 @@ import type { ResourceKind } from '../../kubernetes/client/resource-kind.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Credentials } from '../../proxmox/client/settings.ts';
 import { CONFIG_MAPS, SECRETS, type StoredCluster } from '../../resources/kinds.ts';
-import { credentialsIn, decode, invalid, SECRET_TYPE, type SecretData } from '../../resources/secret-data.ts';
+import {
+  decodeSecretValue,
+  invalidCredentialsError,
+  parseSecretCredentials,
+  SECRET_TYPE,
+  type SecretData,
+} from '../../resources/secret-data.ts';
 import { type BoundTrust, boundTrust } from './secret-binding.ts';
 
 export interface Connection extends BoundTrust {
@@ -25,7 +31,7 @@ export async function readConnection(
   const { namespace } = cluster.metadata;
   const { name } = cluster.spec.credentialsSecretRef;
   const data = await readSecret(client, { namespace, name }, SECRET_TYPE, signal);
-  const credentials = credentialsIn(data, `Secret '${namespace}/${name}'`);
+  const credentials = parseSecretCredentials(data, `Secret '${namespace}/${name}'`);
   const trust = await boundTrust(cluster, data, () => readCaCertificate(client, cluster, signal));
   return { endpoints: cluster.spec.endpoints, credentials, ...trust };
 }
@@ -47,7 +53,7 @@ export async function readSecret(
     signal,
   );
   if (type === expectedType) return data;
-  throw invalid(
+  throw invalidCredentialsError(
     `Secret '${namespace}/${name}' is of type '${type}', it must be '${expectedType}': recreate it with --type=${expectedType}`,
   );
 }
@@ -63,16 +69,16 @@ async function readCaCertificate(
   const object = { namespace, name: ref.name };
   const pem =
     ref.kind === 'Secret'
-      ? decode((await read<SecretObject>(client, SECRETS, object, signal)).data?.[ref.key])
+      ? decodeSecretValue((await read<SecretObject>(client, SECRETS, object, signal)).data?.[ref.key])
       : certificateOf(await read<ConfigMapObject>(client, CONFIG_MAPS, object, signal), ref.key);
   if (pem) return pem;
-  throw invalid(
+  throw invalidCredentialsError(
     `${ref.kind} '${namespace}/${ref.name}' has no key '${ref.key}' with the CA's certificate in PEM form: put /etc/pve/pve-root-ca.pem of a node there`,
   );
 }
 
 function certificateOf(configMap: ConfigMapObject, key: string): string | undefined {
-  return configMap.data?.[key] ?? decode(configMap.binaryData?.[key]);
+  return configMap.data?.[key] ?? decodeSecretValue(configMap.binaryData?.[key]);
 }
 
 async function read<T extends KubernetesObject>(

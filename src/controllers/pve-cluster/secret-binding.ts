@@ -1,7 +1,7 @@
 import { PVE_CLUSTER_SETTINGS, type SettingNames } from '../../proxmox/client/settings.ts';
 import { isFingerprint, type TlsTrust } from '../../proxmox/client/tls-agent.ts';
 import type { StoredCluster } from '../../resources/kinds.ts';
-import { decode, invalid, type SecretData } from '../../resources/secret-data.ts';
+import { decodeSecretValue, invalidCredentialsError, type SecretData } from '../../resources/secret-data.ts';
 
 export interface BoundTrust extends TlsTrust {
   readonly settingNames?: SettingNames;
@@ -32,7 +32,7 @@ export async function boundTrust(
   const secret = `Secret '${cluster.metadata.namespace}/${cluster.spec.credentialsSecretRef.name}'`;
   const binding = (['ca.crt', 'fingerprints'] as const).find((key) => data[key] !== undefined);
   if (binding !== undefined && insecureSkipVerify === true) {
-    throw invalid(
+    throw invalidCredentialsError(
       `${secret} has the key \`${binding}\`, so its credentials go to no endpoint whose certificate is not verified: remove spec.tls.insecureSkipVerify`,
     );
   }
@@ -64,12 +64,12 @@ function describeUnbound(secret: string, { fingerprints, insecureSkipVerify }: P
 }
 
 function requireEndpoints({ spec }: StoredCluster, data: SecretData): void {
-  const bound = decode(data.endpoints);
+  const bound = decodeSecretValue(data.endpoints);
   if (bound === undefined) return;
   const allowed = splitList(bound).map(withoutTrailingSlash);
   const unlisted = spec.endpoints.find((endpoint) => !allowed.includes(withoutTrailingSlash(endpoint)));
   if (unlisted === undefined) return;
-  throw invalid(
+  throw invalidCredentialsError(
     `Secret '${spec.credentialsSecretRef.name}' may not be sent to '${unlisted}', its key \`endpoints\` does not list it: add it there or remove it from spec.endpoints`,
   );
 }
@@ -79,15 +79,15 @@ function requireEndpoints({ spec }: StoredCluster, data: SecretData): void {
  * without restricting anything.
  */
 function textOf(data: SecretData, key: 'ca.crt' | 'fingerprints', secret: string): string | undefined {
-  const value = decode(data[key]);
+  const value = decodeSecretValue(data[key]);
   if (value !== '') return value;
-  throw invalid(`${secret} has an empty key \`${key}\`: fill it or remove it`);
+  throw invalidCredentialsError(`${secret} has an empty key \`${key}\`: fill it or remove it`);
 }
 
 function fingerprintsIn(text: string, secret: string): readonly string[] {
   const fingerprints = splitList(text.toUpperCase());
   if (fingerprints.every(isFingerprint)) return fingerprints;
-  throw invalid(
+  throw invalidCredentialsError(
     `${secret} has something other than SHA-256 fingerprints in its key \`fingerprints\`: put them there as \`pvenode cert info\` shows them`,
   );
 }

@@ -10,7 +10,7 @@ export interface Permission {
 
 /** Whether the user has an RBAC permission. The review has no side effects, and any user may request it. */
 export async function hasPermission(
-  exchange: ApiTransport,
+  transport: ApiTransport,
   { verb, kind, namespace = '' }: Permission,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -22,6 +22,6 @@ export async function hasPermission(
     spec: { resourceAttributes: { verb, group, resource, namespace } },
   };
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
-  const { text } = await exchange.send({ method: 'POST', path, body }, signal);
+  const { text } = await transport.send({ method: 'POST', path, body }, signal);
   return JSON.parse(text).status.allowed === true;
 }

@@ -52,11 +52,11 @@ export const PODS: ResourceKind = { apiVersion: 'v1', plural: 'pods', kind: 'Pod
 export type ApiClient = ReturnType<typeof createApiClient>;
 
 export function createApiClient(options: ApiClientOptions) {
-  const exchange = createApiTransport(options);
+  const transport = createApiTransport(options);
 
   async function find(path: string, signal: AbortSignal): Promise<ApiResponse | undefined> {
     try {
-      return await exchange.send({ method: 'GET', path }, signal);
+      return await transport.send({ method: 'GET', path }, signal);
     } catch (error) {
       if (error instanceof ApiError && error.status === 404) return undefined;
       throw error;
@@ -89,7 +89,7 @@ export function createApiClient(options: ApiClientOptions) {
     ): Promise<ObjectList<T>> {
       const accept = metadataOnly ? { accept: METADATA_LIST } : {};
       const path = resourcePath(kind, namespace);
-      return toList<T>(kind, await exchange.send({ method: 'GET', path, query, ...accept }, signal));
+      return toList<T>(kind, await transport.send({ method: 'GET', path, query, ...accept }, signal));
     },
 
     /**
@@ -103,7 +103,7 @@ export function createApiClient(options: ApiClientOptions) {
     ): AsyncGenerator<WatchEvent<T>, void, void> {
       const query = { watch: 'true', allowWatchBookmarks: 'true', resourceVersion, timeoutSeconds };
       const request = { method: 'GET', path: resourcePath(kind, namespace), query } as const;
-      for await (const line of exchange.streamLines(
+      for await (const line of transport.streamLines(
         request,
         (timeoutSeconds + GRACE_SECONDS) * 1_000,
         signal,
@@ -123,7 +123,7 @@ export function createApiClient(options: ApiClientOptions) {
       fieldManager: string,
       signal: AbortSignal,
     ): Promise<T> {
-      return await applyStatus<T>(exchange, kind, object, fieldManager, signal);
+      return await applyStatus<T>(transport, kind, object, fieldManager, signal);
     },
 
     async create<T extends NewKubernetesObject>(
@@ -132,13 +132,13 @@ export function createApiClient(options: ApiClientOptions) {
       signal: AbortSignal,
     ): Promise<T & KubernetesObject> {
       const path = resourcePath(kind, object.metadata.namespace);
-      return toObject(kind, await exchange.send({ method: 'POST', path, body: object }, signal));
+      return toObject(kind, await transport.send({ method: 'POST', path, body: object }, signal));
     },
 
     /** Replaces an object. Fails with `Conflict` when its `metadata.resourceVersion` is no longer current. */
     async update<T extends KubernetesObject>(kind: ResourceKind, object: T, signal: AbortSignal): Promise<T> {
       const path = pathOf(kind, object.metadata);
-      return toObject(kind, await exchange.send({ method: 'PUT', path, body: object }, signal));
+      return toObject(kind, await transport.send({ method: 'PUT', path, body: object }, signal));
     },
 
     /** Sends a JSON merge patch. A `Conflict` is possible only if `body` sets `metadata.resourceVersion`. */
@@ -150,12 +150,12 @@ export function createApiClient(options: ApiClientOptions) {
     ): Promise<T> {
       const contentType = 'application/merge-patch+json';
       const request = { method: 'PATCH', path: pathOf(kind, object), contentType, body } as const;
-      return toObject<T>(kind, await exchange.send(request, signal));
+      return toObject<T>(kind, await transport.send(request, signal));
     },
 
     /** Deletes an object. Fails with `ObjectGone` if it does not exist. */
     async delete(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void> {
-      await exchange.send({ method: 'DELETE', path: pathOf(kind, object) }, signal);
+      await transport.send({ method: 'DELETE', path: pathOf(kind, object) }, signal);
     },
 
     /** Evicts a pod. Fails with status 429 while a PodDisruptionBudget forbids the eviction. */
@@ -174,7 +174,7 @@ export function createApiClient(options: ApiClientOptions) {
         deleteOptions,
       };
       const path = `${resourcePath(PODS, namespace, name)}/eviction`;
-      await exchange.send({ method: 'POST', path, body }, signal);
+      await transport.send({ method: 'POST', path, body }, signal);
     },
   };
 }

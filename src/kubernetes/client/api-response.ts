@@ -28,12 +28,12 @@ export function toObject<T extends KubernetesObject>(kind: ResourceKind, respons
 
 export function toList<T extends KubernetesObject>(kind: ResourceKind, response: ApiResponse): ObjectList<T> {
   const { metadata, items } = toDocument(response);
-  const { resourceVersion, continue: more } = fieldsOf(metadata);
+  const { resourceVersion, continue: continueToken } = fieldsOf(metadata);
   // In a metadata-only list, the API server encodes empty `items` as null.
   if (typeof resourceVersion !== 'string' || !(Array.isArray(items) || items === null)) {
     throw contentError(response, `something that is not a list of ${kind.plural}`);
   }
-  const next = textOf(more);
+  const next = textOf(continueToken);
   return {
     items: listOf(items).map((item) => asObject<T>(kind, response, item)),
     resourceVersion,

@@ -15,7 +15,7 @@ import { type ResourceKind, resourcePath } from './resource-kind.ts';
  * `conditionTypes`, this function then removes the leftover fields with a merge patch.
  */
 export async function applyStatus<T extends KubernetesObject>(
-  exchange: ApiTransport,
+  transport: ApiTransport,
   kind: ResourceKind,
   object: KubernetesObject & { readonly status: object },
   fieldManager: string,
@@ -26,7 +26,7 @@ export async function applyStatus<T extends KubernetesObject>(
   async function patch(contentType: string, body: object, query: Readonly<Record<string, string>>) {
     const path = `${objectPath}/status`;
     const request = { method: 'PATCH', path, query: { fieldManager, ...query }, contentType, body } as const;
-    return toObject<T>(kind, await exchange.send(request, signal));
+    return toObject<T>(kind, await transport.send(request, signal));
   }
 
   /** Removes stored fields that the new status lacks. Returns undefined if there are none. */
@@ -42,7 +42,7 @@ export async function applyStatus<T extends KubernetesObject>(
     applied = await patch('application/apply-patch+yaml', object, { force: 'true' });
   } catch (error) {
     if (!kind.conditionTypes || !(error instanceof ApiError) || error.status !== 422) throw error;
-    const stored = toObject<T>(kind, await exchange.send({ method: 'GET', path: objectPath }, signal));
+    const stored = toObject<T>(kind, await transport.send({ method: 'GET', path: objectPath }, signal));
     const cleaned = await removeLeftovers(stored, object.metadata.resourceVersion);
     if (!cleaned) throw error;
     return cleaned;

@@ -8,14 +8,14 @@ import { type ResourceKind, resourcePath } from './resource-kind.ts';
  * apply the object, such as Helm 4, can then take them over without a conflict.
  */
 export async function disownFields(
-  exchange: ApiTransport,
+  transport: ApiTransport,
   kind: ResourceKind,
   { namespace, name }: NamespacedName,
   manager: string,
   signal: AbortSignal,
 ): Promise<void> {
   const path = resourcePath(kind, namespace, name);
-  const { text } = await exchange.send({ method: 'GET', path }, signal);
+  const { text } = await transport.send({ method: 'GET', path }, signal);
   const { managedFields = [] }: V1ObjectMeta = JSON.parse(text).metadata;
   const index = managedFields.findIndex((entry) => entry.manager === manager && entry.operation === 'Update');
   if (index < 0) return;
@@ -27,5 +27,5 @@ export async function disownFields(
     { op: 'remove', path: entry },
   ];
   const contentType = 'application/json-patch+json';
-  await exchange.send({ method: 'PATCH', path, contentType, body }, signal);
+  await transport.send({ method: 'PATCH', path, contentType, body }, signal);
 }

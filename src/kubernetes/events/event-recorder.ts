@@ -55,9 +55,9 @@ export function createEventRecorder({ client, component, instance, clock, logger
     const key = JSON.stringify([object.metadata.uid, event.type, event.reason, event.action, event.message]);
     const now = clock.now();
     const last = known.get(key);
-    const continues = last && Math.abs(now - last.lastSeen) <= SERIES_WINDOW_MS;
+    const isSameSeries = last && Math.abs(now - last.lastSeen) <= SERIES_WINDOW_MS;
     const times = { firstSeen: now, lastSeen: now };
-    const series = continues
+    const series = isSameSeries
       ? last
       : { object, event, suffix: nextSuffix(), ...times, count: 0, isStored: false };
     series.count += 1;
@@ -140,8 +140,8 @@ export function createEventRecorder({ client, component, instance, clock, logger
     /** Accepts no more events, and sends the queued ones for at most `milliseconds`. */
     async stop(milliseconds: number): Promise<void> {
       stopped = true;
-      const bound = clock.sleep(milliseconds, stopping.signal).catch(() => undefined);
-      await Promise.race([sending, bound]);
+      const deadline = clock.sleep(milliseconds, stopping.signal).catch(() => undefined);
+      await Promise.race([sending, deadline]);
       stopping.abort(new Error('the event recorder was stopped'));
       await sending;
       if (queue.size > 0) logger.warn({ events: queue.size }, 'Dropped events on shutdown');

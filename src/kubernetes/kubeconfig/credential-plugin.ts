@@ -37,11 +37,11 @@ export async function runCredentialPlugin(
   }
   const interactive = interactiveMode !== 'Never' && hasTerminal;
   const spec = { ...(provideClusterInfo === true && { cluster: clusterInfo(cluster) }), interactive };
-  const given = listOf(exec.env).map(fieldsOf);
+  const pluginEnv = listOf(exec.env).map(fieldsOf);
   const child = spawn(program, listOf(exec.args).map(String), {
     env: {
       ...env,
-      ...Object.fromEntries(given.map((entry) => [String(entry.name), textOf(entry.value) ?? ''])),
+      ...Object.fromEntries(pluginEnv.map((entry) => [String(entry.name), textOf(entry.value) ?? ''])),
       KUBERNETES_EXEC_INFO: JSON.stringify({ kind: 'ExecCredential', apiVersion, spec }),
     },
     stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
@@ -79,12 +79,12 @@ function credentialsOf(status: Fields, command: string): ExpiringCredentials {
 /** The field `spec.cluster` of an ExecCredential. */
 function clusterInfo({ caFile, caData, written = {} }: KubeCluster): object {
   const { 'certificate-authority': _, extensions, ...fields } = written;
-  const own = listOf(extensions)
+  const execExtension = listOf(extensions)
     .map(fieldsOf)
     .find(({ name }) => name === 'client.authentication.k8s.io/exec');
   return {
     ...fields,
     'certificate-authority-data': bufferFromFileOrString(caFile, caData)?.toString('base64'),
-    config: own?.extension ?? null,
+    config: execExtension?.extension ?? null,
   };
 }

@@ -36,9 +36,9 @@ const STRING_KEYS = ['name', 'cluster', 'user', 'namespace', 'current-context'];
  */
 export function parseKubeconfig(text: string, path: string): KubeConfig {
   const file = resolve(path);
-  const named = (key: unknown, value: unknown) =>
+  const reviveStrings = (key: unknown, value: unknown) =>
     STRING_KEYS.includes(String(key)) && typeof value !== 'object' ? String(value) : value;
-  const root = fieldsOf(parse(text, named, { version: '1.1', logLevel: 'error' }));
+  const root = fieldsOf(parse(text, reviveStrings, { version: '1.1', logLevel: 'error' }));
   const written = (list: string, name: string) =>
     listOf(root[list])
       .map(fieldsOf)

@@ -79,11 +79,11 @@ function cached<T>(get: () => Promise<T>, isFresh: (value: T) => boolean): Sourc
   let known: Promise<T> | undefined;
   return {
     async get() {
-      const asked = known;
-      const value = await asked?.catch(() => undefined);
+      const previous = known;
+      const value = await previous?.catch(() => undefined);
       if (value !== undefined && isFresh(value)) return value;
       // If another request has started a refresh in the meantime, reuse that refresh.
-      const next = known === undefined || known === asked ? get() : known;
+      const next = known === undefined || known === previous ? get() : known;
       known = next;
       return next;
     },

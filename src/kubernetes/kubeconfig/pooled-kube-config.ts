@@ -48,9 +48,9 @@ export class PooledKubeConfig extends KubeConfig {
 const KEEP_ALIVE = { keepAliveInitialDelay: 30_000 };
 
 function createPool(options: DispatcherOptions): Dispatcher {
-  const given = 'uri' in options ? options.requestTls : 'connect' in options && options.connect;
+  const tlsOptions = 'uri' in options ? options.requestTls : 'connect' in options && options.connect;
   // The cast is safe: the option types of client-node and undici differ only in allowing undefined.
-  const tls = { ...given, ...KEEP_ALIVE } as buildConnector.BuildOptions;
+  const tls = { ...tlsOptions, ...KEEP_ALIVE } as buildConnector.BuildOptions;
   // No HTTP/2: a single dead connection would block every request and watch that shares it.
   if (!('uri' in options)) return new Agent({ connect: tls, allowH2: false });
   if (options.type === 'proxy') return new ProxyAgent({ uri: options.uri, requestTls: tls, allowH2: false });

@@ -1,7 +1,7 @@
 /** Names the first items, and how many more there are: `pve1, pve2, pve3, pve4, pve5 and 7 more`. */
-export function abbreviateList(items: readonly string[], named = 5, separator = ', '): string {
-  const more = items.length - named;
-  return items.slice(0, named).join(separator) + (more > 0 ? ` and ${more} more` : '');
+export function abbreviateList(items: readonly string[], maxItems = 5, separator = ', '): string {
+  const more = items.length - maxItems;
+  return items.slice(0, maxItems).join(separator) + (more > 0 ? ` and ${more} more` : '');
 }
 
 /** Formats a count with its noun: `1 guest` or `3 guests`. */

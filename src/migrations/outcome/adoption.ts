@@ -42,11 +42,11 @@ export async function adoptUntrackedMigrations(
   const unrecorded = (user: string) =>
     untrackedMigrations(recorded, inventory.runningMigrations, user, memory.ended);
   const requests = await requestsToHa(context, unrecorded(HA_USER));
-  const lost = [...unrecorded(proxmox.user), ...requests];
-  const entries = lost.flatMap((task) => adoptedEntry(context, task, inventory) ?? []);
+  const untrackedTasks = [...unrecorded(proxmox.user), ...requests];
+  const entries = untrackedTasks.flatMap((task) => adoptedEntry(context, task, inventory) ?? []);
   // If a new task has not logged its target node yet, fail and retry instead of planning. After the first
   // plan, the task could no longer be adopted.
-  const unclear = lost.find(
+  const unclear = untrackedTasks.find(
     ({ target, startTime }) => target === undefined && inventory.proxmoxTime - startTime < LOG_DELAY_MS,
   );
   if (unclear && entries.length === 0) {

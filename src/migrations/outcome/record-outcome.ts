@@ -5,7 +5,7 @@ import { guestMovesOf, movedGuests } from '../record/companions.ts';
 import { withCooldown } from '../record/cooldowns.ts';
 import { withDepartures } from '../record/departures.ts';
 import { withTargetOutcome } from '../record/failing-targets.ts';
-import { withHarmedGuests } from '../record/hard-to-migrate.ts';
+import { withHardToMigrateGuests } from '../record/hard-to-migrate.ts';
 import {
   belongsToPlan,
   type MigrationEnd,
@@ -88,7 +88,12 @@ export async function recordEnd(
     const now = clock.now();
     const withCooldowns = movedGuests(entry).reduce(
       (status, guest) => withCooldown(status, guest, end.outcome, cooldownMs, now),
-      withHarmedGuests(isInconclusive ? ended : withTargetOutcome(ended, entry.target, end), entry, end, now),
+      withHardToMigrateGuests(
+        isInconclusive ? ended : withTargetOutcome(ended, entry.target, end),
+        entry,
+        end,
+        now,
+      ),
     );
     if (end.outcome !== 'Succeeded') return withCooldowns;
     const moves = guestMovesOf(entry).map((move) => ({ ...move, millisecondsAgo: 0 }));

@@ -31,11 +31,11 @@ export function watchIfFailed({ watched }: MigrationMemory, ended: HistoryEntry)
 export async function watchContainers(context: MigrationContext): Promise<number | undefined> {
   const { record, memory, proxmox, signal } = context;
   for (const entry of record.status.history ?? []) watchIfFailed(memory, entry);
-  const left = [...memory.watched].flatMap(([key, entry]) => (entry ? [{ key, entry }] : []));
-  if (left.length === 0) return undefined;
+  const stillWatched = [...memory.watched].flatMap(([key, entry]) => (entry ? [{ key, entry }] : []));
+  if (stillWatched.length === 0) return undefined;
   const proxmoxTime = await proxmox.readTime(signal);
   let watching = false;
-  for (const { key, entry } of left) {
+  for (const { key, entry } of stillWatched) {
     // Allow one final poll after the watch period.
     const isRecent = Math.abs(proxmoxTime - Date.parse(entry.endTime)) < WATCH_PERIOD_MS + POLL_MS;
     if (isRecent && (await isStillWatched(context, entry))) watching = true;

@@ -73,13 +73,13 @@ export async function makeCachedPlan(
    * changed.
    */
   async function reread(guests: readonly Guest[], minAgeMs: number): Promise<boolean> {
-    const due = guests
+    const staleGuests = guests
       .filter((guest) => earlier.has(guest.vmid) && ageOf(guest) >= minAgeMs)
       .sort((left, right) => ageOf(right) - ageOf(left))
       .slice(0, rereadsLeft);
-    rereadsLeft -= due.length;
-    const before = due.map(({ vmid }) => examinations.get(vmid));
-    return !isDeepStrictEqual(before, await Promise.all(due.map(examine)));
+    rereadsLeft -= staleGuests.length;
+    const before = staleGuests.map(({ vmid }) => examinations.get(vmid));
+    return !isDeepStrictEqual(before, await Promise.all(staleGuests.map(examine)));
   }
 
   // Never use cached data for guests on a node that is being drained. If such a guest were wrongly considered
@@ -119,9 +119,9 @@ function decisiveGuests(plan: Plan, cluster: Cluster, settings: BalanceSettings)
   const moved = cluster.guests.filter(({ vmid }) => targets.has(vmid));
   if (plan.exhausted === undefined && plan.unmet.after === 0) return moved;
   const index = indexCluster(cluster, settings);
-  const held = plan.skipped
+  const blockedGuests = plan.skipped
     .filter(({ vmid, block }) => block !== 'NoGain' && block !== 'NoRoom' && !targets.has(vmid))
     .flatMap(({ vmid }) => index.guest(vmid) ?? [])
     .filter((guest) => guestBlock(guest, index, settings) === undefined);
-  return [...moved, ...held];
+  return [...moved, ...blockedGuests];
 }

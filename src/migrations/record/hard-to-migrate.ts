@@ -19,7 +19,7 @@ const MAX_ENTRIES = 128;
  * If the migration did not converge or had a long downtime, adds its VMs to the list. This applies even to a
  * migration that eventually succeeded.
  */
-export function withHarmedGuests<S extends MigrationRecord>(
+export function withHardToMigrateGuests<S extends MigrationRecord>(
   status: S,
   entry: MigrationEntry,
   end: MigrationEnd,

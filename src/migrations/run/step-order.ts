@@ -47,8 +47,8 @@ export function readinessOf(step: GuestMove, { before, inFlight, ended, relation
   }
   const sameTarget = before.find(({ target }) => target === step.target);
   if (sameTarget) return waits(`guest ${sameTarget.vmid} comes to ${step.target} first`);
-  const bound = before.find(({ vmid }) => relations.shareRule(vmid, step.vmid));
-  if (bound) return waits(`guest ${bound.vmid} of the same rule goes first`);
+  const sameRule = before.find(({ vmid }) => relations.shareRule(vmid, step.vmid));
+  if (sameRule) return waits(`guest ${sameRule.vmid} of the same rule goes first`);
   for (const { vmid } of inFlight) {
     const relation = relations.concurrencyConflict(vmid, step.vmid);
     if (relation !== undefined) return waits(`guest ${vmid}${relation} is being migrated`);

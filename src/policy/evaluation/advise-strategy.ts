@@ -26,13 +26,13 @@ const UNDECIDED_RETRY_MS = 240_000;
  * @param planFor Makes a plan for the given policy, in the same way as a regular evaluation.
  */
 export async function withStrategyAdvice(
-  cycle: EvaluationContext,
+  context: EvaluationContext,
   live: LivePlan,
   planFor: (policy: Policy, optimizeContext: EvaluationContext) => Promise<LivePlan>,
 ): Promise<LivePlan> {
   if (!isCslbStuck(live.plan) || live.coolingUntil !== undefined) return live;
-  const { memory, clock, signal } = cycle;
-  const policy = cycle.record.policy;
+  const { memory, clock, signal } = context;
+  const policy = context.record.policy;
   const now = clock.monotonic();
   const subject = { specDigest: specDigest(policy.spec), placementDigest: placementDigest(live.cluster) };
   const advised = (advice: string): LivePlan => ({ ...live, plan: { ...live.plan, advice } });
@@ -50,7 +50,7 @@ export async function withStrategyAdvice(
   try {
     // Give Optimize its own copy of `memory.examinations`. Planning overwrites that map, and the next Cslb
     // plan needs the original contents.
-    const optimizeContext = { ...cycle, memory: { ...memory, examinations: new Map(memory.examinations) } };
+    const optimizeContext = { ...context, memory: { ...memory, examinations: new Map(memory.examinations) } };
     const { plan } = await planFor(
       { ...policy, spec: { ...policy.spec, strategy: 'Optimize' } },
       optimizeContext,

@@ -62,37 +62,39 @@ export interface EvaluationOptions {
  * case this function only adds ("adopts") them to the status, and planning waits until they end.
  */
 export async function evaluatePolicy(
-  cycle: EvaluationContext,
+  context: EvaluationContext,
   { presentLoads = false, terms }: EvaluationOptions = {},
 ): Promise<Inventory> {
-  const { record, memory, proxmox, host } = cycle;
-  const inventory = await readQuorateInventory(cycle);
+  const { record, memory, proxmox, host } = context;
+  const inventory = await readQuorateInventory(context);
   const { cluster, proxmoxTime } = inventory;
-  const now = cycle.clock.now();
-  if (mayAdopt(cycle) && (await adoptUntrackedMigrations(cycle, inventory))) return inventory;
+  const now = context.clock.now();
+  if (mayAdopt(context) && (await adoptUntrackedMigrations(context, inventory))) return inventory;
   const policy = record.policy;
   const { spec } = policy;
-  const others = cycle.others();
+  const others = context.others();
   const untracked = untrackedMigrations(
     others.entries,
     inventory.runningMigrations,
     proxmox.user,
     memory.ended,
   );
-  const seesAllGuests = spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(cycle.signal));
+  const seesAllGuests =
+    spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(context.signal));
   const failoverFacts =
     spec.placement.failures === undefined
       ? undefined
-      : await proxmox.readFailoverFacts(inventory, isEvaluationRequested(policy), cycle.signal);
+      : await proxmox.readFailoverFacts(inventory, isEvaluationRequested(policy), context.signal);
   // A user can clear `status.failingTargets` with the `retry-nodes` annotation.
   const failingTargets = isRetryRequested(policy)
     ? []
     : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
-  const before = mergeHardToMigrate(recordForeignMoves(cycle, inventory, now), others, now);
+  const before = mergeHardToMigrate(recordForeignMoves(context, inventory, now), others, now);
   const marked = { ...inventory, cluster: markHardToMigrate({ ...cluster, failoverFacts }, before) };
   const planFor = async (wanted: Policy, planContext: EvaluationContext) =>
     planMigrations(planContext, {
-      inventory: !presentLoads && usesCpuHistory(wanted.spec) ? await withCpuHistory(cycle, marked) : marked,
+      inventory:
+        !presentLoads && usesCpuHistory(wanted.spec) ? await withCpuHistory(context, marked) : marked,
       settings: { ...settingsOf(wanted, now), terms },
       loadWindowMs: presentLoads ? 0 : loadWindowOf(wanted.spec),
       // Cooldowns from other policies and maintenances apply too.
@@ -101,15 +103,15 @@ export async function evaluatePolicy(
         departures: [...(before.departures ?? []), ...others.departures],
         failingTargets: [...failingTargets, ...others.failingTargets],
       },
-      planner: cycle.planner,
+      planner: context.planner,
       isRequested: isEvaluationRequested(policy),
       tenant: host?.tenant ?? '',
     });
-  const live = await withStrategyAdvice(cycle, await planFor(policy, cycle), planFor);
+  const live = await withStrategyAdvice(context, await planFor(policy, context), planFor);
   const proposal = propose(policy, live, now);
   const { id: planId, migrations } = proposal;
   const evaluation = evaluationOf(proposal.latestPlan, before.evaluation, now);
-  const activity = decideActivity(cycle, {
+  const activity = decideActivity(context, {
     proposal,
     inventory,
     imbalancedSince: Date.parse(evaluation.imbalancedSince ?? formatTime(now)),
@@ -118,14 +120,14 @@ export async function evaluatePolicy(
   });
   const acts = activity.kind === 'Acting' && migrations.length > 0;
   const found = { before, proposal, live, activity, acts, evaluation, failingTargets, seesAllGuests };
-  await storeEvaluation(cycle, found);
+  await storeEvaluation(context, found);
   memory.ended.clear();
   memory.knownApproval = proposal.approved ? planId : undefined;
   host?.reportGuests(live, { ...proposal.latestPlan, migrations });
-  announce(cycle, proposal, before);
+  announce(context, proposal, before);
   const run = { planId, migrations, settings: live.settings, specDigest: specDigest(spec) };
   const { countsTowardsDailyLimit = false } = proposal.statusFields.plan ?? {};
-  if (acts) startRun(cycle, { ...run, countsTowardsDailyLimit });
+  if (acts) startRun(context, { ...run, countsTowardsDailyLimit });
   else host?.releaseCluster();
   return inventory;
 }

@@ -47,8 +47,9 @@ export function summarizeNodeFailover(nodes: readonly NodeView[]): string | unde
     if (names.length === 0) return [];
     return `${answer} for ${names.length > MAX_NAMED ? `${names.length} nodes` : names.join(', ')}.`;
   });
-  const lossy = nodes.filter(({ failover }) => failover?.guestsDown).length;
-  const caveat = lossy > 0 && `On ${lossy} of these, some guests would stay down.`;
+  const nodesWithGuestsDown = nodes.filter(({ failover }) => failover?.guestsDown).length;
+  const caveat =
+    nodesWithGuestsDown > 0 && `On ${nodesWithGuestsDown} of these, some guests would stay down.`;
   return present([...parts, caveat]).join(' ') || undefined;
 }
 

@@ -60,28 +60,28 @@ type LoginBackoff = ReturnType<typeof createLoginBackoff>;
  * with new credentials tries them immediately.
  */
 export function createLoginBackoff(clock: Pick<Clock, 'monotonic'>, random: () => number) {
-  let refusal: { readonly error: OperatorError; readonly until: number } | undefined;
+  let lastRejection: { readonly error: OperatorError; readonly until: number } | undefined;
   let rejections = 0;
 
   function isBackingOff(): boolean {
-    return refusal !== undefined && clock.monotonic() < refusal.until;
+    return lastRejection !== undefined && clock.monotonic() < lastRejection.until;
   }
 
   return {
     /** Throws the last authentication error if the backoff is still active. */
     check(): void {
-      if (refusal && isBackingOff()) throw refusal.error;
+      if (lastRejection && isBackingOff()) throw lastRejection.error;
     },
     refused(error: OperatorError): void {
       // Concurrent requests are all rejected, but count as one failure.
       if (isBackingOff()) return;
       // The delays are 5 s, 20 s, 80 s and then 5 minutes.
       const delayMs = exponentialBackoff(2 * rejections, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
-      refusal = { error, until: clock.monotonic() + withJitter(delayMs, JITTER, random) };
+      lastRejection = { error, until: clock.monotonic() + withJitter(delayMs, JITTER, random) };
       rejections += 1;
     },
     accepted(): void {
-      refusal = undefined;
+      lastRejection = undefined;
       rejections = 0;
     },
   };
@@ -139,7 +139,7 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
   const { username, password, clock, logger, redaction, loginBackoff } = options;
   let user = username;
   let ticket: Ticket | undefined;
-  let obtaining: Promise<Ticket> | undefined;
+  let pendingTicket: Promise<Ticket> | undefined;
 
   async function obtain(): Promise<Ticket> {
     const current = ticket;
@@ -209,10 +209,10 @@ export function createTicketAuthentication(options: TicketAuthenticationOptions)
     async headers(signal) {
       signal.throwIfAborted();
       if (ticket && clock.monotonic() < ticket.renewAt) return ticket;
-      obtaining ??= obtain().finally(() => {
-        obtaining = undefined;
+      pendingTicket ??= obtain().finally(() => {
+        pendingTicket = undefined;
       });
-      return await orAborted(obtaining, signal);
+      return await orAborted(pendingTicket, signal);
     },
     refused({ read }) {
       // Another call may have replaced the ticket already.

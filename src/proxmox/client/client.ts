@@ -48,11 +48,11 @@ export interface ProxmoxClient extends ProxmoxReader {
    * Sends a POST at most once, and tries another endpoint only if no connection was made. A login or a full
    * queue may delay the request, so `maySend` is checked right before sending. Never throws.
    */
-  post(path: string, form: Query, signal?: AbortSignal, maySend?: () => boolean): Promise<PostOutcome>;
+  post(path: string, form: Query, signal?: AbortSignal, maySend?: () => boolean): Promise<WriteOutcome>;
   /** Sends a PUT, with the same guarantees as `post`. */
-  put(path: string, form: Query, signal?: AbortSignal, maySend?: () => boolean): Promise<PostOutcome>;
+  put(path: string, form: Query, signal?: AbortSignal, maySend?: () => boolean): Promise<WriteOutcome>;
   /** Sends a DELETE, with the same guarantees as `post`. */
-  delete(path: string, query: Query, signal?: AbortSignal): Promise<PostOutcome>;
+  delete(path: string, query: Query, signal?: AbortSignal): Promise<WriteOutcome>;
   /** The user or token ID: `user@realm` or `user@realm!token`, as in UPIDs. */
   readonly user: string;
   /** The endpoint in use. Undefined until one has responded. */
@@ -61,9 +61,9 @@ export interface ProxmoxClient extends ProxmoxReader {
 }
 
 /** Sends one POST, with the caller's signal and `maySend` already bound. */
-export type Post = (path: string, form: Query) => Promise<PostOutcome>;
+export type Post = (path: string, form: Query) => Promise<WriteOutcome>;
 
-export type PostOutcome =
+export type WriteOutcome =
   | { readonly kind: 'Done'; readonly response: HttpResponse }
   /** These kinds mean the same as in `WriteResult`. */
   | { readonly kind: 'Refused' | 'NotSent' | 'Unknown'; readonly error: Error };
@@ -90,7 +90,13 @@ const RETRY_BASE_MS = 500;
 const RETRY_CAP_MS = 5_000;
 /** A request that took this long to fail, such as one that timed out, is not repeated. */
 const SLOW_FAILURE_MS = 10_000;
-const REFUSALS = ['InvalidRequest', 'Unauthorized', 'Forbidden', 'ServerError', 'NotImplemented'] as const;
+const REJECTION_CODES = [
+  'InvalidRequest',
+  'Unauthorized',
+  'Forbidden',
+  'ServerError',
+  'NotImplemented',
+] as const;
 
 /**
  * Creates the HTTPS client. The client's errors and log lines never contain a token secret, a password or a
@@ -156,7 +162,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
       failover.read({ method: 'GET', ...call, headers: read }, signal);
     const headers = await authentication.headers(signal);
     let response = await sendWith(headers);
-    if (isRefusedLogin(response) && authentication.refused(headers, toError(response))) {
+    if (isRejectedLogin(response) && authentication.refused(headers, toError(response))) {
       response = await sendWith(await authentication.headers(signal));
     }
     if (!isSuccess(response)) throw toError(response);
@@ -194,13 +200,13 @@ export function createClient(parts: ClientParts): ProxmoxClient {
     return await requestTicket(username, await parts.secondFactor(first.ticket), first.ticket);
   }
 
-  function outcomeOf(response: HttpResponse): PostOutcome {
+  function outcomeOf(response: HttpResponse): WriteOutcome {
     if (isSuccess(response)) {
       rejectEchoedSecret(response);
       return { kind: 'Done', response };
     }
     const error = toError(response);
-    const refused = isFromProxmox(response) && isOperatorError(error, ...REFUSALS);
+    const refused = isFromProxmox(response) && isOperatorError(error, ...REJECTION_CODES);
     return { kind: refused ? 'Refused' : 'Unknown', error };
   }
 
@@ -211,7 +217,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
       const call = { ...request, headers: headers.write, account: openWriteAccount() };
       const response = await failover.write(call, combinedSignal);
       // Record the rejected credentials, so that the next request gets a new ticket. Do not retry this write.
-      if (isRefusedLogin(response)) authentication.refused(headers, toError(response));
+      if (isRejectedLogin(response)) authentication.refused(headers, toError(response));
       return outcomeOf(response);
     } catch (error) {
       return outcomeOfError(error);
@@ -225,15 +231,15 @@ export function createClient(parts: ClientParts): ProxmoxClient {
       // Responses about one node get the smaller memory limit, except for the system report. The report's
       // tables are padded with spaces, and the memory estimate counts each space as a list entry.
       const isSmall = nodeOfPath(path) !== undefined && !path.endsWith('/report');
-      const own = account ?? openAccount(isSmall ? MAX_RESPONSE_BYTES : MAX_CLUSTER_BYTES);
+      const requestAccount = account ?? openAccount(isSmall ? MAX_RESPONSE_BYTES : MAX_CLUSTER_BYTES);
       try {
         return await withRetries(
-          () => getOnce({ path, query, account: own }, combinedSignal),
+          () => getOnce({ path, query, account: requestAccount }, combinedSignal),
           parts,
           combinedSignal,
         );
       } finally {
-        if (own !== account) own.close();
+        if (requestAccount !== account) requestAccount.close();
       }
     },
     post: (path, form, signal, maySend) => write({ method: 'POST', path, form, maySend }, signal),
@@ -290,14 +296,14 @@ async function withRetries<T>(
   }
 }
 
-function outcomeOfError(error: unknown): PostOutcome {
+function outcomeOfError(error: unknown): WriteOutcome {
   if (error instanceof NotSentError) return { kind: 'NotSent', error };
   // The login was refused, so the POST itself was never sent.
   if (isOperatorError(error, 'Unauthorized')) return { kind: 'Refused', error };
   return { kind: 'Unknown', error: error instanceof Error ? error : new Error('The request was aborted.') };
 }
 
-function isRefusedLogin(response: HttpResponse): boolean {
+function isRejectedLogin(response: HttpResponse): boolean {
   return response.status === 401 && isFromProxmox(response);
 }
 
@@ -327,7 +333,7 @@ export const UNEXPECTED_RESPONSE_TEXT = 'not as Proxmox VE does';
  * @param accept Parses the response data. For unexpected data, returns a phrase such as `without a task`.
  */
 export function toWriteResult<T extends object>(
-  outcome: PostOutcome,
+  outcome: WriteOutcome,
   what: string,
   accept: (data: unknown, response: HttpResponse) => T | string,
 ): WriteResult<T> {

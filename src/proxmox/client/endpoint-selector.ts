@@ -24,7 +24,7 @@ export function createEndpointSelector(endpoints: readonly string[], clock: Pick
     return endpoints.filter((endpoint) => !failures.has(endpoint));
   }
 
-  function known(): string | undefined {
+  function firstResponsive(): string | undefined {
     return working().find((endpoint) => responsive.has(endpoint));
   }
 
@@ -66,7 +66,7 @@ export function createEndpointSelector(endpoints: readonly string[], clock: Pick
      * Returns the endpoints in the order to try for a write. A write is sent only once, so an endpoint that
      * is known to work comes first.
      */
-    forWrite: () => startingWith(known()),
+    forWrite: () => startingWith(firstResponsive()),
     /** Records a response. Returns whether the endpoint has recovered from a failure. */
     responded(endpoint: string): boolean {
       responsive.add(endpoint);
@@ -91,7 +91,7 @@ export function createEndpointSelector(endpoints: readonly string[], clock: Pick
     },
     /** The endpoint in use. Undefined until one has responded. */
     get active(): string | undefined {
-      return known() ?? lastResponsive;
+      return firstResponsive() ?? lastResponsive;
     },
   };
 }

@@ -35,7 +35,7 @@ const MAX_IN_FLIGHT = 3;
  * How long a call waits for the previous call to finish, so that it can reuse the same connection. Opening
  * another connection takes as much CPU time as ten requests.
  */
-const NEXT_AFTER_MS = 500;
+const CONNECTION_REUSE_WAIT_MS = 500;
 
 /** Sends calls to the endpoints of one cluster, and to the next endpoint when one does not work. */
 export function createFailover(
@@ -46,7 +46,10 @@ export function createFailover(
   const { clock, logger, observer } = options;
   const endpoints = createEndpointSelector(options.endpoints, clock);
   const limits = new Map(
-    options.endpoints.map((endpoint) => [endpoint, createConcurrencyLimit(MAX_IN_FLIGHT, NEXT_AFTER_MS)]),
+    options.endpoints.map((endpoint) => [
+      endpoint,
+      createConcurrencyLimit(MAX_IN_FLIGHT, CONNECTION_REUSE_WAIT_MS),
+    ]),
   );
 
   function markFailed(endpoint: string, error: OperatorError): void {
@@ -91,7 +94,7 @@ export function createFailover(
     sequence: number,
     signal: AbortSignal,
   ): Promise<Exchange> {
-    const limit = limits.get(endpoint) ?? createConcurrencyLimit(MAX_IN_FLIGHT, NEXT_AFTER_MS);
+    const limit = limits.get(endpoint) ?? createConcurrencyLimit(MAX_IN_FLIGHT, CONNECTION_REUSE_WAIT_MS);
     const limited: typeof limit = transport.batchesReads && call.method === 'GET' ? (task) => task() : limit;
     return limited(async () => {
       const known = endpoints.failedSince(endpoint, sequence);

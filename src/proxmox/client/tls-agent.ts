@@ -37,8 +37,8 @@ export function createTlsAgents(
   };
   return {
     // `timeout` only affects idle connections.
-    kept: pinned(new Agent({ ...common, keepAlive: true, timeout: idleSocketMs }), pins),
-    single: pinned(new Agent({ ...common, keepAlive: false }), pins),
+    kept: withPinning(new Agent({ ...common, keepAlive: true, timeout: idleSocketMs }), pins),
+    single: withPinning(new Agent({ ...common, keepAlive: false }), pins),
   };
 }
 
@@ -78,7 +78,7 @@ export function peerCertificate(socket: object): X509Certificate | undefined {
 
 // Makes the agent check pinned fingerprints. Requests are written only after `secureConnect`, so destroying
 // the socket in that handler keeps the credentials from being sent.
-function pinned(agent: Agent, pins: ReadonlySet<string>): Agent {
+function withPinning(agent: Agent, pins: ReadonlySet<string>): Agent {
   const createConnection = agent.createConnection.bind(agent);
   agent.createConnection = (options, callback) => {
     const socket = createConnection(options, (error, tunneled) => {

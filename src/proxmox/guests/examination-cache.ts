@@ -55,7 +55,7 @@ export function createExaminationCache(
   openAccount?: OpenAccount,
 ) {
   const entries = new Map<number, Entry>();
-  const share = createListSharing();
+  const deduplicate = createListDeduplicator();
   let nodes: ReadonlySet<string> = new Set();
   let now = 0;
   let tokens = MAX_BURST_GUESTS;
@@ -74,13 +74,13 @@ export function createExaminationCache(
 
   /** Runs one examination and stores its result. A failure drops the old result unless `keepsOld` is set. */
   async function read(entry: Entry, examine: () => Promise<GuestExamination>, keepsOld: boolean) {
-    const [time, askedNodes] = [now, nodes];
+    const [time, checkedNodes] = [now, nodes];
     const examination = await examine();
     if (!isCurrent(entry)) return examination;
     if (examination.kind === 'Examined' || !keepsOld) clear(entry);
     if (examination.kind === 'Examined' && reserve(entry, examination, openAccount)) {
-      entry.cached = { examination: share(examination), time };
-      entry.nodes = askedNodes;
+      entry.cached = { examination: deduplicate(examination), time };
+      entry.nodes = checkedNodes;
       const isComplete = !examination.ties?.some(({ harm }) => harm === 'Unread');
       entry.dueTime = time + (isComplete ? REFRESH_INTERVAL_MS : SHORT_TTL_MS);
       entry.failures = 0;
@@ -208,7 +208,7 @@ function fingerprints({ ha }: Cluster): (guest: Guest) => string {
 }
 
 /** Returns a function that copies an examination and deduplicates its list of allowed nodes. */
-function createListSharing(): (examination: ExaminedGuest) => ExaminedGuest {
+function createListDeduplicator(): (examination: ExaminedGuest) => ExaminedGuest {
   const lists = new Map<string, WeakRef<readonly string[]>>();
   return (examination) => {
     // Make a deep copy. In V8, a substring keeps its source string alive, here the guest's whole

@@ -11,7 +11,7 @@ import {
 import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../responses/reader.ts';
 import { examineVm } from './examine-vm.ts';
 import type { GuestToExamine } from './guest.ts';
-import { refusalsOf } from './node-refusals.ts';
+import { parseNodeRejections } from './node-refusals.ts';
 import { createTargetChecks, type TargetChecks } from './target-checks.ts';
 import { keysOf } from './ties/guest-options.ts';
 import { parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
@@ -69,7 +69,7 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
     machine: undefined,
     proxmoxTime,
     allowedNodes: rules['allowed-nodes'],
-    refusals: refusalsOf(rules['not-allowed-nodes']),
+    refusals: parseNodeRejections(rules['not-allowed-nodes']),
     dependents: rules['dependent-ha-resources'] ?? undefined,
     // Proxmox migrates a container without checking its devices, but the container cannot start without them.
     devices: keysOf('lxc', config, 'Device'),

@@ -13,7 +13,7 @@ import { apiPath, type BoundReader, unlessError } from '../responses/reader.ts';
 import { partial, text } from '../responses/schema.ts';
 import type { GuestToExamine } from './guest.ts';
 import { mappedDevicesOf } from './mapped-devices.ts';
-import { refusalsOf } from './node-refusals.ts';
+import { parseNodeRejections } from './node-refusals.ts';
 import { machineVersion } from './start-requirements.ts';
 import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
@@ -41,8 +41,8 @@ export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
     proxmoxTime,
     allowedNodes: precondition.allowed_nodes,
     refusals: [
-      ...refusalsOf(precondition.not_allowed_nodes),
-      ...clipboardRefusals(config, status['running-machine'], precondition),
+      ...parseNodeRejections(precondition.not_allowed_nodes),
+      ...clipboardRejections(config, status['running-machine'], precondition),
     ],
     dependents: precondition['dependent-ha-resources'] ?? undefined,
     devices: devicesOf(precondition),
@@ -57,7 +57,11 @@ export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
  * Rejects all targets if the VM has a VNC clipboard and a machine version before 10.1. Its live migration
  * would fail, and the preconditions do not report that.
  */
-function clipboardRefusals(config: GuestConfig, runningMachine = '', { allowed_nodes = [] }: VmPrecondition) {
+function clipboardRejections(
+  config: GuestConfig,
+  runningMachine = '',
+  { allowed_nodes = [] }: VmPrecondition,
+) {
   const version = machineVersion(runningMachine);
   if (version === undefined || compareVersions(version, '10.1') >= 0) return [];
   const reasons = ['a VNC clipboard migrates live only from machine version 10.1 on'];

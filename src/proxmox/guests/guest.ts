@@ -1,5 +1,5 @@
 import { ProxmoxError } from '../client/proxmox-error.ts';
-import { removedSince } from '../responses/cluster.ts';
+import { timeIfNodeRemoved } from '../responses/cluster.ts';
 import { type GuestOnNode, guestPath } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { BYTES, FLAG, object, oneOf, text, textOrNull, VMID } from '../responses/schema.ts';
@@ -45,7 +45,8 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
       proxmoxTime,
     } as const;
   } catch (error) {
-    const proxmoxTime = absentSince(error, guest.vmid) ?? (await removedSince(reader, guest.node, error));
+    const proxmoxTime =
+      timeIfAbsent(error, guest.vmid) ?? (await timeIfNodeRemoved(reader, guest.node, error));
     if (proxmoxTime === undefined) throw error;
     return { kind: 'Absent', proxmoxTime } as const;
   }
@@ -53,7 +54,7 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
 
 // PVE reports a missing guest as a plain 500, so only the message identifies it
 // (docs/development/proxmox-api.md §4.7).
-function absentSince(error: unknown, vmid: number): number | undefined {
+function timeIfAbsent(error: unknown, vmid: number): number | undefined {
   if (!(error instanceof ProxmoxError) || error.code !== 'ServerError') return undefined;
   const missing = /Configuration file '\S*\/(\d+)\.conf' does not exist/.exec(error.text);
   return missing && Number(missing[1]) === vmid ? error.proxmoxTime : undefined;

@@ -21,13 +21,13 @@ export function mappedDevicesOf(
     if (name !== undefined) names.set(key, name);
   }
   if (names.size === 0) return {};
-  const equipped = Object.keys(refused).filter(
+  const nodesWithMappings = Object.keys(refused).filter(
     (name) => listOf(refused[name]?.['unavailable-resources']).length === 0,
   );
   return {
     mappedDevices: {
       devices: [...names].sort().map(([key, mapping]) => ({ key, mapping })),
-      nodes: allowed && [...new Set([node, ...allowed, ...equipped])].sort(),
+      nodes: allowed && [...new Set([node, ...allowed, ...nodesWithMappings])].sort(),
     },
   };
 }

@@ -6,7 +6,9 @@ import { ownValue } from '../responses/lenient.ts';
  * Returns the nodes that PVE rejects as migration targets, with readable reasons. A node that PVE lists
  * without any reason is allowed.
  */
-export function refusalsOf(refused: VmPrecondition['not_allowed_nodes'] = {}): readonly NodeRejection[] {
+export function parseNodeRejections(
+  refused: VmPrecondition['not_allowed_nodes'] = {},
+): readonly NodeRejection[] {
   return Object.entries(refused).flatMap(([node, details]) => {
     const reasons = Object.entries(details).flatMap(([reason, items]) => describeReason(reason, items));
     return reasons.length === 0 ? [] : [{ node, reasons }];

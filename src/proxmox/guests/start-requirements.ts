@@ -148,6 +148,6 @@ function newestIfTooOld(machine: string, known: readonly string[]): string | und
   const [version = machine] = machine.split('+');
   // Nodes list `+pve` revisions since qemu-server 8.3.9. Before that, only version 4.1 had revisions.
   const listsRevision = version === '4.1' || known.includes(machine);
-  const knows = compareVersions(version, newest) <= 0 && (version === machine || listsRevision);
-  return known.length === 0 || knows ? undefined : newest;
+  const isSupported = compareVersions(version, newest) <= 0 && (version === machine || listsRevision);
+  return known.length === 0 || isSupported ? undefined : newest;
 }

@@ -73,8 +73,10 @@ async function readPlacement(
     }),
   );
   const { data } = groups.size === 0 ? { data: [] } : await reader.read(haEntries, '/cluster/ha/groups');
-  const ofGroups = placementOfGroups(data, groups);
-  return rules ? { ...placementOfRules(rules.data), withoutFailback: ofGroups.withoutFailback } : ofGroups;
+  const groupPlacement = placementOfGroups(data, groups);
+  return rules
+    ? { ...placementOfRules(rules.data), withoutFailback: groupPlacement.withoutFailback }
+    : groupPlacement;
 }
 
 /**
@@ -87,10 +89,10 @@ export function storagesOf(resources: readonly ResourceEntry[]): readonly Cluste
     .sort((left, right) => compareNames(left.storage, right.storage) || compareNames(left.node, right.node));
   return Array.from(
     Map.groupBy(entries, ({ storage }) => storage),
-    ([name, own]) => {
-      const shared = own.every((entry) => Boolean(entry.shared));
-      const nodes = own.flatMap(({ node, status }) => (status === 'available' ? [node] : []));
-      const fills = own.flatMap(({ node, disk: usedBytes, maxdisk: totalBytes }) =>
+    ([name, storageEntries]) => {
+      const shared = storageEntries.every((entry) => Boolean(entry.shared));
+      const nodes = storageEntries.flatMap(({ node, status }) => (status === 'available' ? [node] : []));
+      const fills = storageEntries.flatMap(({ node, disk: usedBytes, maxdisk: totalBytes }) =>
         usedBytes !== undefined && totalBytes ? [{ node, totalBytes, usedBytes }] : [],
       );
       return { name, shared, nodes, ...(shared ? {} : { fills }) };

@@ -46,12 +46,12 @@ export function readHa(
     clusterHa(nodes: readonly ClusterNode[]): ClusterHa {
       const master = nodes.find(({ name }) => name === textOf(manager.master_node));
       const scheduler = schedulerOf(options, nodes);
-      const hidden =
+      const hiddenRulesReason =
         !placement.supportsRules && master !== undefined && majorOf(master) >= MIN_MAJOR_WITH_RULES
           ? `the endpoints are too old to report the rules that ${master.name} applies for HA: add one with Proxmox VE 9`
           : undefined;
       return {
-        hold: hold ?? hidden,
+        hold: hold ?? hiddenRulesReason,
         ...((disarming.ignoring || disarming.hold !== undefined) && {
           disarmedVmids: [...configured].flatMap(([vmid, entry]) =>
             fieldsOf(entry).state === 'ignored' ? [] : [vmid],

@@ -91,7 +91,7 @@ export async function readInventory(
   const online = present.filter(({ availability }) => availability === 'Online').map(({ name }) => name);
   const failures = await hostMemory.refresh(counted, reads.resources, online, reads.resourcesTime);
   const nodes = present.map((node): ClusterNode => {
-    if (!isShuttingDown(node, running, reads)) return unlessFailed(node, failures.get(node.name));
+    if (!isShuttingDown(node, running, reads)) return markUnknownOnFailure(node, failures.get(node.name));
     const detail = 'it shuts down, or stops all of its guests';
     return { name: node.name, uptimeSeconds: node.uptimeSeconds, availability: 'Maintenance', detail };
   });
@@ -123,7 +123,7 @@ export async function readInventory(
 }
 
 /** Takes a node out of planning if the memory of its VMs is unknown. */
-function unlessFailed(node: ClusterNode, failure: string | undefined): ClusterNode {
+function markUnknownOnFailure(node: ClusterNode, failure: string | undefined): ClusterNode {
   if (failure === undefined) return node;
   const detail = `the memory of its VMs could not be read: ${failure}`;
   return {

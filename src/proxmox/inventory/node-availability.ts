@@ -47,9 +47,9 @@ function listedNodes({ resources, status, haStatus }: ClusterReads) {
   );
   const names = [...new Set([...online.keys(), ...identities.map((identity) => identity.node)])].sort();
   return names.map((name): UnavailableNode | { readonly name: string; readonly resource: NodeResource } => {
-    const own = entries.filter((_, index) => identities[index]?.node === name);
-    const [entry] = own;
-    const resource = own.length === 1 && matches(nodeResource, entry) ? entry : undefined;
+    const nodeEntries = entries.filter((_, index) => identities[index]?.node === name);
+    const [entry] = nodeEntries;
+    const resource = nodeEntries.length === 1 && matches(nodeResource, entry) ? entry : undefined;
     // Treat a node as offline if /cluster/status does not list it. Such a node is being removed from the
     // cluster.
     const unavailability = unavailabilityOf(name, Boolean(online.get(name)), resource, haStatus);
@@ -60,7 +60,7 @@ function listedNodes({ resources, status, haStatus }: ClusterReads) {
       uptimeSeconds: 0,
       availability: 'Unknown',
       statsProblem: 'Unread',
-      detail: whyUnreadable(own),
+      detail: whyUnreadable(nodeEntries),
     };
   });
 }
@@ -104,8 +104,9 @@ function unavailabilityOf(
   // HA may at any moment fence a node whose HA state is not `online` (docs/development/proxmox-api.md §4.12).
   for (const state of [resource?.hastate, ownValue(ha.manager_status?.node_status, name)]) {
     if (state === undefined || state === null || state === '' || state === 'online') continue;
-    const words = typeof state === 'string' ? `as '${state.slice(0, 40)}'` : 'in a way that cannot be read';
-    return { availability: 'Unknown', detail: `HA reports the node ${words}` };
+    const stateText =
+      typeof state === 'string' ? `as '${state.slice(0, 40)}'` : 'in a way that cannot be read';
+    return { availability: 'Unknown', detail: `HA reports the node ${stateText}` };
   }
   return undefined;
 }

@@ -19,10 +19,10 @@ export interface RunningMigration extends Omit<MigrateTask, 'running'> {
 
 /** Returns the running tasks of online nodes. PVE lists an offline node's last tasks as running forever. */
 export function runningTasks(tasks: readonly TaskEntry[], status: readonly ClusterStatusEntry[]) {
-  const dead = new Set(
+  const offlineNodes = new Set(
     status.flatMap((entry) => (entry.type === 'node' && !entry.online ? [entry.name] : [])),
   );
-  return tasks.filter((task) => isRunning(task) && !dead.has(task.node));
+  return tasks.filter((task) => isRunning(task) && !offlineNodes.has(task.node));
 }
 
 /** Console tasks do not make a guest busy. They can stay open for days, and a migration just closes them. */

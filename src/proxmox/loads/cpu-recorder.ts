@@ -31,13 +31,13 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
   let newest = 0;
 
   /** Gets or creates the series of a guest or node. Returns undefined if the memory budget is exhausted. */
-  function seriesOf(owner: LoadKey): CpuSeries | undefined {
-    const known = stored.get(owner);
+  function seriesOf(loadKey: LoadKey): CpuSeries | undefined {
+    const known = stored.get(loadKey);
     if (known) return known.values;
     const reservation = reserveMemory(openAccount, DAY_INTERVALS * Float32Array.BYTES_PER_ELEMENT);
     if (!reservation) return undefined;
     const values = new Float32Array(DAY_INTERVALS).fill(Number.NaN);
-    stored.set(owner, { values, reservation });
+    stored.set(loadKey, { values, reservation });
     return values;
   }
 
@@ -45,13 +45,13 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
    * Makes `interval` the newest one in all series. This drops the oldest values, or the newest values if the
    * clock was set back.
    */
-  function moveTo(interval: number): void {
+  function shiftToInterval(interval: number): void {
     if (interval === newest) return;
-    for (const [owner, { values, reservation }] of stored) {
+    for (const [loadKey, { values, reservation }] of stored) {
       shift(values, interval - newest);
       if (!values.every(Number.isNaN)) continue;
       reservation.close();
-      stored.delete(owner);
+      stored.delete(loadKey);
     }
     newest = interval;
   }
@@ -64,9 +64,9 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
       const first = Math.min(newest, intervalOf(samples.at(-1)?.time ?? 0));
       for (const [interval, group] of Map.groupBy(samples, ({ time }) => intervalOf(time))) {
         if (interval < first) continue;
-        moveTo(interval);
-        for (const [owner, { busyCpus }] of averageLoads(group)) {
-          const series = seriesOf(owner);
+        shiftToInterval(interval);
+        for (const [loadKey, { busyCpus }] of averageLoads(group)) {
+          const series = seriesOf(loadKey);
           if (series) series[0] = busyCpus;
         }
       }
@@ -95,12 +95,12 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
       const elapsed = intervalOf(now - INTERVAL_MS / 2) - newest;
       const copies = new Float32Array(stored.size * DAY_INTERVALS);
       return new Map(
-        [...stored].map(([owner, { values }], position) => {
+        [...stored].map(([loadKey, { values }], position) => {
           const copy = copies.subarray(position * DAY_INTERVALS, (position + 1) * DAY_INTERVALS);
           copy.set(values);
           shift(copy, elapsed);
-          copy[0] = recent.get(owner)?.busyCpus ?? Number.NaN;
-          return [owner, copy];
+          copy[0] = recent.get(loadKey)?.busyCpus ?? Number.NaN;
+          return [loadKey, copy];
         }),
       );
     },

@@ -54,8 +54,8 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
 
   function store(time: number, loads: Loads): void {
     const sample = packLoads(time, loads, stored.at(-1)?.sample);
-    const sharesParties = sample.keys === stored.at(-1)?.sample.keys;
-    const bytes = sample.values.byteLength + (sharesParties ? 0 : 8 * sample.keys.length);
+    const sharesKeys = sample.keys === stored.at(-1)?.sample.keys;
+    const bytes = sample.values.byteLength + (sharesKeys ? 0 : 8 * sample.keys.length);
     const reservation = reserveMemory(openAccount, bytes);
     if (!reservation) {
       // If the memory budget is exhausted, evict the oldest sample so that averages stay current.
@@ -151,10 +151,10 @@ function estimatePastLoads(
       const memoryRatio = ratio(memused, node.load.memoryBytes);
       const overhead = { busyCpus: cpu * node.cpus, memoryBytes: memused };
       for (const { vmid, load } of byNode.get(name) ?? []) {
-        const then = { busyCpus: load.busyCpus * cpuRatio, memoryBytes: load.memoryBytes * memoryRatio };
-        loads.set(vmid, then);
-        overhead.busyCpus -= then.busyCpus;
-        overhead.memoryBytes -= then.memoryBytes;
+        const pastValue = { busyCpus: load.busyCpus * cpuRatio, memoryBytes: load.memoryBytes * memoryRatio };
+        loads.set(vmid, pastValue);
+        overhead.busyCpus -= pastValue.busyCpus;
+        overhead.memoryBytes -= pastValue.memoryBytes;
       }
       loads.set(name, overhead);
     }
@@ -162,8 +162,8 @@ function estimatePastLoads(
   return [...past].sort(([left], [right]) => left - right);
 }
 
-function ratio(then: number, now: number): number {
-  return now > 0 ? then / now : 0;
+function ratio(pastValue: number, now: number): number {
+  return now > 0 ? pastValue / now : 0;
 }
 
 export type ObservedLoads = ReturnType<typeof observeLoads>;

@@ -70,8 +70,8 @@ function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined 
 
 function hasOnlyHarmlessFlags({ summary, detail = [] }: CephCheck): boolean {
   const lists = [summary, ...detail].flatMap(({ message }) => {
-    const [, ofAll, ofSome] = FLAG_LIST.exec(message) ?? [];
-    return ofAll ?? ofSome ?? [];
+    const [, clusterFlags, osdFlags] = FLAG_LIST.exec(message) ?? [];
+    return clusterFlags ?? osdFlags ?? [];
   });
   return (
     lists.length > 0 && lists.flatMap((list) => list.split(',')).every((flag) => HARMLESS_FLAG.test(flag))

@@ -94,7 +94,7 @@ export function cacheFailoverFacts(qdeviceLookup: QDeviceLookup) {
     if (isRecent && (await isUnchanged(reader, last))) return last.facts;
     cached = undefined;
     const found = await readAll(reader, cluster, qdeviceLookup);
-    if (isSteady(found.facts)) cached = { ...found, key, time: proxmoxTime };
+    if (isCacheable(found.facts)) cached = { ...found, key, time: proxmoxTime };
     return found.facts;
   };
 }
@@ -113,7 +113,7 @@ async function isUnchanged(
   return current.kind === 'Read' && isDeepStrictEqual(current.value, [qdevice, cephSource?.revision]);
 }
 
-function isSteady({ quorum, ceph }: FailoverFacts): boolean {
+function isCacheable({ quorum, ceph }: FailoverFacts): boolean {
   return (
     quorum.kind === 'Read' &&
     quorum.value.qdevice?.isConnected !== false &&

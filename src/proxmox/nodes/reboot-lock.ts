@@ -1,7 +1,7 @@
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { LOCK_PRIVILEGES, type Permissions } from '../access/missing-privileges.ts';
-import type { PostOutcome, ProxmoxClient } from '../client/client.ts';
+import type { ProxmoxClient, WriteOutcome } from '../client/client.ts';
 import type { ProxmoxReader, Query } from '../responses/reader.ts';
 import { unexpectedResponse } from '../responses/schema.ts';
 import type { LockResponse, RebootHolder } from './node-power.ts';
@@ -17,9 +17,9 @@ export const REBOOT_POOL = 'pve-cslb-reboot';
  * request.
  */
 export function mayLockReboots(permissions: Permissions): boolean {
-  const own = permissions[`/pool/${REBOOT_POOL}`];
+  const poolPrivileges = permissions[`/pool/${REBOOT_POOL}`];
   return LOCK_PRIVILEGES.every(({ privilege }) =>
-    own ? Object.hasOwn(own, privilege) : permissions['/pool']?.[privilege] === 1,
+    poolPrivileges ? Object.hasOwn(poolPrivileges, privilege) : permissions['/pool']?.[privilege] === 1,
   );
 }
 
@@ -44,8 +44,9 @@ export async function takeRebootLock(
   }
   const outcome = await client.post('/pools', { poolid: REBOOT_POOL, comment }, signal, maySend);
   if (isServerError(outcome)) {
-    const by = await readRebootLock(client, signal);
-    if (by !== undefined && !isLockOf(holder.id, by)) return { kind: 'Held', by };
+    const lockComment = await readRebootLock(client, signal);
+    if (lockComment !== undefined && !isLockOf(holder.id, lockComment))
+      return { kind: 'Held', by: lockComment };
   }
   if (outcome.kind === 'Done') return { kind: 'Taken' };
   if (outcome.kind === 'Refused' && isOperatorError(outcome.error, 'Forbidden')) return { kind: 'Forbidden' };
@@ -58,7 +59,7 @@ export async function takeRebootLock(
  * Whether Proxmox responded with a server error. Creating a pool fails that way if the pool exists, if there
  * is no quorum, or while another client changes users or pools.
  */
-function isServerError(outcome: PostOutcome): boolean {
+function isServerError(outcome: WriteOutcome): boolean {
   return outcome.kind === 'Refused' && isOperatorError(outcome.error, 'ServerError');
 }
 
@@ -72,16 +73,16 @@ const LOCK =
   /^([\w.-]+) (reboots|is in maintenance)\.(?: Guests that start again afterwards: ([\d, ]+)\.)? NodeMaintenance '([^']+)', (\S+), (\S+), (\S+)$/;
 
 /** Parses the pool's comment. Returns undefined if it does not have the format of `describeLock`. */
-export function parseLock(by: string): RebootHolder | undefined {
-  const [, node, phase, vmids, name, time, cluster, id] = LOCK.exec(by) ?? [];
+export function parseLock(lockComment: string): RebootHolder | undefined {
+  const [, node, phase, vmids, name, time, cluster, id] = LOCK.exec(lockComment) ?? [];
   if (!node || !name || !time || !cluster || !id || Number.isNaN(Date.parse(time))) return undefined;
   const guests = vmids?.split(', ').map(Number) ?? [];
   return { id, name, cluster, node, time, guests, ...(phase !== 'reboots' && { isLease: true }) };
 }
 
 /** Whether the pool's comment names the holder with this ID. */
-export function isLockOf(id: string, by: string): boolean {
-  return by.endsWith(id);
+export function isLockOf(id: string, lockComment: string): boolean {
+  return lockComment.endsWith(id);
 }
 
 /** Returns the pool's comment, which names the holder, or undefined if the lock is free. */
@@ -95,18 +96,18 @@ export async function readRebootLock(reader: ProxmoxReader, signal: AbortSignal)
 
 /** Removes the lock if the holder `id` owns it. Returns whether the lock is free afterwards. */
 export async function releaseRebootLock(client: ProxmoxClient, id: string, signal: AbortSignal) {
-  const by = await readRebootLock(client, signal);
-  if (by === undefined) return true;
-  return isLockOf(id, by) && (await removeLock(client, signal)).kind === 'Done';
+  const lockComment = await readRebootLock(client, signal);
+  if (lockComment === undefined) return true;
+  return isLockOf(id, lockComment) && (await removeLock(client, signal)).kind === 'Done';
 }
 
-function removeLock(client: ProxmoxClient, signal: AbortSignal): Promise<PostOutcome> {
+function removeLock(client: ProxmoxClient, signal: AbortSignal): Promise<WriteOutcome> {
   return changePool((path, pool) => client.delete(path, pool, signal));
 }
 
 /** Updates or deletes the pool. Falls back to `/pools/NAME`, which is the only form before Proxmox VE 8.1. */
-async function changePool(send: (path: string, pool: Query) => Promise<PostOutcome>): Promise<PostOutcome> {
+async function changePool(send: (path: string, pool: Query) => Promise<WriteOutcome>): Promise<WriteOutcome> {
   const outcome = await send('/pools', { poolid: REBOOT_POOL });
-  const isOlder = outcome.kind === 'Refused' && isOperatorError(outcome.error, 'NotImplemented');
-  return isOlder ? await send(`/pools/${REBOOT_POOL}`, {}) : outcome;
+  const needsLegacyPath = outcome.kind === 'Refused' && isOperatorError(outcome.error, 'NotImplemented');
+  return needsLegacyPath ? await send(`/pools/${REBOOT_POOL}`, {}) : outcome;
 }

@@ -13,8 +13,8 @@ import type { Restart, StoppedGuests } from './node-power.ts';
  * (docs/development/proxmox-api.md §14.2, §14.3).
  */
 
-const STARTS: readonly string[] = ['qmstart', 'vzstart'];
-const STOPS: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];
+const START_TASK_TYPES: readonly string[] = ['qmstart', 'vzstart'];
+const STOP_TASK_TYPES: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];
 
 /** Starts guests in their startup order, in one task. Sends the request at most once, and never throws. */
 export async function startGuests(
@@ -44,8 +44,8 @@ export async function readRestarts(
     guests.map(async (guest) => {
       const { entries } = await readTaskList(reader, guest);
       const restart = restartOf(entries, shutdown?.starttime, since / 1_000);
-      const isNext = restart.kind === 'Down' && start !== undefined && isRunning(start);
-      return [guest.vmid, isNext ? ({ kind: 'Starting' } as const) : restart] as const;
+      const isQueued = restart.kind === 'Down' && start !== undefined && isRunning(start);
+      return [guest.vmid, isQueued ? ({ kind: 'Starting' } as const) : restart] as const;
     }),
   );
   return new Map(restarts);
@@ -61,13 +61,13 @@ function restartOf(
   shutdownSeconds: number | undefined,
   sinceSeconds: number,
 ): Restart {
-  const [start] = newestFirst(tasks, STARTS, shutdownSeconds ?? sinceSeconds);
+  const [start] = newestFirst(tasks, START_TASK_TYPES, shutdownSeconds ?? sinceSeconds);
   if (start) {
     if (isRunning(start)) return { kind: 'Starting' };
     const status = start.status ?? 'unexpected status';
     return succeeded(status) ? { kind: 'LeftAlone' } : { kind: 'Failed', message: status };
   }
-  const [stop] = newestFirst(tasks, STOPS, sinceSeconds);
+  const [stop] = newestFirst(tasks, STOP_TASK_TYPES, sinceSeconds);
   // Without a successful stop task, the guest was still running when the node rebooted, so it needs a start.
   if (!stop || !succeeded(stop.status ?? '')) return { kind: 'Down' };
   const stoppedBefore = stop.starttime < (shutdownSeconds ?? Number.POSITIVE_INFINITY);

@@ -49,8 +49,8 @@ function createQueue(shell: NodeShell) {
     const [first] = batch;
     if (!first) return;
     try {
-      const ends = await run(shell, first, batch);
-      for (const [index, { end }] of batch.entries()) end.resolve(ends(index));
+      const outcomeAt = await run(shell, first, batch);
+      for (const [index, { end }] of batch.entries()) end.resolve(outcomeAt(index));
     } catch (error) {
       for (const { end } of batch) end.reject(error);
     }
@@ -70,18 +70,18 @@ async function run(
   target: ScriptTarget,
   batch: readonly WaitingRead[],
 ): Promise<(index: number) => ScriptOutcome> {
-  const unwanted = new AbortController();
+  const batchAbort = new AbortController();
   let wanted = batch.length;
   const removeListeners = batch.map(({ signal }) =>
     whenAborted(signal, () => {
       wanted -= 1;
-      if (wanted === 0) unwanted.abort();
+      if (wanted === 0) batchAbort.abort();
     }),
   );
   const seconds =
     START_TIMEOUT_SECONDS + READ_TIMEOUT_SECONDS * Math.ceil(batch.length / MAX_CONCURRENT_READS);
   try {
-    const end = await runScript(shell, target, readScript(batch), seconds, unwanted.signal);
+    const end = await runScript(shell, target, readScript(batch), seconds, batchAbort.signal);
     if (end.kind === 'NotRun') return () => end;
     const results = readResults(end.kind === 'Ended' ? end.result.stdout : end.stdout);
     return (index) => {

@@ -72,7 +72,7 @@ export const replicationJobs = list(object({ guest: VMID }, { target: ANYTHING, 
  * Proxmox time of the check. Returns undefined if the node is still a member or its membership is unknown. A
  * removed node's tasks are gone, so callers must stop waiting for them.
  */
-export async function removedSince(
+export async function timeIfNodeRemoved(
   reader: BoundReader,
   node: string,
   error: unknown,

@@ -40,9 +40,9 @@ export function createMemoryBudget(
 
   function change(tenant: string, bytes: number): void {
     used += bytes;
-    const now = (bytesByTenant.get(tenant) ?? 0) + bytes;
-    if (now === 0) bytesByTenant.delete(tenant);
-    else bytesByTenant.set(tenant, now);
+    const tenantBytes = (bytesByTenant.get(tenant) ?? 0) + bytes;
+    if (tenantBytes === 0) bytesByTenant.delete(tenant);
+    else bytesByTenant.set(tenant, tenantBytes);
   }
 
   return {
@@ -51,24 +51,24 @@ export function createMemoryBudget(
      * the other tenants leave free.
      */
     open(tenant: string, maxBytes: number): MemoryAccount {
-      let own = 0;
+      let chargedBytes = 0;
       let isOpen = true;
       return {
         charge(bytes) {
           // Reject reads that outlive their account, because their memory would go untracked.
           if (!isOpen) throw budgetExhausted();
           const limitBytes = Math.min(maxBytes, totalBytes / 2);
-          if (own + bytes > limitBytes) {
+          if (chargedBytes + bytes > limitBytes) {
             const message = `It would take more than ${formatBytes(limitBytes)} of memory, which no Proxmox VE host needs.`;
             throw new OperatorError('UnexpectedAnswer', message);
           }
           const left = totalBytes - used - bytes;
           if ((bytesByTenant.get(tenant) ?? 0) + bytes > left) throw budgetExhausted();
-          own += bytes;
+          chargedBytes += bytes;
           change(tenant, bytes);
         },
         close() {
-          if (isOpen) change(tenant, -own);
+          if (isOpen) change(tenant, -chargedBytes);
           isOpen = false;
         },
       };

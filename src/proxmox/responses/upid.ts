@@ -82,6 +82,6 @@ export function newestUpid(tasks: readonly { readonly upid: string }[]): string 
  */
 function compareStarts(left: string, right: string): number {
   const [one, other] = [parseUpid(left), parseUpid(right)];
-  const seconds = (one?.startTime ?? 0) - (other?.startTime ?? 0);
-  return seconds || (one?.processStart ?? 0) - (other?.processStart ?? 0);
+  const differenceMs = (one?.startTime ?? 0) - (other?.startTime ?? 0);
+  return differenceMs || (one?.processStart ?? 0) - (other?.processStart ?? 0);
 }

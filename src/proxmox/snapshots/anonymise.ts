@@ -23,7 +23,7 @@ export function anonymise(snapshot: Snapshot): AnonymousSnapshot {
     return name;
   });
   const replacements = new Map([...known].map(([kind, names]) => [kind, numbered(kind, names)]));
-  replacements.set('tag', withProxlbMeanings(replacements.get('tag'), replacements.get('node')));
+  replacements.set('tag', preserveProxlbTags(replacements.get('tag'), replacements.get('node')));
   return {
     snapshot: renamed(snapshot, (kind, name) => replacements.get(kind)?.get(name) ?? ''),
     names: { names: (kind) => [...(replacements.get(kind) ?? [])] },
@@ -34,7 +34,7 @@ export function anonymise(snapshot: Snapshot): AnonymousSnapshot {
  * Keeps the tags of ProxLB, another Proxmox balancer, working after anonymisation. Each such tag keeps its
  * prefix. A tag that pins a guest to a node gets the node's new name.
  */
-function withProxlbMeanings(
+function preserveProxlbTags(
   tags: ReadonlyMap<string, string> = new Map(),
   nodes: ReadonlyMap<string, string> = new Map(),
 ): ReadonlyMap<string, string> {
@@ -95,14 +95,14 @@ function renamedPath(path: string, rename: Rename): string {
 const KNOWN_ERROR_PHRASES =
   /(?:VM|CT) is locked \([a-z-]+\)|binary not installed|not initialized|rados_connect failed - No such file or directory|does not exist/;
 
-function anonymousError({ code, status, text: words, fields }: RecordedError): RecordedError {
+function anonymousError({ code, status, text: errorText, fields }: RecordedError): RecordedError {
   const knownPhrase = (untrusted: string) => KNOWN_ERROR_PHRASES.exec(untrusted)?.[0] ?? '';
   const names = Object.entries(fields).map(([field, fieldError]) => [field, knownPhrase(fieldError)]);
   return {
     code,
     message: `Proxmox VE did not respond as expected (${code}).`,
     status,
-    text: knownPhrase(words),
+    text: knownPhrase(errorText),
     fields: Object.fromEntries(names),
   };
 }

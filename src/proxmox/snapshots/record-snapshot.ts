@@ -19,15 +19,15 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   const errors: Record<string, RecordedError> = {};
   const times: Record<string, string> = {};
   const recorder: ProxmoxReader = {
-    async get(path, query, own) {
+    async get(path, query, requestSignal) {
       try {
-        const response = await reader.get(path, query, own);
+        const response = await reader.get(path, query, requestSignal);
         // Keep the first response, because the inventory was built from it.
         responses[path] ??= path.endsWith('/report') ? reduceReport(response.data) : response.data;
         times[path] ??= new Date(response.proxmoxTime).toISOString();
         return response;
       } catch (error) {
-        if (isOperatorError(error)) errors[path] = recorded(error);
+        if (isOperatorError(error)) errors[path] = toRecordedError(error);
         throw error;
       }
     },
@@ -47,7 +47,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   return { times, responses, errors };
 }
 
-function recorded(error: OperatorError): RecordedError {
+function toRecordedError(error: OperatorError): RecordedError {
   const { code, message } = error;
   const { status, text, fields } =
     error instanceof ProxmoxError ? error : { status: 0, text: '', fields: {} };

@@ -37,7 +37,7 @@ const resource = record({
 });
 
 const member = record({ ...keep('type'), name: node });
-const clusterItself = record({ ...keep('type'), name: nameOf('cluster') });
+const clusterEntry = record({ ...keep('type'), name: nameOf('cluster') });
 
 const task = record({
   ...keep('type'),
@@ -249,7 +249,7 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [/^\/cluster\/resources$/, listOf(resource)],
   [
     /^\/cluster\/status$/,
-    listOf((entry, rename) => (Object(entry).type === 'cluster' ? clusterItself : member)(entry, rename)),
+    listOf((entry, rename) => (Object(entry).type === 'cluster' ? clusterEntry : member)(entry, rename)),
   ],
   [/^\/cluster\/tasks$/, listOf(task)],
   [/^\/cluster\/options$/, record({ ...keep('crs'), 'tag-style': record(keep('case-sensitive')) })],

@@ -1,6 +1,6 @@
 import { OperatorError } from '../../lib/errors.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
-import { isRunning, removedSince, type TaskEntry, taskList } from '../responses/cluster.ts';
+import { isRunning, type TaskEntry, taskList, timeIfNodeRemoved } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import { apiPath, type BoundReader, type Query } from '../responses/reader.ts';
 import { object, oneOf, TIME, text } from '../responses/schema.ts';
@@ -49,7 +49,7 @@ export async function readTask(reader: BoundReader, upid: string) {
     const { data, proxmoxTime } = await reader.read(taskStatus, path);
     const startTime = data.starttime * 1_000;
     if (data.status === 'running') {
-      const lines = await readLogTail(reader, upid, hasRelevantLimit);
+      const lines = await readLogTail(reader, upid, hasEnoughLog);
       return {
         kind: 'Running',
         startTime,
@@ -71,7 +71,7 @@ export async function readTask(reader: BoundReader, upid: string) {
     const errorText = isOk ? undefined : failureCause(lines);
     return { kind: 'Stopped', startTime, exitStatus, errorText, ...impactOf(lines), proxmoxTime } as const;
   } catch (error) {
-    const proxmoxTime = prunedSince(error) ?? (await removedSince(reader, node, error));
+    const proxmoxTime = timeIfPruned(error) ?? (await timeIfNodeRemoved(reader, node, error));
     if (proxmoxTime === undefined) throw error;
     // Nothing is left of the task: PVE deleted its log, or its node left the cluster.
     return { kind: 'Pruned', proxmoxTime } as const;
@@ -82,7 +82,7 @@ export async function readTask(reader: BoundReader, upid: string) {
  * Whether enough log lines were read. More lines are needed only if the migration is not converging and these
  * lines do not show its downtime limit.
  */
-function hasRelevantLimit(lines: readonly string[]): boolean {
+function hasEnoughLog(lines: readonly string[]): boolean {
   const { notConverging, allowedDowntimeMs } = impactOf(lines);
   return !notConverging || allowedDowntimeMs !== undefined;
 }
@@ -112,7 +112,7 @@ export async function readTaskList(
     const { data, proxmoxTime } = await reader.read(taskList, apiPath('nodes', node, 'tasks'), query);
     return { entries: data, proxmoxTime };
   } catch (error) {
-    const proxmoxTime = await removedSince(reader, node, error);
+    const proxmoxTime = await timeIfNodeRemoved(reader, node, error);
     if (proxmoxTime === undefined) throw error;
     return { entries: [], proxmoxTime };
   }
@@ -133,7 +133,7 @@ export function succeeded(exitStatus: string | undefined): boolean {
  * Checks whether an error means that Proxmox has deleted the task's log. If so, returns the time of the error
  * response on Proxmox's clock. Otherwise, returns undefined.
  */
-export function prunedSince(error: unknown): number | undefined {
+export function timeIfPruned(error: unknown): number | undefined {
   if (!(error instanceof ProxmoxError) || error.code !== 'InvalidRequest') return undefined;
   return error.fields.upid?.includes('no such task') ? error.proxmoxTime : undefined;
 }

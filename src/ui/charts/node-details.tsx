@@ -7,7 +7,7 @@ import { type ExplainedGuests, explainGuest } from '../../presentation/guest-rea
 import { guestsOfNode, type Mobility, type NodeGuest } from '../../presentation/node-guests.ts';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
-import { Answer } from '../sections/guest-search.tsx';
+import { GuestExplanationPanel } from '../sections/guest-search.tsx';
 import { percent } from './axis.tsx';
 import { StateBadge, Verdict } from './node-labels.tsx';
 
@@ -112,7 +112,7 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Ex
           );
         })}
       </ul>
-      {guest && <Answer {...explainGuest(guest, reports.nodes)} />}
+      {guest && <GuestExplanationPanel {...explainGuest(guest, reports.nodes)} />}
     </>
   );
 }

@@ -4,7 +4,7 @@ import type { NodeView, Scale } from '../../presentation/charts/node-view.ts';
 import { percent, ValueAxis } from './axis.tsx';
 import { MarkShape } from './mark.tsx';
 
-interface NodeFieldProps {
+interface RankedNodesChartProps {
   readonly scale: Scale;
   readonly nodes: readonly NodeView[];
   readonly selected: string | undefined;
@@ -15,7 +15,7 @@ interface NodeFieldProps {
  * Draws the nodes of a large cluster side by side, the busiest first. The chart has no keyboard controls,
  * because nodes can also be selected in the node table.
  */
-export function NodeField({ scale, nodes, selected, select }: NodeFieldProps) {
+export function RankedNodesChart({ scale, nodes, selected, select }: RankedNodesChartProps) {
   const [hovered, setHovered] = useState<string>();
   const ranked = rankNodes(scale, nodes);
   const { band, end, title } = scale;

@@ -11,7 +11,7 @@ import { Ago } from '../components/times.tsx';
 import type { Source } from '../data/source.ts';
 import { Mark } from './mark.tsx';
 import { NodeDetails } from './node-details.tsx';
-import { NodeField } from './node-field.tsx';
+import { RankedNodesChart } from './node-field.tsx';
 import { NodeRows } from './node-rows.tsx';
 
 /**
@@ -60,7 +60,7 @@ export function Nodes({ cluster, source }: NodesProps) {
         {isLarge ? (
           <div class="figures">
             {scales.map((scale) => (
-              <NodeField key={scale.name} scale={scale} nodes={nodes} {...selection} />
+              <RankedNodesChart key={scale.name} scale={scale} nodes={nodes} {...selection} />
             ))}
           </div>
         ) : (

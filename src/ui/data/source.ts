@@ -2,20 +2,20 @@ import { type ExplainedGuests, type ReportContents, readReports } from '../../pr
 import {
   type ActionResult,
   HEARTBEAT_MS,
-  type PageAction,
-  type PageChanges,
-  type PageState,
   type SavedPage,
   SECRET_HEADER,
+  type UiAction,
+  type UiChanges,
+  type UiState,
 } from '../../presentation/ui-data.ts';
 import type { Secret } from './secret.ts';
 
 /** The UI's data source: the local server, or the data embedded in a saved HTML file. */
 export interface Source {
   /** Calls `show` with every new state. */
-  follow(show: (state: PageState) => void): void;
+  follow(show: (state: UiState) => void): void;
   guests(cluster: string): Promise<ExplainedGuests>;
-  act(action: PageAction): Promise<ActionResult>;
+  act(action: UiAction): Promise<ActionResult>;
 }
 
 export function savedSource({ state, guests }: SavedPage): Source {
@@ -44,8 +44,8 @@ export function liveSource(secret: Secret): Source {
       headers: { [SECRET_HEADER]: secret.value(), 'content-type': 'application/json' },
     });
 
-  async function follow(show: (state: PageState) => void): Promise<void> {
-    let state: PageState = { source: '', clusters: [], trouble: null, rights: undefined };
+  async function follow(show: (state: UiState) => void): Promise<void> {
+    let state: UiState = { source: '', clusters: [], outage: null, denials: undefined };
     let receivedAt = new Date();
     if (secret.value() === '') {
       secret.setAccepted(false);
@@ -58,13 +58,13 @@ export function liveSource(secret: Secret): Source {
           receivedAt = new Date();
           // An empty line is a heartbeat.
           if (line === '') continue;
-          state = withChanges(state, JSON.parse(line) as PageChanges);
+          state = withChanges(state, JSON.parse(line) as UiChanges);
           show(state);
         }
       } catch (error) {
         secret.setAccepted(false);
         const message = error instanceof ForbiddenError ? error.message : DISCONNECTED;
-        show({ ...state, trouble: { since: state.trouble?.since ?? receivedAt.toISOString(), message } });
+        show({ ...state, outage: { since: state.outage?.since ?? receivedAt.toISOString(), message } });
       }
       await sleep(RETRY_MS);
     }
@@ -85,7 +85,7 @@ export function liveSource(secret: Secret): Source {
   };
 }
 
-function withChanges(state: PageState, changes: PageChanges): PageState {
+function withChanges(state: UiState, changes: UiChanges): UiState {
   const clusters = changes.clusters?.flatMap((each) =>
     typeof each === 'string' ? state.clusters.filter(({ id }) => id === each) : each,
   );

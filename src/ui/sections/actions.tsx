@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { type PageAction, type PageState, permissionKey } from '../../presentation/ui-data.ts';
+import { permissionKey, type UiAction, type UiState } from '../../presentation/ui-data.ts';
 import { shortTime } from '../components/times.tsx';
 import type { Source } from '../data/source.ts';
 
@@ -10,21 +10,21 @@ import type { Source } from '../data/source.ts';
 export interface Actions {
   /** The Kubernetes context and namespaces that the actions apply to. */
   readonly scope: string;
-  run(action: PageAction): Promise<void>;
-  isPending(action: PageAction): boolean;
+  run(action: UiAction): Promise<void>;
+  isPending(action: UiAction): boolean;
   /** Returns why the user may not run the action, or undefined if they may. */
-  denial(action: PageAction): string | undefined;
+  denial(action: UiAction): string | undefined;
 }
 
 interface Notice {
-  readonly action: PageAction;
+  readonly action: UiAction;
   readonly state: 'pending' | 'done' | 'failed' | 'outcome unknown';
   readonly lines: readonly string[];
   /** When the action ended, in milliseconds since the epoch. It shows the user how old the notice is. */
   readonly endedAt?: number;
 }
 
-const LABELS: Readonly<Record<PageAction['kind'], string>> = {
+const LABELS: Readonly<Record<UiAction['kind'], string>> = {
   Approve: 'Approve the plan of',
   Run: 'Run policy',
   Suspend: 'Suspend policy',
@@ -41,14 +41,14 @@ const CONNECTION_LOST =
  * A hook that returns `actions` for the buttons, and `notices` that show each action's progress and result.
  * `actions` is undefined if the UI is read-only.
  */
-export function useActions(source: Source, page: PageState | undefined) {
+export function useActions(source: Source, page: UiState | undefined) {
   const [notices, setNotices] = useState<readonly Notice[]>([]);
-  const permissions = page?.rights;
-  const isPending = (action: PageAction) =>
+  const permissions = page?.denials;
+  const isPending = (action: UiAction) =>
     notices.some((each) => each.state === 'pending' && keyOf(each.action) === keyOf(action));
-  const denial = (action: PageAction) => denialOf(action, permissions ?? {});
+  const denial = (action: UiAction) => denialOf(action, permissions ?? {});
 
-  async function execute(action: PageAction): Promise<Notice> {
+  async function execute(action: UiAction): Promise<Notice> {
     const denied = denial(action);
     if (denied) return { action, state: 'failed', lines: [denied] };
     return source.act(action).then(
@@ -57,7 +57,7 @@ export function useActions(source: Source, page: PageState | undefined) {
     );
   }
 
-  async function run(action: PageAction): Promise<void> {
+  async function run(action: UiAction): Promise<void> {
     if (isPending(action)) return;
     const pending: Notice = { action, state: 'pending', lines: [] };
     setNotices((all) => [...all.filter(({ state }) => state === 'pending'), pending]);
@@ -82,11 +82,11 @@ export function useActions(source: Source, page: PageState | undefined) {
   };
 }
 
-function keyOf(action: PageAction): string {
+function keyOf(action: UiAction): string {
   return JSON.stringify(action);
 }
 
-function denialOf(action: PageAction, permissions: NonNullable<PageState['rights']>): string | undefined {
+function denialOf(action: UiAction, permissions: NonNullable<UiState['denials']>): string | undefined {
   if (action.kind === 'StopEverything') {
     // Allow "Stop everything" if the user has any write permission. The action suspends only the objects that
     // the user may change.

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { countOf } from '../../lib/text/listing.ts';
 import type { ClusterView, MaintenanceView, PlanView, PolicyView } from '../../presentation/cluster-view.ts';
-import type { PageAction } from '../../presentation/ui-data.ts';
+import type { UiAction } from '../../presentation/ui-data.ts';
 import { shortTime } from '../components/times.tsx';
 import type { Actions } from './actions.tsx';
 
@@ -11,7 +11,7 @@ interface WithActions {
 }
 
 interface ActionButtonProps extends WithActions {
-  readonly action: PageAction;
+  readonly action: UiAction;
   readonly isMain?: boolean;
   /** Opens a confirmation instead of running the action. */
   readonly confirm?: () => void;
@@ -48,7 +48,7 @@ interface ConfirmationProps extends WithActions {
   readonly title: string;
   readonly label: string;
   /** The action to confirm. Undefined if it has become invalid, for example because the plan was replaced. */
-  readonly action: PageAction | undefined;
+  readonly action: UiAction | undefined;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
@@ -92,7 +92,7 @@ const MAX_CONFIRMED_STEPS = 8;
  */
 function Approval({ policy: { namespace, name }, plan, approvable, actions }: PolicyControlsProps) {
   const [opened, setOpened] = useState<PlanView & NonNullable<ClusterView['approvable']>>();
-  const approve = (id: string): PageAction => ({ kind: 'Approve', namespace, name, plan: id });
+  const approve = (id: string): UiAction => ({ kind: 'Approve', namespace, name, plan: id });
   const isCurrent = opened?.id === approvable?.id;
   return (
     <>

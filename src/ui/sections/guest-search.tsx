@@ -21,14 +21,14 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
   const { found, error } = useGuests(source, cluster);
   const [text, setText] = useState('');
   const [chosen, setChosen] = useState<number>();
-  const wanted = text.trim().toLowerCase();
+  const query = text.trim().toLowerCase();
   const { guests = [], nodes = [] } = found ?? {};
   const matching = useMemo(
     () =>
-      wanted === ''
+      query === ''
         ? []
-        : guests.filter((guest) => guest.node.toLowerCase() === wanted || wordsOf(guest).includes(wanted)),
-    [guests, wanted],
+        : guests.filter((guest) => guest.node.toLowerCase() === query || searchTextOf(guest).includes(query)),
+    [guests, query],
   );
   const guest =
     guests.find(({ vmid }) => vmid === chosen) ?? (matching.length === 1 ? matching[0] : undefined);
@@ -58,7 +58,7 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
           }}
         />
       )}
-      {found && wanted !== '' && matching.length === 0 && (
+      {found && query !== '' && matching.length === 0 && (
         <p class="quiet" role="status">
           No guest has “{text.trim()}” in its name, VMID or tags, or is on a node of that name.
         </p>
@@ -77,23 +77,23 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
           {migration}
         </p>
       )}
-      {guest && !migration && <Answer {...explainGuest(guest, nodes)} />}
+      {guest && !migration && <GuestExplanationPanel {...explainGuest(guest, nodes)} />}
       {guest && chosen !== undefined && matching.length > 1 && (
         <button type="button" class="more" onClick={() => setChosen(undefined)}>
           Back to {matching.length.toLocaleString('en')} guests
         </button>
       )}
-      {wanted === '' && <Blocked blocked={blocked} />}
+      {query === '' && <Blocked blocked={blocked} />}
     </section>
   );
 }
 
-function wordsOf({ vmid, name = '', tags, kubernetesNode = '' }: ExplainedGuest): string {
+function searchTextOf({ vmid, name = '', tags, kubernetesNode = '' }: ExplainedGuest): string {
   return [vmid, name, kubernetesNode, ...tags].join('\n').toLowerCase();
 }
 
 /** Shows why a guest stays and where it could go. */
-export function Answer({ why, rules, possible, uncertainty, obstacles }: GuestExplanation) {
+export function GuestExplanationPanel({ why, rules, possible, uncertainty, obstacles }: GuestExplanation) {
   return (
     <div class="answer" role="status">
       <p class="said">{why}</p>
@@ -123,14 +123,14 @@ export function Answer({ why, rules, possible, uncertainty, obstacles }: GuestEx
   );
 }
 
-const LISTED = 6;
+const MAX_LISTED_REASONS = 6;
 
 /** Lists the most common reasons why guests stay. Shown while the search field is empty. */
 function Blocked({ blocked }: Required<Pick<ClusterView, 'blocked'>>) {
   if (blocked.length === 0) return null;
   return (
     <ul class="blocked">
-      {blocked.slice(0, LISTED).map(({ reason, count }) => (
+      {blocked.slice(0, MAX_LISTED_REASONS).map(({ reason, count }) => (
         <li key={reason}>
           <b>{countOf(count, 'guest')}:</b> {meaningOf(reason).replaceAll('`', '')}
         </li>

@@ -45,7 +45,7 @@ export function ProblemMessage({ kind, message, since }: Problem) {
 /** Warns that the web UI itself receives no updates. */
 export function StaleBanner({ since, message }: ConnectionProblem) {
   return (
-    <p class="trouble" role="alert">
+    <p class="outage" role="alert">
       <StatusIcon indicator="Wrong" />
       <span>
         <b>Stale data since {shortTime(since)}.</b> {message}

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { needCron, startCron } from '../../support/processes/cron.ts';
+import { skipWithoutCron, startCron } from '../../support/processes/cron.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
 import { nodeLab } from '../../support/proxmox-node/node-lab.ts';
 
@@ -15,7 +15,7 @@ describe('the lines for /etc/cron.d in docs/guides/coming-from-pve-cslb.md', fun
   let endCron: (() => Promise<void>) | undefined;
 
   before(function () {
-    needCron(this);
+    skipWithoutCron(this);
   });
   // Registered first: cron must end before its folder is removed.
   afterEach(() => endCron?.());

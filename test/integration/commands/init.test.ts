@@ -26,7 +26,7 @@ import { type CslbRun, runCslb } from '../../support/commands/run-cslb.ts';
 import { createReaper } from '../../support/processes/reaper.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 import { nodeEnvironment } from '../../support/proxmox-node/simulated-nodes.ts';
-import { createSshUser, needSsh, startSshServer } from '../../support/proxmox-node/ssh-server.ts';
+import { createSshUser, skipWithoutSsh, startSshServer } from '../../support/proxmox-node/ssh-server.ts';
 import { OPERATOR_TOKEN, ROOT_TOKEN, type Token } from '../../support/simulator/scenarios.ts';
 
 const BALANCE_PRIVILEGES = [...new Set(NEEDED_PRIVILEGES.map(({ privilege }) => privilege))];
@@ -373,7 +373,7 @@ describe('cslb init', () => {
 
   for (const backend of ['local', 'ssh']) {
     it(`needs no password with the ${backend} backend @extended`, async function () {
-      if (backend === 'ssh') needSsh(this);
+      if (backend === 'ssh') skipWithoutSsh(this);
       const cluster = await start();
       const node = await nodeEnvironment(cluster.simulator, files.folder, 'pve1');
       const reaper = createReaper(mkdtempSync(join(tmpdir(), 'cslb-sshd-')));

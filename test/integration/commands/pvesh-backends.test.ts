@@ -11,10 +11,10 @@ import { waitFor } from '../../support/processes/wait-for.ts';
 import { nodeLab } from '../../support/proxmox-node/node-lab.ts';
 import {
   createSshUser,
-  needSsh,
   type SshFaults,
   type SshServer,
   type SshUser,
+  skipWithoutSsh,
   startSshServer,
 } from '../../support/proxmox-node/ssh-server.ts';
 
@@ -137,7 +137,7 @@ describe('cslb through pvesh', function () {
     let reaper: Reaper;
 
     before(function () {
-      needSsh(this);
+      skipWithoutSsh(this);
     });
     beforeEach(async () => {
       reaper = createReaper(mkdtempSync(join(tmpdir(), 'cslb-sshd-')));

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type Audience, ensureDemoTools } from '../../../scripts/demo/missing-tools.ts';
+import { type DemoIo, ensureDemoTools } from '../../../scripts/demo/missing-tools.ts';
 import { DEMO_TOOLS } from '../../../scripts/demo/tools.mjs';
 import { findTools } from '../../../scripts/tools/tools.mjs';
 import { scaledClock, systemClock } from '../../../src/lib/clock.ts';
@@ -15,7 +15,7 @@ describe('the demo on a machine that cannot download its tools', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  function audience(write: (text: string) => void, signal = new AbortController().signal): Audience {
+  function audience(write: (text: string) => void, signal = new AbortController().signal): DemoIo {
     return {
       output: { write },
       style: (_, text) => text,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { FaultEffect } from '../../../simulator/http/faults.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
-import { BAD_GATEWAY, REFUSED } from '../../support/outages/fault-effects.ts';
+import { BAD_GATEWAY, UNAUTHORIZED_RESPONSE } from '../../support/outages/fault-effects.ts';
 import {
   type OutageWorld,
   type OutageWorldOptions,
@@ -41,7 +41,7 @@ describe('after a short outage of Proxmox', () => {
   it('a rejected token is tried again within seconds, and a policy with migrations in flight continues', async () => {
     await open();
     await world.pass(MINUTE_MS, () => world.status().migrations?.[0]?.upid !== undefined);
-    spoilAll(REFUSED);
+    spoilAll(UNAUTHORIZED_RESPONSE);
     await world.pass(3_000);
     expect(world.policy('Ready')).to.match(/^False/);
     world.simulator.control.clearFaults();

@@ -30,7 +30,9 @@ describe('HA guests while a node is dead, on the simulator', () => {
     try {
       expect(await holdAfter(60)).to.equal(undefined);
       simulator.control.setNodeOffline('pve3');
-      expect(await holdAfter(20)).to.match(/^its node pve3 is in HA state 'unknown', and still has HA guests/);
+      expect(await holdAfter(20)).to.match(
+        /^its node pve3 is in HA state 'unknown', and still has HA guests/,
+      );
       expect(await holdAfter(60)).to.equal("its node pve3 is in HA state 'fence'");
       expect(await holdAfter(180)).to.equal(undefined);
       expect(await holdAfter(86_400)).to.equal(undefined);

@@ -4,8 +4,8 @@ import { type Simulator, startSimulator } from '../../../simulator/simulator.ts'
 import type { Credentials } from '../../../src/proxmox/client/settings.ts';
 import { createProxmoxCluster, type ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import {
-  type ImpatientClock,
-  impatientClock,
+  type InstantClock,
+  instantClock,
   LOGIN,
   operatorError,
   testClient,
@@ -30,7 +30,7 @@ describe('Proxmox cluster through the endpoints of several nodes, against the si
   interface Opened {
     readonly simulator: Simulator;
     readonly cluster: ProxmoxCluster;
-    readonly ours: ImpatientClock;
+    readonly ours: InstantClock;
   }
 
   /** @param order The nodes whose endpoints are used, in the order of preference. */
@@ -45,7 +45,7 @@ describe('Proxmox cluster through the endpoints of several nodes, against the si
       ...changes,
     });
     const simulator = await startSimulator({ scenario, clock, unauthorizedDelayMs: 0 });
-    const ours = impatientClock();
+    const ours = instantClock();
     const cluster = createProxmoxCluster(
       testClient(
         order.map((node) => simulator.urls[node] ?? ''),

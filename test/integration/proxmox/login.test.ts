@@ -3,8 +3,8 @@ import type { UserDocument } from '../../../simulator/scenario/document.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { createProxmoxCluster, type ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import {
-  type ImpatientClock,
-  impatientClock,
+  type InstantClock,
+  instantClock,
   operatorError,
   testClient,
 } from '../../support/proxmox-api/proxmox-client.ts';
@@ -19,7 +19,7 @@ const VM = { vmid: 100, type: 'qemu', node: 'pve1', target: 'pve2' } as const;
 describe('Proxmox cluster by user and password, against the simulator', () => {
   const clock = createVirtualClock(START);
   const closing: (() => Promise<void>)[] = [];
-  let ours: ImpatientClock;
+  let ours: InstantClock;
 
   async function start(user: Partial<UserDocument> = {}): Promise<[Simulator, ProxmoxCluster]> {
     const acl = [{ path: '/', privileges: PRIVILEGES }];
@@ -29,7 +29,7 @@ describe('Proxmox cluster by user and password, against the simulator', () => {
       clock,
       unauthorizedDelayMs: 0,
     });
-    ours = impatientClock();
+    ours = instantClock();
     const cluster = createProxmoxCluster(
       testClient([simulator.url], {
         credentials: { kind: 'Password', ...LOGIN },

@@ -2,11 +2,11 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync }
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { silentLogger } from '../../../src/lib/logger.ts';
-import type { PostOutcome, ProxmoxClient } from '../../../src/proxmox/client/client.ts';
+import type { ProxmoxClient, WriteOutcome } from '../../../src/proxmox/client/client.ts';
 import { createLocalShell } from '../../../src/proxmox/pvesh/node-shell.ts';
 import { createPveshClient } from '../../../src/proxmox/pvesh/pvesh-client.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
-import { impatientClock, operatorError } from '../../support/proxmox-api/proxmox-client.ts';
+import { instantClock, operatorError } from '../../support/proxmox-api/proxmox-client.ts';
 import { nodeLab } from '../../support/proxmox-node/node-lab.ts';
 
 const PATH = '/nodes/pve1/qemu/101/migrate';
@@ -21,7 +21,7 @@ describe('the client through pvesh', function () {
     return createPveshClient({
       endpoints: ['localhost'],
       shell,
-      clock: impatientClock(),
+      clock: instantClock(),
       logger: silentLogger,
     });
   }
@@ -45,7 +45,7 @@ describe('the client through pvesh', function () {
     return client({ PERL5LIB: join(on.folder, 'perl') });
   }
 
-  function messageOf(outcome: PostOutcome): string {
+  function messageOf(outcome: WriteOutcome): string {
     return outcome.kind === 'Done' ? outcome.response.body : outcome.error.message;
   }
 

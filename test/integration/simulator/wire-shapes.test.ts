@@ -5,9 +5,9 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { PROFILES } from '../../../simulator/scenario/profile.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import {
-  type AnsweredRequest,
-  askEverything,
+  type EndpointResponse,
   everythingScenario,
+  getAllEndpoints,
   problemsOf,
   STRANGER,
 } from '../../support/simulator/everything.ts';
@@ -36,8 +36,8 @@ for (const { release } of PROFILES) {
       await simulator.stop();
     });
 
-    async function expectValid(token?: Token): Promise<AnsweredRequest[]> {
-      const answers = await askEverything(simulator, agent, token);
+    async function expectValid(token?: Token): Promise<EndpointResponse[]> {
+      const answers = await getAllEndpoints(simulator, agent, token);
       expect(problemsOf(answers)).to.deep.equal([]);
       return answers;
     }

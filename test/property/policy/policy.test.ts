@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { apiError } from '../../support/kubernetes/fake-api-client.ts';
-import { expectSoundRecord, inFlight } from '../../support/policies/policy-assertions.ts';
+import { expectConsistentRecord, inFlight } from '../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
 
 const MINUTE_MS = 60_000;
@@ -139,7 +139,7 @@ describe('whatever happens to a policy', () => {
         world.apply('lab', { spec: SPEC });
         for (const { act } of history) await act(world);
         await settle(world);
-        expectSoundRecord(world);
+        expectConsistentRecord(world);
         expect(inFlight(world), 'still under way').to.deep.equal([]);
       }),
       { numRuns: 40 },

@@ -15,14 +15,14 @@ export const plannerCase: fc.Arbitrary<PlannerCase> = fc
   })
   .map(({ family, nodes, guestsPerNode, seed, maxMigrations }) => {
     const made = generateCase(family, { nodes, guests: nodes * guestsPerNode }, seed);
-    return shownByName({ ...made, settings: { ...made.settings, maxMigrations } });
+    return printedByName({ ...made, settings: { ...made.settings, maxMigrations } });
   });
 
 /**
  * Makes a counterexample print as its name, which is enough to regenerate it. The full case would fill a
  * screen.
  */
-export function shownByName(made: PlannerCase): PlannerCase {
+export function printedByName(made: PlannerCase): PlannerCase {
   const text = `${made.name}, at most ${made.settings.maxMigrations} migrations`;
   return Object.assign(made, { [fc.toStringMethod]: () => text });
 }
@@ -31,7 +31,7 @@ export function shownByName(made: PlannerCase): PlannerCase {
  * Any case that the model allows, with unmovable guests, unavailable nodes, unrelated HA and policy rules,
  * and local disks.
  */
-export const strangeCase: fc.Arbitrary<PlannerCase> = fc
+export const unconstrainedCase: fc.Arbitrary<PlannerCase> = fc
   .record({ cluster: anyCluster(realistic), settings: anySettings, placement: anyPlacement })
   .map(({ cluster, settings, placement }) => ({
     name: 'strange',

@@ -7,7 +7,7 @@ import { isWithinTolerance } from '../../../bench/planner/score.ts';
  * Returns migrations that the oracle accepts and that meet the tolerance and all other goals, or undefined if
  * none exist. The search is exhaustive, so it only suits a handful of guests.
  */
-export function wayToTolerance(plannerCase: PlannerCase): readonly OracleMigration[] | undefined {
+export function findPathToTolerance(plannerCase: PlannerCase): readonly OracleMigration[] | undefined {
   const { cluster, settings } = plannerCase;
   const start: readonly OracleMigration[] = [];
   const seen = new Set([keyOf(plannerCase, start)]);

@@ -31,7 +31,7 @@ export async function startBrowser(context: Mocha.Context): Promise<Browser> {
 }
 
 /** Returns each violated accessibility rule, with the first element that violates it. */
-export async function accessibilityFaults(page: Page): Promise<readonly string[]> {
+export async function accessibilityViolations(page: Page): Promise<readonly string[]> {
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate<axe.AxeResults>('axe.run()');
   return violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);

@@ -47,7 +47,7 @@ export function chartPage(nodeCount: number): SavedPage {
   const guests = Array.from({ length: Math.max(12, nodeCount) }, (_, index) => guestEntry(index));
   const report = { policy: 'lab', count: guests.length, nodes: nodes.map(({ name }) => ({ name })), guests };
   return {
-    state: { source: 'A test', clusters, trouble: null, rights: undefined },
+    state: { source: 'A test', clusters, outage: null, denials: undefined },
     guests: Object.fromEntries(clusters.map(({ id }) => [id, [report]])),
   };
 }

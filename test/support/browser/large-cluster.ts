@@ -1,6 +1,6 @@
 import type { NodeEntry } from '../../../src/api/generated/balance-policy.ts';
 import type { ReportContents } from '../../../src/presentation/guest-reasons.ts';
-import type { PageState } from '../../../src/presentation/ui-data.ts';
+import type { UiState } from '../../../src/presentation/ui-data.ts';
 import { viewClusters } from '../../../src/presentation/view-cluster.ts';
 import { demoPolicy } from '../policies/demo-policy.ts';
 
@@ -11,7 +11,7 @@ const percent = (share: number) => `${share.toFixed(1)}%`;
  * Returns the web UI's state for 100 nodes, of which the first five are overloaded. The operator has since
  * stopped.
  */
-export function largeState(): PageState {
+export function largeState(): UiState {
   const nodes = Array.from({ length: 100 }, (_, index): NodeEntry => {
     const name = `pve${String(index + 1).padStart(3, '0')}`;
     const wave = Math.sin(index * 1.7) * 6;
@@ -35,7 +35,7 @@ export function largeState(): PageState {
     },
   });
   const clusters = viewClusters({ policies: [policy], clusters: [], maintenances: [] }, Date.parse(TIME));
-  return { source: 'A test', clusters, trouble: undefined, rights: undefined };
+  return { source: 'A test', clusters, outage: undefined, denials: undefined };
 }
 
 /** Ten reports of 1,000 guests each. */

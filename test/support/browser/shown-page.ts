@@ -5,18 +5,18 @@ import { recordedIo } from '../commands/command-io.ts';
 import { waitFor } from '../processes/wait-for.ts';
 
 /** A command that serves the web UI until it is closed. */
-export interface ShownPage {
+export interface RunningWebUi {
   readonly address: string;
   /** Interrupts the command as Ctrl-C does, and returns its exit code. */
   close(): Promise<number>;
 }
 
-export async function showPage(
+export async function startWebUi(
   commands: readonly CommandEntry[],
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
   clock: Clock = systemClock,
-): Promise<ShownPage> {
+): Promise<RunningWebUi> {
   const stop = new AbortController();
   const io = recordedIo({ env, clock, signal: stop.signal });
   const ended = runCommandLine([...args, '--no-browser'], io, commands);

@@ -64,7 +64,7 @@ export async function renderChart(rendering: Rendering): Promise<readonly Render
 }
 
 /** Returns the message with which a chart rejects the values. */
-export async function refusal(rendering: Rendering): Promise<string> {
+export async function chartRejection(rendering: Rendering): Promise<string> {
   const { code, stdout, stderr } = await helmTemplate(rendering);
   if (code === 0) throw new Error(`helm template accepts the values and renders:\n${stdout.slice(0, 500)}`);
   return stderr;

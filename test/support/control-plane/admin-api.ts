@@ -10,9 +10,9 @@ import { text } from 'node:stream/consumers';
  */
 export interface AdminApi {
   /** Sends a request, and resolves for any response status. */
-  ask(question: ApiQuestion): Promise<AdminApiResponse>;
+  ask(question: AdminApiRequest): Promise<AdminApiResponse>;
   /** Returns the response body. Throws if the response is an error or has warnings. */
-  call<T>(question: ApiQuestion): Promise<T>;
+  call<T>(question: AdminApiRequest): Promise<T>;
   /** Throws when there is no such object. */
   read<T>(apiVersion: string, kind: string, namespace: string, name: string): Promise<T>;
   /** Returns the object as the server stored it. */
@@ -28,7 +28,7 @@ export interface AdminApi {
   close(): void;
 }
 
-export interface ApiQuestion {
+export interface AdminApiRequest {
   readonly method: string;
   readonly path: string;
   /** JSON, or text that is sent as it is. */
@@ -78,7 +78,7 @@ export function createAdminApi(server: {
 }): AdminApi {
   let agent: Agent | undefined;
 
-  async function ask(question: ApiQuestion): Promise<AdminApiResponse> {
+  async function ask(question: AdminApiRequest): Promise<AdminApiResponse> {
     const { method, path, body, contentType = 'application/json', accept = 'application/json' } = question;
     // A test that blocks the event loop for minutes would reuse a connection that the server has closed.
     agent ??= new Agent({ keepAlive: false, ca: readFileSync(server.certificateAuthority) });
@@ -97,7 +97,7 @@ export function createAdminApi(server: {
     };
   }
 
-  async function call<T>(question: ApiQuestion): Promise<T> {
+  async function call<T>(question: AdminApiRequest): Promise<T> {
     const answer = await ask(question);
     const { status, warnings } = answer;
     if (status >= 200 && status < 300 && warnings.length === 0) return JSON.parse(answer.text);

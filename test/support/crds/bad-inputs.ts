@@ -15,11 +15,11 @@ export interface BadInput {
   /** Whether the error needs a user's intervention. */
   readonly stalled: boolean;
   /** Creates or omits the Secret and the ConfigMap, before the PveCluster is created. */
-  readonly begin: (place: Place) => Promise<void>;
-  readonly mend: (place: Place) => Promise<void>;
+  readonly begin: (place: BadInputContext) => Promise<void>;
+  readonly mend: (place: BadInputContext) => Promise<void>;
 }
 
-export interface Place {
+export interface BadInputContext {
   readonly lab: Lab;
   readonly name: string;
   readonly cluster: LabCluster;
@@ -27,23 +27,30 @@ export interface Place {
 
 const WRONG_SECRET = 'ffffffff-ffff-4fff-8fff-ffffffffffff';
 
-function createSecret({ lab, name }: Place, token = OPERATOR_TOKEN, type = CREDENTIALS_TYPE): Promise<void> {
+function createSecret(
+  { lab, name }: BadInputContext,
+  token = OPERATOR_TOKEN,
+  type = CREDENTIALS_TYPE,
+): Promise<void> {
   return lab.create(SECRETS, credentials(lab.named(`${name}-pve`), token, type));
 }
 
-function setSecret({ lab, name }: Place, stringData: object): Promise<void> {
+function setSecret({ lab, name }: BadInputContext, stringData: object): Promise<void> {
   return lab.patch(SECRETS, `${name}-pve`, { stringData });
 }
 
-function createAuthority({ lab, name, cluster }: Place, pem = cluster.proxy.caCertificate): Promise<void> {
+function createAuthority(
+  { lab, name, cluster }: BadInputContext,
+  pem = cluster.proxy.caCertificate,
+): Promise<void> {
   return lab.create(CONFIG_MAPS, authority(lab.named(`${name}-ca`), pem));
 }
 
-function setAuthority({ lab, name, cluster }: Place): Promise<void> {
+function setAuthority({ lab, name, cluster }: BadInputContext): Promise<void> {
   return lab.patch(CONFIG_MAPS, `${name}-ca`, { data: { 'ca.crt': cluster.proxy.caCertificate } });
 }
 
-async function createBoth(place: Place): Promise<void> {
+async function createBoth(place: BadInputContext): Promise<void> {
   await createSecret(place);
   await createAuthority(place);
 }

@@ -1,6 +1,6 @@
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 import { isRecord } from '../../../src/lib/is-record.ts';
-import { fullest } from './fullest.ts';
+import { maximalValue } from './fullest.ts';
 
 /** The limit across all domains. */
 const MAX_DOMAIN_NODES = 64;
@@ -9,9 +9,9 @@ const MAX_DOMAIN_NODES = 64;
  * Returns a kind's largest valid spec. Validation rejects duplicate names, a node in two domains, and fields
  * of another rule type.
  */
-export function fullestSpec(schema: StructuralSchema): unknown {
+export function maximalSpec(schema: StructuralSchema): unknown {
   const property = schema.properties?.spec;
-  const spec = property && fullest(property);
+  const spec = property && maximalValue(property);
   if (isRecord(spec) && 'bootedBefore' in spec) return { ...spec, onlyIf: 'BootedBefore' };
   if (!isRecord(spec) || !isRecord(spec.placement)) return spec;
   const { rules, domains } = spec.placement;

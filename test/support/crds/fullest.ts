@@ -9,7 +9,7 @@ const TIME = '2026-12-31T23:59:59Z';
  * at their maximum. A string with a format rule gets its default, an https URL, a fingerprint, or the example
  * from the rule's message.
  */
-export function fullest(schema: StructuralSchema, index = 0): unknown {
+export function maximalValue(schema: StructuralSchema, index = 0): unknown {
   switch (schema.type) {
     case 'boolean':
       return false;
@@ -21,7 +21,10 @@ export function fullest(schema: StructuralSchema, index = 0): unknown {
       return fullList(schema);
     case 'object':
       return Object.fromEntries(
-        Object.entries(schema.properties ?? {}).map(([key, property]) => [key, fullest(property, index)]),
+        Object.entries(schema.properties ?? {}).map(([key, property]) => [
+          key,
+          maximalValue(property, index),
+        ]),
       );
   }
 }
@@ -49,7 +52,7 @@ function fullList(schema: StructuralSchema): readonly unknown[] {
   if (!items) return [];
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   return Array.from({ length: maxItems }, (_, index) => {
-    const item = fullest(items);
+    const item = maximalValue(items);
     if (keys.length === 0 || typeof item !== 'object' || item === null) return item;
     // The keys of a keyed list have to differ.
     const unique = keys.map((key) => [

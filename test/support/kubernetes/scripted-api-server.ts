@@ -7,10 +7,10 @@ import type { KubeConnection } from '../../../src/kubernetes/kubeconfig/kube-con
 import { freePort } from '../processes/free-port.ts';
 import { connectTo } from './connect-to.ts';
 
-export type RequestSort = 'list' | 'watch' | 'other';
+export type RequestType = 'list' | 'watch' | 'other';
 
 export interface ScriptedRequest {
-  readonly sort: RequestSort;
+  readonly sort: RequestType;
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;
@@ -30,8 +30,8 @@ export interface ScriptedApiServer {
   readonly url: string;
   readonly requests: ScriptedRequest[];
   /** Sets the scripts for successive requests of one type. The last script repeats. */
-  script(sort: RequestSort, ...scripts: readonly Script[]): void;
-  count(sort: RequestSort): number;
+  script(sort: RequestType, ...scripts: readonly Script[]): void;
+  count(sort: RequestType): number;
   /** How many connections were ever accepted. */
   readonly connections: number;
   kubeConfig(options?: { readonly caFile?: string; readonly tokenFile?: string }): KubeConnection;
@@ -46,7 +46,7 @@ export async function newServerIdentity(): Promise<ClusterIdentity> {
 }
 
 export async function startScriptedApiServer(firstIdentity?: ClusterIdentity): Promise<ScriptedApiServer> {
-  const scripts: Record<RequestSort, Script[]> = { list: [], watch: [], other: [] };
+  const scripts: Record<RequestType, Script[]> = { list: [], watch: [], other: [] };
   const requests: ScriptedRequest[] = [];
   const sockets = new Set<Socket>();
   let connections = 0;
@@ -187,7 +187,7 @@ async function writeAll(response: ServerResponse, chunks: readonly (string | Buf
   }
 }
 
-function sortOf(method: string | undefined, path: string, query: URLSearchParams): RequestSort {
+function sortOf(method: string | undefined, path: string, query: URLSearchParams): RequestType {
   if (method !== 'GET' || !path.endsWith('/widgets')) return 'other';
   return query.has('watch') ? 'watch' : 'list';
 }

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Agent, createServer, request as httpsRequest } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import { createIdentity, type KeyPair } from '../../../simulator/access/certificates.ts';
-import { GIVE_UP_MS } from '../processes/wait-for.ts';
+import { WAIT_TIMEOUT_MS } from '../processes/wait-for.ts';
 
 /** An HTTPS proxy in front of kube-apiserver or the simulator that can hold individual requests. */
 export interface ApiProxy {
@@ -139,8 +139,8 @@ export async function startApiProxy(upstream: Upstream, context = () => ''): Pro
     hold(what, matches) {
       return new Promise((resolve, reject) => {
         const timer = setTimeout(
-          () => reject(new Error(`Not within ${GIVE_UP_MS / 1000} s: ${what}.\n${context()}`)),
-          GIVE_UP_MS,
+          () => reject(new Error(`Not within ${WAIT_TIMEOUT_MS / 1000} s: ${what}.\n${context()}`)),
+          WAIT_TIMEOUT_MS,
         );
         timers.add(timer);
         const deliver = (held: HeldRequest) => {

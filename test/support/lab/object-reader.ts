@@ -10,7 +10,7 @@ import {
   type StoredMaintenance,
   type StoredPolicy,
 } from '../../../src/resources/kinds.ts';
-import { GIVE_UP_MS } from '../processes/wait-for.ts';
+import { WAIT_TIMEOUT_MS } from '../processes/wait-for.ts';
 
 /** Our objects of one namespace, as the API server has them. */
 export interface ObjectReader {
@@ -66,7 +66,7 @@ export function createObjectReader(
     what: string,
     holds: (object: T) => boolean,
   ): Promise<T> {
-    const late = AbortSignal.timeout(GIVE_UP_MS);
+    const late = AbortSignal.timeout(WAIT_TIMEOUT_MS);
     let last: unknown;
     while (!late.aborted) {
       try {
@@ -83,7 +83,7 @@ export function createObjectReader(
     }
     const seen = JSON.stringify(last, undefined, 1);
     throw new Error(
-      `Not within ${GIVE_UP_MS / 1000} s: ${kind.kind} ${name} ${what}. Last seen: ${seen}\n${explain()}`,
+      `Not within ${WAIT_TIMEOUT_MS / 1000} s: ${kind.kind} ${name} ${what}. Last seen: ${seen}\n${explain()}`,
     );
   }
 

@@ -1,7 +1,7 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
 import { createRandom } from '../../../src/lib/random.ts';
-import { happen, type SoakWorld } from '../soak/soak-events.ts';
+import { type SoakWorld, triggerRandomEvent } from '../soak/soak-events.ts';
 import { createSoakObjects } from '../soak/soak-objects.ts';
 import { rebootCluster } from './reboot-cluster.ts';
 import { openRebootWorld, type RebootWorld } from './reboot-world.ts';
@@ -149,7 +149,7 @@ function createWeather(world: RebootWorld, random: () => number) {
   }
 
   return {
-    next: () => happen(soakWorld, EVENTS),
+    next: () => triggerRandomEvent(soakWorld, EVENTS),
     async pass(until: number): Promise<void> {
       while (clock.now() < until) {
         const next = Math.min(until, ...ends.map(({ at }) => at));

@@ -5,7 +5,7 @@ import { FINGERPRINT } from './sample-fingerprint.ts';
 const URL = "must be an https URL of a host and an optional port, such as 'https://pve1.example:8006'";
 
 /** PveClusters with invalid fields. */
-export const REFUSED_CLUSTERS: readonly ManifestCase[] = [
+export const INVALID_CLUSTERS: readonly ManifestCase[] = [
   {
     title: 'no endpoints',
     manifest: clusterManifest({ endpoints: [] }),

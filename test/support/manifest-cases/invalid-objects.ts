@@ -4,7 +4,7 @@ import type { ManifestCase } from './manifest-case.ts';
 const KNOWN = 'is not a known field; known here are';
 
 /** Errors that apply to any kind: in field names, metadata and the API version. */
-export const REFUSED_OBJECTS: readonly ManifestCase[] = [
+export const INVALID_OBJECTS: readonly ManifestCase[] = [
   {
     title: 'an unknown field',
     manifest: policyManifest({ tolerence: '20%' }),

@@ -3,7 +3,7 @@ import type { ManifestCase } from './manifest-case.ts';
 import { APART, PIN, ROOMS, SPREAD, TOGETHER } from './sample-rules.ts';
 
 /** BalancePolicies with an invalid placement. */
-export const REFUSED_PLACEMENTS: readonly ManifestCase[] = [
+export const INVALID_PLACEMENTS: readonly ManifestCase[] = [
   ...['91%', '90.5%', '-1%', '5', '05%'].map((memory) => ({
     title: `a reserve of ${memory}`,
     manifest: policyManifest({ placement: { reserve: { memory } } }),

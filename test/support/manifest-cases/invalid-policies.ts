@@ -9,7 +9,7 @@ const MARKS_CROSS =
   'must not have `ignoreBelow` above `relieveAbove` ({memory: 92%, cpu: 95%} when it is not given), such as {ignoreBelow: 50%, relieveAbove: {memory: 85%, cpu: 90%}}';
 
 /** BalancePolicies with invalid fields outside the placement. */
-export const REFUSED_POLICIES: readonly ManifestCase[] = [
+export const INVALID_POLICIES: readonly ManifestCase[] = [
   {
     title: 'tolerance 120%',
     manifest: policyManifest({ tolerance: '120%' }),

@@ -1,7 +1,7 @@
 import type { FaultEffect } from '../../../simulator/http/faults.ts';
 
 /** A node's response while it cannot read the API tokens. */
-export const REFUSED: FaultEffect = {
+export const UNAUTHORIZED_RESPONSE: FaultEffect = {
   kind: 'answer',
   status: 401,
   reason: 'authentication failure',

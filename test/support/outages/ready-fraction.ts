@@ -17,7 +17,7 @@ const EFFECTS: readonly Fault['effect'][] = [
  * Fails a fraction of all GETs, evenly split between 502, 595, closed connections, garbage and truncated
  * JSON.
  */
-export function spoiledReads(share: number): readonly Fault[] {
+export function randomReadFaults(share: number): readonly Fault[] {
   const matches = { method: 'GET', path: /^/ };
   // A fault only applies to requests that the earlier faults let through.
   return EFFECTS.map((effect, index) => ({
@@ -45,7 +45,7 @@ export async function readyFractions(options: {
   const world = await openOutageWorld({ seed, policy: { interval: '1m' } });
   try {
     await world.pass(60_000);
-    for (const fault of spoiledReads(spoiled)) world.simulator.control.addFault(fault);
+    for (const fault of randomReadFaults(spoiled)) world.simulator.control.addFault(fault);
     const { clock } = world;
     const ready = { policy: 0, cluster: 0 };
     let last = clock.now();

@@ -32,7 +32,7 @@ export function outcomes(world: PolicyWorld, name = 'lab'): readonly string[] {
 }
 
 /** Asserts that every task of the operator is recorded exactly once, and that there were no violations. */
-export function expectSoundRecord(world: PolicyWorld, names: readonly string[] = ['lab']): void {
+export function expectConsistentRecord(world: PolicyWorld, names: readonly string[] = ['lab']): void {
   expect(world.violations, 'violations').to.deep.equal([]);
   const recorded = names.flatMap((name) => [...history(world, name), ...inFlight(world, name)]);
   const ids = recorded.map(({ id }) => id);

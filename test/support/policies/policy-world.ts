@@ -40,7 +40,7 @@ import { createMaintenanceObjects, keyOf, type MaintenanceObjects, namesOf } fro
 import { policySpec } from './policy-spec.ts';
 import { PROXMOX_CALLS } from './proxmox-calls.ts';
 import { createReconcileQueue } from './reconcile-queue.ts';
-import { rememberingPlanner } from './remembering-planner.ts';
+import { cachingPlanner } from './remembering-planner.ts';
 import { requestViolations } from './request-violations.ts';
 
 export interface PolicyChange {
@@ -272,7 +272,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     evictsPodsFor: [],
     otherClusters: new Map(),
     lookForNodes: (cluster = 'lab') => queue.add(`${NODES}${keyOf(cluster)}`),
-    planner: rememberingPlanner,
+    planner: cachingPlanner,
     cachedPolicies: undefined,
     get ioCalls() {
       return calls.count;

@@ -12,7 +12,7 @@ const UPTIMES_SECONDS = [300, 86_400];
  * A planner that caches plans by cluster and settings. Inputs repeat often in idle worlds, and in tests that
  * crash the operator at each call in turn.
  */
-export const rememberingPlanner: Planner = {
+export const cachingPlanner: Planner = {
   async makePlan(cluster, settings, request) {
     const isUp = <T extends { readonly uptimeSeconds: number }>(each: T): T => ({
       ...each,

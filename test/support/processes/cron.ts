@@ -6,7 +6,7 @@ import { join } from 'node:path';
 const CRON = '/usr/sbin/cron';
 
 /** Skips the test unless cron is installed and the user is root, which isolating cron requires. */
-export function needCron(context: Mocha.Context): void {
+export function skipWithoutCron(context: Mocha.Context): void {
   if (process.getuid?.() === 0 && existsSync(CRON)) return;
   console.log("  Skipped: run the tests as root (sudo), with Debian's package cron.");
   context.skip();

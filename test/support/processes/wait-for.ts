@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const POLL_MS = 100;
 /** The timeout. A probe or interval that takes ten seconds may take ten times as long on a busy machine. */
-export const GIVE_UP_MS = 120_000;
+export const WAIT_TIMEOUT_MS = 120_000;
 
 /**
  * Polls until a value satisfies `holds`, and returns it. A read that throws is retried.
@@ -14,13 +14,13 @@ export async function waitFor<T>(
   read: () => T | Promise<T>,
   holds: (state: T) => boolean,
 ): Promise<T> {
-  const deadline = Date.now() + GIVE_UP_MS;
+  const deadline = Date.now() + WAIT_TIMEOUT_MS;
   for (;;) {
     const { state, error } = await attempt(read);
     if (state !== undefined && holds(state)) return state;
     if (Date.now() > deadline) {
       const last = error ?? JSON.stringify(state, undefined, 1);
-      throw new Error(`Not within ${GIVE_UP_MS / 1000} s: ${what}. Last seen: ${last}`);
+      throw new Error(`Not within ${WAIT_TIMEOUT_MS / 1000} s: ${what}. Last seen: ${last}`);
     }
     await sleep(POLL_MS);
   }

@@ -5,7 +5,7 @@ import type { StoredCluster, StoredPolicy } from '../../../src/resources/kinds.t
 import { parseSamples } from '../commands/scrape.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 
-export type MetricsPage = ReadonlyMap<string, number>;
+export type MetricsScrape = ReadonlyMap<string, number>;
 
 /**
  * Alerts and dashboards that were written for a release, and what its operator served for the objects in
@@ -13,7 +13,7 @@ export type MetricsPage = ReadonlyMap<string, number>;
  */
 export interface ReleasedMetrics {
   readonly expressions: Readonly<Record<string, string>>;
-  readonly page: MetricsPage;
+  readonly page: MetricsScrape;
 }
 
 export function releasedMetrics(commit: string): ReleasedMetrics {
@@ -28,9 +28,9 @@ interface Recorded {
 }
 
 /** What the operator serves now for the same objects, at `/metrics` and at `/metrics/detailed`. */
-export async function presentPages(): Promise<{
-  readonly small: MetricsPage;
-  readonly detailed: MetricsPage;
+export async function currentScrapes(): Promise<{
+  readonly small: MetricsScrape;
+  readonly detailed: MetricsScrape;
 }> {
   const { policies, clusters, requests }: Recorded = JSON.parse(read('objects.json'));
   const { registry, detailed, proxmoxClient, observers, leader } = createOperatorMetrics({

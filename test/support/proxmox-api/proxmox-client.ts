@@ -14,14 +14,14 @@ export const LOGIN = { username: 'balancer@pve', password: 'open = "sesame" & 10
 /** The default timeout of test clients. It is so long that only a request without any response hits it. */
 export const REQUEST_TIMEOUT_MS = 30_000;
 
-export interface ImpatientClock extends Clock {
+export interface InstantClock extends Clock {
   /** The requested sleep durations. */
   readonly slept: readonly number[];
   advance(milliseconds: number): void;
 }
 
 /** A clock that never waits. */
-export function impatientClock(): ImpatientClock {
+export function instantClock(): InstantClock {
   const slept: number[] = [];
   let ahead = 0;
   return {
@@ -45,7 +45,7 @@ export function testClient(
     endpoints,
     credentials: { kind: 'Token', ...TOKEN },
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
-    clock: impatientClock(),
+    clock: instantClock(),
     logger: silentLogger,
     ...options,
   });

@@ -8,7 +8,7 @@ import { startServerProcess } from '../processes/server-process.ts';
 import { waitFor } from '../processes/wait-for.ts';
 
 /** Skips the caller's tests with a reason if this machine cannot run an SSH server. */
-export function needSsh(context: Mocha.Context): void {
+export function skipWithoutSsh(context: Mocha.Context): void {
   const missing = missingForSsh();
   if (missing === undefined) return;
   console.log(`  Skipped: ${missing}`);

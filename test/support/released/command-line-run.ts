@@ -18,7 +18,7 @@ export interface CommandLine {
   readonly cluster?: string;
 }
 
-export interface CommandPlace {
+export interface CommandFixtures {
   /** The directory with the input files. */
   readonly files: string;
   /** The objects and the time that `kubectl cslb` sees. */
@@ -32,7 +32,7 @@ const STOPPED = AbortSignal.abort(new Error('Received SIGINT'));
 /** Runs a recorded command line in this process. */
 export async function runCommandLine(
   { line, cluster }: CommandLine,
-  { files, situations }: CommandPlace,
+  { files, situations }: CommandFixtures,
 ): Promise<CslbRun> {
   const names = new Set(readdirSync(files));
   const program = line.startsWith(KUBECTL) ? KUBECTL : 'cslb';

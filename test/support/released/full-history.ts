@@ -1,6 +1,6 @@
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 import { isRecord } from '../../../src/lib/is-record.ts';
-import { fullest, withinSums } from '../crds/fullest.ts';
+import { maximalValue, withinSums } from '../crds/fullest.ts';
 import type { Release, Situation } from './release-folder.ts';
 
 /** Returns the situation with the policy's history filled to the release's limit. */
@@ -9,7 +9,7 @@ export function withFullHistory(situation: Situation, crds: Release['crds']): Si
   const { spec, status } = crd?.spec.versions[0].schema.openAPIV3Schema.properties ?? {};
   const historyLimit = spec?.properties?.historyLimit?.maximum;
   const schema = status?.properties?.history as StructuralSchema;
-  const entries = withinSums(schema, fullest(schema));
+  const entries = withinSums(schema, maximalValue(schema));
   if (!Array.isArray(entries)) throw new Error('the release kept no history');
   const objects = (situation.objects ?? []).map((object) => {
     if (object.kind !== 'BalancePolicy' || !('spec' in object) || !('status' in object)) return object;

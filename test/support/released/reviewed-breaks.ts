@@ -99,6 +99,6 @@ export function reviewedBreaks(release: string, kind: string): readonly string[]
  * The endpoint that serves all of a release's series. One endpoint cannot serve both releases
  * (docs/development/decisions/detailed-metrics.md).
  */
-export const METRICS_PAGES: Readonly<Record<string, '/metrics/detailed'>> = {
+export const METRICS_ENDPOINTS: Readonly<Record<string, '/metrics/detailed'>> = {
   '7f9d7f4': '/metrics/detailed',
 };

@@ -120,7 +120,7 @@ export function everythingScenario(
   });
 }
 
-export interface AnsweredRequest {
+export interface EndpointResponse {
   readonly endpoint: string;
   readonly path: string;
   readonly status: number;
@@ -141,12 +141,12 @@ const QUERIES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Calls every GET endpoint for every node, guest, rule and task there is. */
-export async function askEverything(
+export async function getAllEndpoints(
   simulator: Simulator,
   agent: Agent,
   token: Token = ROOT_TOKEN,
-): Promise<AnsweredRequest[]> {
-  const answers: AnsweredRequest[] = [];
+): Promise<EndpointResponse[]> {
+  const answers: EndpointResponse[] = [];
   for (const route of routes.filter(({ method }) => method === 'GET')) {
     for (const path of pathsOf(simulator, route.path)) {
       for (const query of QUERIES[route.path] ?? ['']) {
@@ -192,7 +192,7 @@ function pathsOf(simulator: Simulator, path: string): string[] {
 }
 
 /** Everything in the responses that PVE would not send. */
-export function problemsOf(answers: readonly AnsweredRequest[]): string[] {
+export function problemsOf(answers: readonly EndpointResponse[]): string[] {
   return answers.flatMap(({ endpoint, path, status, body }) => {
     if (status === 595) return body === '' ? [] : [`${path}: a 595 has no body`];
     const shape = status === 200 ? endpoint : 'error';

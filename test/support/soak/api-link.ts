@@ -11,12 +11,12 @@ import { apiError } from '../kubernetes/fake-api-client.ts';
  * - `etcd`: a 500 as during an etcd restart, after which a write may have taken effect.
  * - 429 and 503: requests are rejected.
  */
-export const API_TROUBLES = ['cut', 'frozen', 'lost', 'etcd', 429, 503] as const;
-export type ApiTrouble = (typeof API_TROUBLES)[number];
+export const API_FAILURE_MODES = ['cut', 'frozen', 'lost', 'etcd', 429, 503] as const;
+export type ApiFailureMode = (typeof API_FAILURE_MODES)[number];
 
 /** The connection of one operator to the API server. */
 export interface ApiLink {
-  trouble: ApiTrouble | undefined;
+  trouble: ApiFailureMode | undefined;
   over(client: ApiClient): ApiClient;
 }
 
@@ -68,7 +68,7 @@ export function createApiLink(clock: Clock, random: () => number): ApiLink {
   return link;
 }
 
-function statusOf(trouble: ApiTrouble): number | undefined {
+function statusOf(trouble: ApiFailureMode): number | undefined {
   if (typeof trouble === 'number') return trouble;
   return trouble === 'etcd' ? 500 : undefined;
 }

@@ -1,14 +1,14 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { balanceSettings } from '../../../src/policy/settings.ts';
-import type { LookAhead } from './tolerance-oracle.ts';
+import type { Predictor } from './tolerance-oracle.ts';
 import { trueCluster } from './true-cluster.ts';
 
 /** A margin on the minimum gain, because the operator sees loads with a delay. */
 const SLACK = 0.01;
 
 /** Predicts the operator's behavior by running CSLB on the simulator's true state. */
-export function lookAheadOfCslb(document: ScenarioDocument): LookAhead {
+export function cslbPredictor(document: ScenarioDocument): Predictor {
   return ({ policy, moment }, rests) => {
     const settings = balanceSettings(policy.spec);
     const { balanced, migrations } = makePlan(trueCluster(moment, document, rests), {

@@ -19,7 +19,7 @@ export interface SoakRecord {
 const RECORDED_WITHIN_MS = 1_800_000;
 
 /** Returns a message for each invariant that the run violated. */
-export function brokenInvariants(record: SoakRecord): readonly string[] {
+export function invariantViolations(record: SoakRecord): readonly string[] {
   const ours = record.tasks.filter(({ user, type }) => user === OPERATOR_TOKEN.id && /migrate$/.test(type));
   return [...ours.flatMap((task) => brokenByTask(task, record)), ...brokenByOrder(ours, record)];
 }

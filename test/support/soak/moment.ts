@@ -7,17 +7,17 @@ export interface Moment {
   /** All migrations in flight, including other clients'. */
   readonly running: readonly TaskView[];
   /** Guests that HA was asked to move, whether it has begun or not. */
-  readonly asked: readonly Asked[];
+  readonly asked: readonly RequestedMove[];
   /** Whether loads, guests and nodes have been stable long enough for all statistics to be current. */
   readonly steady: boolean;
 }
 
-export interface Asked {
+export interface RequestedMove {
   readonly vmid: number;
   readonly target: string;
 }
 
-export function momentOf(view: ClusterView, steady: boolean, asked: readonly Asked[] = []): Moment {
+export function momentOf(view: ClusterView, steady: boolean, asked: readonly RequestedMove[] = []): Moment {
   return {
     guests: new Map(view.guests().map((guest) => [guest.vmid, guest])),
     nodes: new Map(view.nodes().map((node) => [node.name, node])),

@@ -5,14 +5,14 @@ import { matchesAny } from './globs.ts';
 import { movedWith } from './ha-oracle.ts';
 import type { Moment } from './moment.ts';
 import { brokenRules } from './move-oracle.ts';
-import { breachesOf, type OracleRule, oracleRules } from './placement-oracle.ts';
-import type { LookAhead } from './tolerance-oracle.ts';
+import { countRuleViolations, type OracleRule, oracleRules } from './placement-oracle.ts';
+import type { Predictor } from './tolerance-oracle.ts';
 
 /**
  * Predicts Optimize's behavior without its code, by a greedy search over single moves that the move oracle
  * accepts. The search is weaker than the planner, so whatever it finds is achievable.
  */
-export function lookAheadOfOptimize(document: ScenarioDocument): LookAhead {
+export function optimizePredictor(document: ScenarioDocument): Predictor {
   return ({ policy, moment, tasks, now: time }, rests) => {
     const { spec } = policy;
     const task = { document, spec, rules: oracleRules(spec, document), rests, left: new Set<string>() };
@@ -79,7 +79,7 @@ function worthOf({ guests, nodes }: Moment, { document, spec, rules }: Task): Wo
   const breaches = (enforcement: OracleRule['enforcement']) =>
     rules
       .filter((rule) => rule.enforcement === enforcement)
-      .reduce((sum, rule) => sum + breachesOf(rule, nodeOf), 0);
+      .reduce((sum, rule) => sum + countRuleViolations(rule, nodeOf), 0);
   const counted = [...nodes.values()].filter(
     ({ name, online }) => online && !matchesAny(drainNodes, name) && !matchesAny(spec.exclusions.nodes, name),
   );

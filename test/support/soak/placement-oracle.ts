@@ -46,7 +46,7 @@ function isMeant(
 }
 
 /** Counts the guests that violate the rule. */
-export function breachesOf(
+export function countRuleViolations(
   { type, vmids, nodes, maxSkew }: OracleRule,
   nodeOf: (vmid: number) => string,
 ): number {
@@ -106,8 +106,9 @@ export const blockedByPlacement = {
     const { move, moment } = facts;
     const nodeOf = (vmid: number) => moment.guests.get(vmid)?.node ?? '';
     const then = (vmid: number) => (vmid === move.vmid ? move.target : nodeOf(vmid));
-    return requiredOf(facts, 'Affinity').find((rule) => breachesOf(rule, then) > breachesOf(rule, nodeOf))
-      ?.name;
+    return requiredOf(facts, 'Affinity').find(
+      (rule) => countRuleViolations(rule, then) > countRuleViolations(rule, nodeOf),
+    )?.name;
   },
 };
 

@@ -1,7 +1,7 @@
 import type { Control } from '../../../simulator/control.ts';
 import { apiError, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
-import { spoiledReads } from '../outages/ready-fraction.ts';
-import { API_TROUBLES } from './api-link.ts';
+import { randomReadFaults } from '../outages/ready-fraction.ts';
+import { API_FAILURE_MODES } from './api-link.ts';
 import { isLoaded, SOAK_NODES, type SoakStrategy } from './soak-cluster.ts';
 import type { SoakObjects } from './soak-objects.ts';
 import type { SoakOperators } from './soak-operators.ts';
@@ -124,7 +124,7 @@ const SOAK_EVENTS: Readonly<Record<string, SoakEvent>> = {
   'troubled API server': {
     weight: 6,
     happen({ api, operators, later }, { pick, between }) {
-      const end = operators.trouble(pick(API_TROUBLES), pick(['All', 'Leader']));
+      const end = operators.trouble(pick(API_FAILURE_MODES), pick(['All', 'Leader']));
       api.endWatches(apiError(undefined));
       later(between(0.05, 3), end);
     },
@@ -132,7 +132,7 @@ const SOAK_EVENTS: Readonly<Record<string, SoakEvent>> = {
   'spoiled reads': {
     weight: 3,
     happen({ control }) {
-      for (const fault of spoiledReads(0.3)) control.addFault({ ...fault, times: 20 });
+      for (const fault of randomReadFaults(0.3)) control.addFault({ ...fault, times: 20 });
     },
   },
   wipe: { weight: 2, happen: ({ wipeStatus }) => wipeStatus() },
@@ -217,7 +217,10 @@ function lasting(
 }
 
 /** Triggers a random event from `names`, and returns its name. */
-export function happen(world: SoakWorld, names: readonly string[] = Object.keys(SOAK_EVENTS)): string {
+export function triggerRandomEvent(
+  world: SoakWorld,
+  names: readonly string[] = Object.keys(SOAK_EVENTS),
+): string {
   const { random, vmids } = world;
   const possible = Object.entries(SOAK_EVENTS)
     .filter(([name]) => names.includes(name))

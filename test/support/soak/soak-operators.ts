@@ -4,7 +4,7 @@ import { createRandom } from '../../../src/lib/random.ts';
 import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
 import type { Traffic } from '../virtual-time/traffic.ts';
 import type { VirtualClock } from '../virtual-time/virtual-clock.ts';
-import { type ApiLink, type ApiTrouble, createApiLink } from './api-link.ts';
+import { type ApiFailureMode, type ApiLink, createApiLink } from './api-link.ts';
 import { NAMESPACE } from './soak-objects.ts';
 
 /** Two operator replicas with leader election. A replica that exits is restarted, as in a Deployment. */
@@ -12,7 +12,7 @@ export interface SoakOperators {
   /** Returns the replica that considers itself the leader. */
   leader(): OperatorRun | undefined;
   /** Disrupts the API connection of all replicas or of the leader. Returns a function that restores it. */
-  trouble(trouble: ApiTrouble, whose: 'All' | 'Leader'): () => void;
+  trouble(trouble: ApiFailureMode, whose: 'All' | 'Leader'): () => void;
   /** Restarts the replicas that have exited. */
   tend(): void;
   stop(): void;

@@ -7,15 +7,15 @@ import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
 import { passTime } from '../virtual-time/pass-time.ts';
 import { createTraffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
-import { lookAheadOfCslb } from './cslb-outlook.ts';
+import { cslbPredictor } from './cslb-outlook.ts';
 import { movedWith } from './ha-oracle.ts';
 import { createIdleOracle } from './idle-oracle.ts';
-import { brokenInvariants } from './invariants.ts';
-import { type Asked, momentOf, runningMigrations } from './moment.ts';
+import { invariantViolations } from './invariants.ts';
+import { momentOf, type RequestedMove, runningMigrations } from './moment.ts';
 import { brokenRules, type RuleName } from './move-oracle.ts';
-import { lookAheadOfOptimize } from './optimize-outlook.ts';
+import { optimizePredictor } from './optimize-outlook.ts';
 import { isLoaded, SOAK_NODES, type SoakRelease, type SoakStrategy, soakCluster } from './soak-cluster.ts';
-import { happen, type SoakWorld } from './soak-events.ts';
+import { type SoakWorld, triggerRandomEvent } from './soak-events.ts';
 import { COOLDOWN_MS, createSoakObjects, POLICY_NAMES } from './soak-objects.ts';
 import { createSoakOperators } from './soak-operators.ts';
 import { createToleranceOracle, type Situation } from './tolerance-oracle.ts';
@@ -88,7 +88,7 @@ export async function soak({
     random,
   });
   const operators = createSoakOperators({ client: telling(api, look), clock, traffic, seed });
-  const lookAhead = strategy === 'Cslb' ? lookAheadOfCslb(document) : lookAheadOfOptimize(document);
+  const lookAhead = strategy === 'Cslb' ? cslbPredictor(document) : optimizePredictor(document);
   const tolerance = createToleranceOracle(lookAhead, COOLDOWN_MS);
   const quiet = createIdleOracle();
   const wipes: number[] = [];
@@ -130,7 +130,7 @@ export async function soak({
   }
 
   /** Returns the requested moves, according to the in-flight entries. */
-  function asked(): readonly Asked[] {
+  function asked(): readonly RequestedMove[] {
     return POLICY_NAMES.flatMap((name) => objects.policy(name).status?.migrations ?? [])
       .filter(({ upid }) => upid !== undefined)
       .flatMap(({ vmid, target, companions = [] }) =>
@@ -232,7 +232,7 @@ export async function soak({
     let nextEvent = clock.now();
     while (clock.now() < until) {
       if (clock.now() >= nextEvent) {
-        const name = happen(world);
+        const name = triggerRandomEvent(world);
         changed();
         happened.set(name, (happened.get(name) ?? 0) + 1);
         nextEvent = clock.now() + Math.ceil(-Math.log(1 - random()) * MEAN_PAUSE_MS);
@@ -282,7 +282,7 @@ export async function soak({
       movedWith: movedAlong,
       onward,
     };
-    for (const what of brokenInvariants(record)) broken.add(what);
+    for (const what of invariantViolations(record)) broken.add(what);
     if ((objects.policy('watcher').status?.history ?? []).length > 0) broken.add('the dry run moved guests');
     collect();
   }

@@ -19,7 +19,7 @@ export interface Situation {
 }
 
 /** The expected result of an evaluation. */
-export interface Outlook {
+export interface ExpectedEvaluation {
   /** The expected value of `Balanced`, or undefined if it is uncertain. */
   readonly balanced: boolean | undefined;
   /** A description of the moves that are due, if any. */
@@ -30,7 +30,7 @@ export interface Outlook {
  * Predicts an evaluation from the cluster's true state.
  * @param rests The end of each guest's cooldown, by VMID.
  */
-export type LookAhead = (situation: Situation, rests: ReadonlyMap<number, string>) => Outlook;
+export type Predictor = (situation: Situation, rests: ReadonlyMap<number, string>) => ExpectedEvaluation;
 
 /**
  * Checks that the operator keeps the cluster within tolerance in calm phases. If an independent prediction
@@ -63,7 +63,7 @@ const BEGINS_WITHIN_MS = 60_000;
 const NOTICED_WITHIN_MS = 1_800_000;
 const MAX_COOLDOWN_MS = 86_400_000;
 
-export function createToleranceOracle(lookAhead: LookAhead, cooldownMs: number): ToleranceOracle {
+export function createToleranceOracle(lookAhead: Predictor, cooldownMs: number): ToleranceOracle {
   const broken: string[] = [];
   let seen: string | undefined;
   let inStretch = 0;
@@ -71,7 +71,7 @@ export function createToleranceOracle(lookAhead: LookAhead, cooldownMs: number):
   let acted = 0;
   let debt: Debt | undefined;
 
-  function outlook(situation: Situation): Outlook {
+  function outlook(situation: Situation): ExpectedEvaluation {
     const { cooldowns, tasks, now } = situation;
     const resting = cooldowns.filter((entry) => Date.parse(entry.until) > now && isDeserved(entry, tasks));
     return lookAhead(situation, new Map(resting.map(({ vmid, until }) => [vmid, until])));

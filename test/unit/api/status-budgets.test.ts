@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
 import { MAX_STATUS_BYTES } from '../../../src/controllers/status-record.ts';
 import { CRD_FILES } from '../../support/crds/crd-files.ts';
-import { fullest, withinSums } from '../../support/crds/fullest.ts';
+import { maximalValue, withinSums } from '../../support/crds/fullest.ts';
 
 const KIB = 1024;
 
@@ -11,7 +11,7 @@ describe('the largest possible status', () => {
     const status = CRD_FILES.find((crd) => crd.kind === kind)?.schema.properties?.status;
     if (!status) throw new Error(`${kind} has no status`);
 
-    const { history: _, ...largest } = Object(withinSums(status, fullest(status)));
+    const { history: _, ...largest } = Object(withinSums(status, maximalValue(status)));
     const bytesLeft = MAX_STATUS_BYTES - Buffer.byteLength(JSON.stringify(largest));
     const conditionsLeft = (status.properties?.conditions?.maxItems ?? 0) - Object.keys(conditions).length;
 

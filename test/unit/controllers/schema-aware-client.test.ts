@@ -6,7 +6,7 @@ import { createSchemaAwareClient } from '../../../src/controllers/schema-aware-c
 import { createServedSchemas } from '../../../src/controllers/served-schemas.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createRecordingLogger } from '../../support/commands/recording-logger.ts';
-import { fullest } from '../../support/crds/fullest.ts';
+import { maximalValue } from '../../support/crds/fullest.ts';
 import { apiError, createFakeApiClient } from '../../support/kubernetes/fake-api-client.ts';
 import { olderSchema, publishing } from '../../support/kubernetes/published-schemas.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
@@ -90,7 +90,7 @@ describe('an API server whose CRDs are older than the operator', () => {
     schema = kindSchema('BalancePolicy');
     const { write, stored } = await start();
     const { items } = schema.properties?.status?.properties?.migrations ?? {};
-    const migration = Object(items && fullest(items));
+    const migration = Object(items && maximalValue(items));
     await write({ ...STATUS, migrations: [migration] });
     const before = stored();
     const unknown = { ...migration, id: 'b', state: 'Unheard' };

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { queryResultsFrom } from '../../support/prometheus/evaluate.ts';
 import {
-  type MetricsPage,
-  presentPages,
+  currentScrapes,
+  type MetricsScrape,
   type ReleasedMetrics,
   releasedMetrics,
 } from '../../support/prometheus/released-page.ts';
@@ -14,7 +14,7 @@ import {
 const COMMON = /process_|workqueue_|controller_runtime_|rest_client_/;
 
 /** Returns a release's expressions whose result has changed. */
-function changed({ expressions, page }: ReleasedMetrics, now: MetricsPage): readonly string[] {
+function changed({ expressions, page }: ReleasedMetrics, now: MetricsScrape): readonly string[] {
   const [answerThen, answerNow] = [queryResultsFrom(page), queryResultsFrom(now)];
   return Object.values(expressions).filter(
     (expression) =>
@@ -26,7 +26,7 @@ function changed({ expressions, page }: ReleasedMetrics, now: MetricsPage): read
 /**
  * Drops the block reasons with zero guests, because the set of reasons has changed since the first release.
  */
-function withoutIdleReasons(page: MetricsPage): MetricsPage {
+function withoutIdleReasons(page: MetricsScrape): MetricsScrape {
   return new Map(
     [...page].filter(([series, value]) => value !== 0 || !series.startsWith('pve_cslb_blocked_guests')),
   );
@@ -35,11 +35,11 @@ function withoutIdleReasons(page: MetricsPage): MetricsPage {
 describe('alerts and dashboards of a release', () => {
   const first = releasedMetrics('7f9d7f4');
   const second = releasedMetrics('0ecce1a');
-  let small: MetricsPage;
-  let detailed: MetricsPage;
+  let small: MetricsScrape;
+  let detailed: MetricsScrape;
 
   before(async () => {
-    ({ small, detailed } = await presentPages());
+    ({ small, detailed } = await currentScrapes());
   });
 
   it('get the same results from /metrics if they were written for 0ecce1a', () => {
@@ -64,7 +64,7 @@ describe('alerts and dashboards of a release', () => {
   it('find every series of 0ecce1a at /metrics, with the same value, and of its metrics no other', () => {
     const metricOf = (series: string) => series.split('{')[0];
     const released = new Set([...second.page.keys()].map(metricOf));
-    const ours = (page: MetricsPage) =>
+    const ours = (page: MetricsScrape) =>
       [...page].filter(([series]) => !COMMON.test(series) && released.has(metricOf(series)));
     expect(ours(small)).to.have.deep.members(ours(second.page));
   });

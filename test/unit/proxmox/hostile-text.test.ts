@@ -12,7 +12,7 @@ import { parseUpid } from '../../../src/proxmox/responses/upid.ts';
 import { failureCause } from '../../../src/proxmox/tasks/failure-cause.ts';
 import { impactOf, progressOf } from '../../../src/proxmox/tasks/migration-log.ts';
 import { targetInLog } from '../../../src/proxmox/tasks/task-log.ts';
-import { credentialsIn } from '../../../src/resources/secret-data.ts';
+import { parseSecretCredentials } from '../../../src/resources/secret-data.ts';
 
 const LENGTH = 4 * 1024 ** 2;
 
@@ -50,7 +50,7 @@ const READERS: Readonly<Record<string, (text: string) => unknown>> = {
   'a CA': (text) => {
     expect(() => checkCaCertificates(text, 'spec.tls.caRef')).to.throw('is not a PEM certificate');
   },
-  'a Secret': (text) => credentialsIn({ username: btoa('x'), password: btoa(text) }, 'Secret'),
+  'a Secret': (text) => parseSecretCredentials({ username: btoa('x'), password: btoa(text) }, 'Secret'),
   'a line of a task log': (text) => [
     failureCause([text]),
     progressOf([text]),

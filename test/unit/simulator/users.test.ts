@@ -4,8 +4,8 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import {
   createProxmoxClient,
-  type PostOutcome,
   type ProxmoxClient,
+  type WriteOutcome,
 } from '../../../src/proxmox/client/client.ts';
 import { runningSimulators } from '../../support/simulator/running-simulators.ts';
 import {
@@ -19,7 +19,7 @@ import {
 const TOKEN_PATH = '/access/users/ann@pve/token/ci';
 const GRANT = { path: '/', roles: 'Viewer', users: 'ann@pve', tokens: 'ann@pve!ci' };
 
-function summaryOf(outcome: PostOutcome): string {
+function summaryOf(outcome: WriteOutcome): string {
   return outcome.kind === 'Done' ? 'Done' : outcome.error.message;
 }
 

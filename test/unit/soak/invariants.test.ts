@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { TaskView } from '../../../simulator/cluster-view.ts';
 import type { HistoryEntry } from '../../../src/api/generated/balance-policy.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
-import { brokenInvariants } from '../../support/soak/invariants.ts';
+import { invariantViolations } from '../../support/soak/invariants.ts';
 
 const MINUTE_MS = 60_000;
 const COOLDOWN_MS = 60 * MINUTE_MS;
@@ -48,7 +48,14 @@ const NONE: ReadonlySet<string> = new Set();
 
 function judge(tasks: readonly TaskView[], upids: readonly string[], wipes: readonly number[] = []) {
   const history = historyOf(...upids);
-  return brokenInvariants({ tasks, history, wipes, cooldownMs: COOLDOWN_MS, movedWith: ALONE, onward: NONE });
+  return invariantViolations({
+    tasks,
+    history,
+    wipes,
+    cooldownMs: COOLDOWN_MS,
+    movedWith: ALONE,
+    onward: NONE,
+  });
 }
 
 describe('the invariants of the soak', () => {
@@ -69,15 +76,15 @@ describe('the invariants of the soak', () => {
       movedWith: ({ vmid }: TaskView) => (vmid === 100 ? [101] : []),
       onward: NONE,
     };
-    const [broken] = brokenInvariants(record);
+    const [broken] = invariantViolations(record);
     expect(broken).to.contain('guest 101 was moved again within its cooldown');
   });
 
   it('let a guest go on that has only made room', () => {
     const [tasks, history] = [[task(100, 0, 5), task(100, 6, 9)], historyOf('100-0', '100-6')];
     const record = { tasks, history, wipes: [], cooldownMs: COOLDOWN_MS, movedWith: ALONE };
-    expect(brokenInvariants({ ...record, onward: NONE })).to.have.length(1);
-    expect(brokenInvariants({ ...record, onward: new Set(['100-6']) })).to.deep.equal([]);
+    expect(invariantViolations({ ...record, onward: NONE })).to.have.length(1);
+    expect(invariantViolations({ ...record, onward: new Set(['100-6']) })).to.deep.equal([]);
   });
 
   it('are broken by two moves at the same time', () => {
@@ -104,6 +111,6 @@ describe('the invariants of the soak', () => {
       movedWith: ALONE,
       onward: NONE,
     };
-    expect(brokenInvariants(record)).to.have.length(1);
+    expect(invariantViolations(record)).to.have.length(1);
   });
 });

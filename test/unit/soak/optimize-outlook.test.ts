@@ -3,8 +3,8 @@ import type { GuestView, NodeView } from '../../../simulator/cluster-view.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
-import { lookAheadOfOptimize } from '../../support/soak/optimize-outlook.ts';
-import type { Outlook } from '../../support/soak/tolerance-oracle.ts';
+import { optimizePredictor } from '../../support/soak/optimize-outlook.ts';
+import type { ExpectedEvaluation } from '../../support/soak/tolerance-oracle.ts';
 
 const GIB = 1024 ** 3;
 
@@ -18,7 +18,7 @@ interface Invented {
   readonly together?: readonly number[];
 }
 
-function outlook({ on, spec = {}, rests = [], guests = {}, together = [] }: Invented): Outlook {
+function outlook({ on, spec = {}, rests = [], guests = {}, together = [] }: Invented): ExpectedEvaluation {
   const names = Object.keys(on);
   const made = names.flatMap((node) =>
     (on[node] ?? []).map(
@@ -103,7 +103,7 @@ function outlook({ on, spec = {}, rests = [], guests = {}, together = [] }: Inve
     tasks: [],
     user: 'balancer@pve!operator',
   };
-  return lookAheadOfOptimize(document)(situation, new Map(rests.map((vmid) => [vmid, 'later'])));
+  return optimizePredictor(document)(situation, new Map(rests.map((vmid) => [vmid, 'later'])));
 }
 
 const UNEVEN = { pve1: [100, 101, 102, 103, 104], pve2: [], pve3: [105] };

@@ -5,7 +5,7 @@ import type { CooldownEntry } from '../../../src/api/generated/balance-policy.ts
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
-import { lookAheadOfCslb } from '../../support/soak/cslb-outlook.ts';
+import { cslbPredictor } from '../../support/soak/cslb-outlook.ts';
 import type { Moment } from '../../support/soak/moment.ts';
 import { createToleranceOracle, type Situation } from '../../support/soak/tolerance-oracle.ts';
 
@@ -141,7 +141,7 @@ function situationOf({
 }
 
 function judge(...told: readonly Told[]) {
-  const tolerance = createToleranceOracle(lookAheadOfCslb(DOCUMENT), COOLDOWN_MS);
+  const tolerance = createToleranceOracle(cslbPredictor(DOCUMENT), COOLDOWN_MS);
   tolerance.look(situationOf({ evaluated: 0 }));
   for (const each of told) tolerance.look(situationOf(each));
   return tolerance;
@@ -200,7 +200,7 @@ describe("the soak's tolerance oracle", () => {
   });
 
   it('reports whether anything is left to do', () => {
-    const tolerance = createToleranceOracle(lookAheadOfCslb(DOCUMENT), COOLDOWN_MS);
+    const tolerance = createToleranceOracle(cslbPredictor(DOCUMENT), COOLDOWN_MS);
     expect(tolerance.isAtRest(situationOf({ evaluated: 0 }))).to.equal(false);
     expect(tolerance.isAtRest(situationOf({ evaluated: 0, evenly: true }))).to.equal(true);
     // A migration that HA has queued has neither a task nor a history entry yet.

@@ -11,7 +11,7 @@ import {
   isActiveService,
 } from '../model/ha-scheduler.ts';
 import type { Obstacle } from '../model/verdict.ts';
-import { asRestarted, boundBy } from './restart.ts';
+import { asRestarted, localDependency } from './restart.ts';
 import { boundObstacle, type StartObstacle, startObstacle } from './start-obstacle.ts';
 
 /** What Proxmox HA does with a guest of a lost node. */
@@ -32,16 +32,16 @@ const UNRECOVERED_STATES: readonly (string | undefined)[] = ['error', 'freeze', 
  * Guests that HA ignores are not in the result.
  */
 export function recoverByHa(
-  known: FailoverModel,
+  model: FailoverModel,
   lost: readonly string[],
   scheduler: HaSchedulerName,
   counting: HaCounting,
 ): ReadonlyMap<Guest, HaRecovery> {
-  const { index } = known;
+  const { index } = model;
   const found = new Map<Guest, HaRecovery>();
-  const services = servicesOn(known, lost);
+  const services = servicesOn(model, lost);
   if (services.length === 0) return found;
-  const nodes = known
+  const nodes = model
     .haNodes(scheduler, counting)
     .filter(({ name }) => !lost.includes(name))
     .map((node) => ({ ...node }));
@@ -74,7 +74,7 @@ export function recoverByHa(
     const node = choose(guest, candidatesFor(guest, tried));
     if (node === undefined) {
       if (!source)
-        found.set(guest, withoutNode(guest, online, index.apartFrom(guest.vmid).map(placeOf), index));
+        found.set(guest, explainNoNode(guest, online, index.apartFrom(guest.vmid).map(placeOf), index));
       continue;
     }
     if (source) addUsage(source, guest, -1);
@@ -104,7 +104,7 @@ function servicesOn({ guests, disarmed }: FailoverModel, lost: readonly string[]
 
 function obstacleOn(guest: Guest, name: string, index: ClusterIndex): StartObstacle | undefined {
   if (guest.status === 'stopped') return undefined;
-  const bound = boundBy(guest, index);
+  const bound = localDependency(guest, index);
   if (bound) return boundObstacle(guest, bound);
   const node = index.node(name);
   return node?.availability === 'Online' ? startObstacle(asRestarted(guest, index), node, index) : undefined;
@@ -115,7 +115,7 @@ function obstacleOn(guest: Guest, name: string, index: ClusterIndex): StartObsta
  *
  * @param taken The nodes that HA anti-affinity rules forbid for the guest.
  */
-function withoutNode(
+function explainNoNode(
   { vmid }: Guest,
   online: ReadonlySet<string>,
   taken: readonly (string | undefined)[],
@@ -158,10 +158,10 @@ function preferPartnerNode(
   partners: readonly (string | undefined)[],
 ): readonly string[] {
   const partnersOn = (node: string) => partners.filter((place) => place === node).length;
-  const most = Math.max(0, ...nodes.map(partnersOn));
-  if (most === 0) return nodes;
+  const maxPartners = Math.max(0, ...nodes.map(partnersOn));
+  if (maxPartners === 0) return nodes;
   return nodes
-    .filter((node) => partnersOn(node) === most)
+    .filter((node) => partnersOn(node) === maxPartners)
     .sort(compareNames)
     .slice(0, 1);
 }

@@ -22,7 +22,7 @@ import {
 } from '../model/verdict.ts';
 import { recoverByHa } from './ha-recovery.ts';
 import { openNodes, placeQuickly, staticObstacle } from './quick-placement.ts';
-import { asRestarted, boundBy } from './restart.ts';
+import { asRestarted, localDependency } from './restart.ts';
 import { searchPlacement } from './search-placement.ts';
 
 /**
@@ -33,13 +33,15 @@ import { searchPlacement } from './search-placement.ts';
  * @param shouldStop The timeout for `searchPlacement`, which is only needed if the cluster is nearly full.
  */
 export function placeAfterLoss(
-  known: FailoverModel,
+  model: FailoverModel,
   loss: Loss,
   shouldStop: TimeCheck = () => false,
-  scheduler: HaSchedulerName = known.cluster.ha.scheduler ?? 'basic',
+  scheduler: HaSchedulerName = model.cluster.ha.scheduler ?? 'basic',
 ): LossPlacement {
-  return countingsOf(known, loss)
-    .map((counting) => placeOthers(known, loss, followHa(known, loss, scheduler, counting), shouldStop))
+  return haCountingModes(model, loss)
+    .map((counting) =>
+      placeOthers(model, loss, applyHaRecovery(model, loss, scheduler, counting), shouldStop),
+    )
     .reduce((one, other) => ({
       ...(worstAnswer([one, other]) === one.answer ? one : other),
       isCutShort: one.isCutShort || other.isCutShort,
@@ -51,17 +53,17 @@ export function placeAfterLoss(
  * running guests, and releases before 9.1 count only HA-managed guests. The behaviour of 9.1 depends on the
  * installed updates, so both ways are returned for it.
  */
-function countingsOf(known: FailoverModel, loss: Loss): readonly HaCounting[] {
-  if (!known.hasGuestsOutsideHa || !loss.nodes.some((node) => known.guests.get(node)?.some(({ ha }) => ha)))
+function haCountingModes(model: FailoverModel, loss: Loss): readonly HaCounting[] {
+  if (!model.hasGuestsOutsideHa || !loss.nodes.some((node) => model.guests.get(node)?.some(({ ha }) => ha)))
     return ['Services'];
-  const left = known.online.filter(({ name }) => !loss.nodes.includes(name));
+  const left = model.online.filter(({ name }) => !loss.nodes.includes(name));
   const versions = [...new Set(left.map(({ stats }) => stats.pveVersion))];
-  const isSince = (version: string, minor: number) => {
+  const isAtLeastPve9Minor = (version: string, minor: number) => {
     const [major = 0, own = 0] = version.split('.').map(Number);
     return version === '' || major > 9 || (major === 9 && own >= minor);
   };
-  if (!versions.some((version) => isSince(version, 1))) return ['Services'];
-  return versions.every((version) => version !== '' && isSince(version, 2))
+  if (!versions.some((version) => isAtLeastPve9Minor(version, 1))) return ['Services'];
+  return versions.every((version) => version !== '' && isAtLeastPve9Minor(version, 2))
     ? ['Guests']
     : ['Services', 'Guests'];
 }
@@ -70,10 +72,10 @@ function countingsOf(known: FailoverModel, loss: Loss): readonly HaCounting[] {
  * Groups the running guests of the lost nodes by the outcome of HA's recovery. The group `others` holds the
  * guests that an admin has to start manually.
  */
-function followHa(known: FailoverModel, loss: Loss, scheduler: HaSchedulerName, counting: HaCounting) {
-  const running = new Set(runningOn(known, loss.nodes));
-  const recoveries = recoverByHa(known, loss.nodes, scheduler, counting);
-  const freeMemory = new Map(known.freeMemory);
+function applyHaRecovery(model: FailoverModel, loss: Loss, scheduler: HaSchedulerName, counting: HaCounting) {
+  const running = new Set(runningOn(model, loss.nodes));
+  const recoveries = recoverByHa(model, loss.nodes, scheduler, counting);
+  const freeMemory = new Map(model.freeMemory);
   const restarts: Restart[] = [];
   const unplaced: UnplacedGuest[] = [];
   const waiting: WaitingGuest[] = [];
@@ -91,24 +93,24 @@ function followHa(known: FailoverModel, loss: Loss, scheduler: HaSchedulerName, 
       restarts.push({ guest, node, by: 'HA' });
       continue;
     }
-    const bound = boundBy(guest, known.index);
+    const bound = localDependency(guest, model.index);
     if (bound || recovery?.kind === 'KeptApart') waiting.push({ guest, why: bound ?? 'KeptApart' });
     else if (recovery) unplaced.push({ guest, haNode: undefined, obstacle: recovery.obstacle });
-    else others.push(asRestarted(guest, known.index));
+    else others.push(asRestarted(guest, model.index));
   }
   return { guests: running.size, freeMemory, restarts, unplaced, waiting, others };
 }
 
 function placeOthers(
-  known: FailoverModel,
+  model: FailoverModel,
   loss: Loss,
-  ha: ReturnType<typeof followHa>,
+  ha: ReturnType<typeof applyHaRecovery>,
   shouldStop: TimeCheck,
 ): LossPlacement {
-  const { index, cluster, settings } = known;
+  const { index, cluster, settings } = model;
   const lost = new Set(loss.nodes);
-  const nodes = openNodes(known, loss.nodes);
-  const first = placeQuickly(ha.others, known, loss.nodes, ha.freeMemory);
+  const nodes = openNodes(model, loss.nodes);
+  const first = placeQuickly(ha.others, model, loss.nodes, ha.freeMemory);
   const stuck = first.unplaced.flatMap((guest): readonly UnplacedGuest[] => {
     if (nodes.some((node) => !staticObstacle(guest, node, index))) return [];
     const obstacles = nodes.flatMap((node) => staticObstacle(guest, node, index) ?? []);
@@ -116,11 +118,11 @@ function placeOthers(
     return obstacle ? [{ guest, haNode: undefined, obstacle }] : [];
   });
   const others = ha.others.filter((guest) => !stuck.some((each) => each.guest === guest));
-  const quick = stuck.length === 0 ? first : placeQuickly(others, known, loss.nodes, ha.freeMemory);
+  const quick = stuck.length === 0 ? first : placeQuickly(others, model, loss.nodes, ha.freeMemory);
   const found =
     quick.isProven || shouldStop()
       ? quick
-      : searchPlacement(afterHa(known, lost, ha.restarts, others), lost, settings, shouldStop);
+      : searchPlacement(afterHa(model, lost, ha.restarts, others), lost, settings, shouldStop);
   const blocked = [...ha.unplaced, ...stuck];
   const unplaced = [...blocked, ...found.unplaced.map((guest) => ({ guest, haNode: undefined }))];
   const isUndecided = found.unplaced.length > 0 && !found.isProven;

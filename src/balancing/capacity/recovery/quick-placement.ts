@@ -33,14 +33,14 @@ export function staticObstacle(guest: Guest, node: OnlineNode, index: ClusterInd
  */
 export function placeQuickly(
   guests: readonly Guest[],
-  known: FailoverModel,
+  model: FailoverModel,
   lost: readonly string[],
   freeMemory: ReadonlyMap<string, number>,
 ): PlacementResult {
-  const { index } = known;
+  const { index } = model;
   const sum = (some: readonly Guest[], bytesOf: (guest: Guest) => number) =>
     some.reduce((total, guest) => total + bytesOf(guest), 0);
-  const targets = openNodes(known, lost)
+  const targets = openNodes(model, lost)
     .map((node) => ({ node, freeBytes: Math.max(0, freeMemory.get(node.name) ?? 0) }))
     .sort((one, other) => other.freeBytes - one.freeBytes);
   const hasRules = guests.some(({ vmid }) => index.requiredRulesOf(vmid).length > 0);

@@ -15,7 +15,7 @@ const ONLY_BLOCK_MIGRATION = ['clipboard=vnc', 'ivshmem', 'virtiofs'];
  * Returns the local resource that keeps the guest from starting on any other node, if there is one. If the
  * guest's configuration has not been read, the guest is assumed to need no local resource.
  */
-export function boundBy(
+export function localDependency(
   { examination, replicationTargets }: Guest,
   index: ClusterIndex,
 ): BoundBy | undefined {

@@ -56,9 +56,14 @@ export function searchPlacement(
   const search = createSearch(shouldStop);
   const problemFor = (all: readonly Unit[]) => withoutRepairs(buildProblem(cluster, all, index, settings));
 
-  const alone = problemFor(units);
-  const greedy = currentAssignment(alone);
-  searchGreedily({ assignment: greedy, goal: findLoadGoal(alone), held: alone.held, search });
+  const lostGuestsProblem = problemFor(units);
+  const greedy = currentAssignment(lostGuestsProblem);
+  searchGreedily({
+    assignment: greedy,
+    goal: findLoadGoal(lostGuestsProblem),
+    held: lostGuestsProblem.held,
+    search,
+  });
   const direct = { ...found, ...outcomeOf(greedy, [], lost) };
   if (direct.unplaced.length === 0) return direct;
   if (search.isStopped()) return { ...direct, isProven: false };
@@ -70,11 +75,11 @@ export function searchPlacement(
   );
   const problem = problemFor([...units, ...others]);
   if (isInfeasible(problem)) return direct;
-  const every = searchExhaustively(problem, findLoadGoal(problem), search);
-  const order = every ?? searchRound(problem, search);
+  const exhaustiveOrder = searchExhaustively(problem, findLoadGoal(problem), search);
+  const order = exhaustiveOrder ?? searchRound(problem, search);
   const best = order && outcomeOf(order.reached, order.migrations, lost);
   const isBetter = best !== undefined && best.unplaced.length < direct.unplaced.length;
-  return { ...direct, ...(isBetter && best), isProven: every !== undefined && !search.isStopped() };
+  return { ...direct, ...(isBetter && best), isProven: exhaustiveOrder !== undefined && !search.isStopped() };
 }
 
 /**
@@ -171,10 +176,10 @@ function findExcessMembers(
  */
 function isInfeasible(problem: Problem): boolean {
   const { units, nodes, origin, misplaced, mayReceive, memoryBudget, allowedTargets } = problem;
-  const most = Float64Array.from(memoryBudget.free);
+  const maxFreeBytes = Float64Array.from(memoryBudget.free);
   for (const unit of units.keys()) {
     const node = at(origin, unit);
-    if (at(misplaced, unit) === 0) most[node] = at(most, node) + at(memoryBudget.taken, unit);
+    if (at(misplaced, unit) === 0) maxFreeBytes[node] = at(maxFreeBytes, node) + at(memoryBudget.taken, unit);
   }
   let [free, needed] = [0, 0];
   for (const node of nodes.keys()) if (mayReceive[node]) free += Math.max(0, at(memoryBudget.free, node));
@@ -182,7 +187,7 @@ function isInfeasible(problem: Problem): boolean {
     if (at(misplaced, unit) === 0) continue;
     needed += at(memoryBudget.taken, unit);
     const fits = (node: number) =>
-      at(most, node) >= at(memoryBudget.demand, unit) && allowedTargets.allows(unit, node);
+      at(maxFreeBytes, node) >= at(memoryBudget.demand, unit) && allowedTargets.allows(unit, node);
     if (![...nodes.keys()].some(fits)) return true;
   }
   return needed > free;

@@ -18,7 +18,7 @@ const HOT_LOAD = 0.75;
 /**
  * The fraction of five-minute intervals that are ignored as outliers when measuring a gap over a whole day.
  */
-const MAX_EXCEPTIONS = 0.1;
+const OUTLIER_FRACTION = 0.1;
 /** The minimum history length for detecting a gap that lasts all day. */
 const MIN_DAY_INTERVALS = 12 * HOUR_INTERVALS;
 
@@ -64,7 +64,7 @@ export function isHot({ recent, capacity }: NodeTimeline): boolean {
 
 function dayLongGap(busy: NodeTimeline, idle: NodeTimeline): number {
   if (busy.day.length < MIN_DAY_INTERVALS) return 0;
-  return at(differences(busy, idle, 'day').sort(), Math.floor(MAX_EXCEPTIONS * busy.day.length));
+  return at(differences(busy, idle, 'day').sort(), Math.floor(OUTLIER_FRACTION * busy.day.length));
 }
 
 function differences(busy: NodeTimeline, idle: NodeTimeline, period: LastingGap['period']): Float64Array {

@@ -10,22 +10,22 @@ export function describeExhaustion(
   { imbalance, unmet: { before: unmet }, fullNodes, idleBelow, cutShort }: Situation,
   skipped: readonly SkippedGuest[],
 ): string {
-  const beyond = imbalance.resources
+  const excessSpreads = imbalance.resources
     .filter(({ spread }) => idleBelow === undefined && spread > imbalance.tolerance)
     .map(({ name, spread }) => `${name === 'cpu' ? 'CPU' : 'memory'} is ${formatPercent(spread)} apart`);
-  const unsettled = unmet === 1 ? '1 guest breaks a rule or is' : `${unmet} guests break a rule or are`;
-  const wanting = [
-    ...beyond,
+  const unmetPhrase = unmet === 1 ? '1 guest breaks a rule or is' : `${unmet} guests break a rule or are`;
+  const problems = [
+    ...excessSpreads,
     ...(fullNodes.length === 0 ? [] : [describeFullNodes(fullNodes)]),
-    ...(unmet === 0 ? [] : [`${unsettled} on a drained node`]),
+    ...(unmet === 0 ? [] : [`${unmetPhrase} on a drained node`]),
   ];
   if (cutShort) {
-    return `Planning timed out before Optimize found a migration that helps, although ${wanting.join(' and ')}`;
+    return `Planning timed out before Optimize found a migration that helps, although ${problems.join(' and ')}`;
   }
   // Leave out templates: they cause no load, so skipping them never explains an empty plan.
   const reasons = mostFrequent(skipped.filter(({ block }) => block !== 'Template'));
   const why = reasons.length === 0 ? '' : `; of the guests: ${abbreviateList(reasons)}`;
-  return `Optimize finds no migration that helps, although ${wanting.join(' and ')}${why}`;
+  return `Optimize finds no migration that helps, although ${problems.join(' and ')}${why}`;
 }
 
 function mostFrequent(skipped: readonly SkippedGuest[]): readonly string[] {

@@ -23,13 +23,13 @@ export function describeMigrations(problem: Problem, migrations: readonly Migrat
     const { unit, target } = migration;
     moveUnit(after, unit, target);
     const purpose =
-      restoredBy(before, end, migration) ??
-      relievedBy(before, migration) ??
+      describeRepair(before, end, migration) ??
+      describeRelief(before, migration) ??
       migration.purpose ??
-      preferredBy(before, end, migration) ??
-      (isEvening(before, after, migration) ? 'evens out the load' : undefined) ??
-      helpOf(problem, migration, migrations.slice(position + 1));
-    const message = `${purpose}: ${effectOf(before, after, migration)}`;
+      describePreference(before, end, migration) ??
+      (narrowsGap(before, after, migration) ? 'evens out the load' : undefined) ??
+      describePreparation(problem, migration, migrations.slice(position + 1));
+    const message = `${purpose}: ${describeEffect(before, after, migration)}`;
     moveUnit(before, unit, target);
     return message;
   });
@@ -39,7 +39,7 @@ export function describeMigrations(problem: Problem, migrations: readonly Migrat
  * Describes the purpose of a migration that goes to a temporary node, fixes a violation of a required rule,
  * or drains a node. Returns undefined for any other migration.
  */
-function restoredBy(
+function describeRepair(
   before: Assignment,
   end: Assignment,
   { unit, source, target, detour }: Migration,
@@ -67,7 +67,7 @@ function restoredBy(
 }
 
 /** Describes the purpose of a migration off a full node. */
-function relievedBy(before: Assignment, { source }: Migration): string | undefined {
+function describeRelief(before: Assignment, { source }: Migration): string | undefined {
   const { name } = before.problem.nodes[source] ?? {};
   const full = fullNodes(before).find((node) => node.name === name);
   if (full === undefined) return undefined;
@@ -75,7 +75,7 @@ function relievedBy(before: Assignment, { source }: Migration): string | undefin
   return `relieves ${name}, which ${pressure === undefined ? 'is too full' : describePressure(resource, pressure.share)}`;
 }
 
-function preferredBy(before: Assignment, end: Assignment, { unit }: Migration): string | undefined {
+function describePreference(before: Assignment, end: Assignment, { unit }: Migration): string | undefined {
   const ended = rulesOf(end.rules.preferred, unit);
   const kept = rulesOf(before.rules.preferred, unit).find(
     (counted, position) => countBroken(ended[position] ?? counted) < countBroken(counted),
@@ -84,11 +84,11 @@ function preferredBy(before: Assignment, end: Assignment, { unit }: Migration): 
 }
 
 /** Whether the migration brings the utilisations of source and target closer together for any resource. */
-function isEvening(before: Assignment, after: Assignment, { source, target }: Migration): boolean {
+function narrowsGap(before: Assignment, after: Assignment, { source, target }: Migration): boolean {
   const distances = (assignment: Assignment) => {
     const there = utilizationOf(assignment, target);
-    return utilizationOf(assignment, source).map((share, resource) =>
-      Math.abs(share - (there[resource] ?? 0)),
+    return utilizationOf(assignment, source).map((fraction, resource) =>
+      Math.abs(fraction - (there[resource] ?? 0)),
     );
   };
   const then = distances(after);
@@ -96,21 +96,21 @@ function isEvening(before: Assignment, after: Assignment, { source, target }: Mi
 }
 
 /** Describes the purpose of a migration that only helps together with later ones. */
-function helpOf({ nodes }: Problem, { source }: Migration, later: readonly Migration[]): string {
+function describePreparation({ nodes }: Problem, { source }: Migration, later: readonly Migration[]): string {
   return later.some(({ target }) => target === source)
     ? `makes room on ${nodes[source]?.name} for another guest`
     : 'helps together with later migrations';
 }
 
-function effectOf(before: Assignment, after: Assignment, { source, target }: Migration): string {
+function describeEffect(before: Assignment, after: Assignment, { source, target }: Migration): string {
   const { resources, nodes } = before.problem;
-  const shareChange = (node: number, resource: number) =>
+  const utilizationChange = (node: number, resource: number) =>
     changeText(utilizationOf(before, node)[resource] ?? 0, utilizationOf(after, node)[resource] ?? 0);
   return resources
     .map(({ name }, resource) => {
       const spread = changeText(spreadOf(before, resource), spreadOf(after, resource));
-      const ofSource = `${nodes[source]?.name} ${shareChange(source, resource)}`;
-      const ofTarget = `${nodes[target]?.name} ${shareChange(target, resource)}`;
+      const ofSource = `${nodes[source]?.name} ${utilizationChange(source, resource)}`;
+      const ofTarget = `${nodes[target]?.name} ${utilizationChange(target, resource)}`;
       return `${RESOURCE_NAMES[name]} ${ofSource}, ${ofTarget}, spread ${spread}`;
     })
     .join('; ');

@@ -57,7 +57,7 @@ export function explainStayingGuests(
   };
   return staying.flatMap(({ moved, unit }) => {
     const [guest, ...companions] = unitGuests(moved).flatMap(({ vmid }) => guests.get(vmid) ?? []);
-    const reason = guest && whyItStays(guest, companions, unit, situation);
+    const reason = guest && skipReasonOf(guest, companions, unit, situation);
     return reason ? [guest, ...companions].map((each) => skippedGuest(each, reason.kind, reason.text)) : [];
   });
 }
@@ -105,7 +105,7 @@ const NO_CAPACITY_BELOW_THRESHOLD: Reason = {
   text: 'wherever it went, that node would be above relieveAbove',
 };
 
-function whyItStays(
+function skipReasonOf(
   guest: Guest,
   companions: readonly Guest[],
   unit: number,

@@ -56,12 +56,16 @@ export function createPendingUnits(balancing: BalancingState, wanted: Int16Array
 
   function bestOf(isCandidate: (unit: number) => boolean): number | undefined {
     let best: number | undefined;
-    let most: MoveEffect | undefined;
+    let bestEffect: MoveEffect | undefined;
     for (const [unit, effect] of units) {
-      if (!effect.possible || (most !== undefined && !isMoreUseful(effect, most)) || !isCandidate(unit))
+      if (
+        !effect.possible ||
+        (bestEffect !== undefined && !isMoreUseful(effect, bestEffect)) ||
+        !isCandidate(unit)
+      )
         continue;
       best = unit;
-      most = effect;
+      bestEffect = effect;
     }
     return best;
   }
@@ -88,7 +92,7 @@ export function createPendingUnits(balancing: BalancingState, wanted: Int16Array
   return { units, next, migrated };
 }
 
-function isMoreUseful(one: MoveEffect, than: MoveEffect): boolean {
-  if (one.relieved !== than.relieved) return one.relieved > than.relieved;
-  return one.restored !== than.restored ? one.restored > than.restored : one.relief > than.relief;
+function isMoreUseful(one: MoveEffect, baseline: MoveEffect): boolean {
+  if (one.relieved !== baseline.relieved) return one.relieved > baseline.relieved;
+  return one.restored !== baseline.restored ? one.restored > baseline.restored : one.relief > baseline.relief;
 }

@@ -59,7 +59,7 @@ export interface Rule {
 export function findRules(units: readonly Unit[], nodeNames: readonly string[], index: ClusterIndex): Rules {
   const ruleOf = ruleFinder(units, nodeNames, index);
   const byNode = new Map(nodeNames.map((name) => [name, name]));
-  const ofPolicy = index.placementRules
+  const policyRules = index.placementRules
     .filter((rule) => dependsOnOtherGuests(rule) || rule.enforcement === 'Preferred')
     .map((rule) => ({
       enforcement: rule.enforcement,
@@ -68,19 +68,19 @@ export function findRules(units: readonly Unit[], nodeNames: readonly string[], 
         `rule '${rule.name}'`,
       ),
     }));
-  const ofHa = index.ha.rules
+  const haRules = index.ha.rules
     .filter((rule) => rule.kind === 'ResourceAffinity' && rule.affinity === 'Negative')
     .map(({ name, vmids }) => {
       const rule = ruleOf({ type: 'AntiAffinity', vmids, domainOf: byNode, maxSkew: 0 }, `HA rule '${name}'`);
       const allMayMove = rule.fixed.every((count) => count === 0);
       return { ...rule, restore: allMayMove && vmids.every((vmid) => mayBeManaged(vmid, index)) };
     });
-  const required = ofPolicy.filter(({ enforcement }) => enforcement === 'Required');
-  const separations = [...required.filter(({ behavior }) => behavior.relation === 'Apart'), ...ofHa];
+  const required = policyRules.filter(({ enforcement }) => enforcement === 'Required');
+  const separations = [...required.filter(({ behavior }) => behavior.relation === 'Apart'), ...haRules];
   const affinities = required.filter(
     (rule) => rule.behavior.relation === 'Together' && rule.units.length > 0,
   );
-  const preferred = ofPolicy.filter(({ enforcement }) => enforcement === 'Preferred');
+  const preferred = policyRules.filter(({ enforcement }) => enforcement === 'Preferred');
   return {
     separations: byUnit(separations, units.length),
     affinities: byUnit(affinities, units.length),
@@ -97,13 +97,13 @@ function mayBeManaged(vmid: number, index: ClusterIndex): boolean {
   return guest === undefined || guest.ha !== undefined;
 }
 
-type StatedRule = Pick<BoundRule, 'type' | 'vmids' | 'domainOf' | 'maxSkew'>;
+type RuleInput = Pick<BoundRule, 'type' | 'vmids' | 'domainOf' | 'maxSkew'>;
 
 function ruleFinder(
   units: readonly Unit[],
   nodeNames: readonly string[],
   index: ClusterIndex,
-): (rule: StatedRule, title: string) => Rule {
+): (rule: RuleInput, title: string) => Rule {
   const unitOf = new Map(
     units.flatMap((unit, position) => unitGuests(unit).map(({ vmid }) => [vmid, position] as const)),
   );

@@ -45,11 +45,11 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
   const present = scoreOf(currentAssignment(problem));
   let score = scoreOf(best);
   // No plan can cost less than migrating just the units that must leave their nodes.
-  const least = problem.misplaced.reduce(
+  const minCost = problem.misplaced.reduce(
     (sum, count, unit) => (count > 0 ? sum + at(problem.migrationCost, unit) : sum),
     0,
   );
-  if (isSatisfied(score) && score.cost <= least + 1) return;
+  if (isSatisfied(score) && score.cost <= minCost + 1) return;
   for (const initialTemperature of runs) {
     const assignment = cloneAssignment(best);
     const walk: Walk = {

@@ -169,23 +169,23 @@ function truncateMigrations(
   const goal = findLoadGoal(problem);
   const assignment = currentAssignment(problem);
   // The units (groups of guests) that are on a temporary node and have to migrate again.
-  const halfway = new Set<number>();
+  const unitsOnDetour = new Set<number>();
   const measure = () => [
     assignment.unmet,
-    halfway.size,
+    unitsOnDetour.size,
     Math.round(totalPenalty({ assignment, goal }) * 1e9),
   ];
   let length = 0;
-  let least = measure();
+  let bestMeasure = measure();
   for (const [position, { unit, target, detour }] of migrations.slice(0, limit).entries()) {
     moveUnit(assignment, unit, target);
-    if (detour) halfway.add(unit);
-    else halfway.delete(unit);
+    if (detour) unitsOnDetour.add(unit);
+    else unitsOnDetour.delete(unit);
     const left = measure();
-    const differing = left.findIndex((amount, index) => amount !== least[index]);
-    if (differing === -1 || (left[differing] ?? 0) > (least[differing] ?? 0)) continue;
+    const differing = left.findIndex((amount, index) => amount !== bestMeasure[index]);
+    if (differing === -1 || (left[differing] ?? 0) > (bestMeasure[differing] ?? 0)) continue;
     length = position + 1;
-    least = left;
+    bestMeasure = left;
   }
   return migrations.slice(0, length || limit);
 }

@@ -62,21 +62,21 @@ export function searchExhaustively(
     for (const { unit, keys } of choices) {
       const source = at(reached.place, unit);
       const others = key - (keys.get(source) ?? 0);
-      const costThen = cost + at(problem.migrationCost, unit);
+      const nextCost = cost + at(problem.migrationCost, unit);
       for (const [target, own] of keys) {
         const next = others + own;
-        if (costThen >= at(costs, next)) continue;
+        if (nextCost >= at(costs, next)) continue;
         if (!mayMigrate(reached, unit, target)) continue;
-        costs[next] = costThen;
-        paths.push({ key: next, migrations: [...migrations, { unit, source, target }], cost: costThen });
+        costs[next] = nextCost;
+        paths.push({ key: next, migrations: [...migrations, { unit, source, target }], cost: nextCost });
       }
     }
   }
   const end = reachedBy(problem, best.migrations);
   // Try to reorder the migrations so that the most useful ones come first.
   const order = orderMigrations(problem, end.place, goal, search);
-  const itsCost = order.migrations.reduce((sum, { unit }) => sum + at(problem.migrationCost, unit), 0);
-  return order.complete && itsCost <= best.cost + 1 ? order : orderOf(best.migrations, end);
+  const orderCost = order.migrations.reduce((sum, { unit }) => sum + at(problem.migrationCost, unit), 0);
+  return order.complete && orderCost <= best.cost + 1 ? order : orderOf(best.migrations, end);
 }
 
 /**
@@ -98,7 +98,7 @@ function choicesOf(start: Assignment): readonly Choice[] | undefined {
   const choices: Choice[] = [];
   let assignments = 1;
   for (const unit of units.keys()) {
-    if (held[unit] === 1 || isInKeptAffinity(start, unit)) continue;
+    if (held[unit] === 1 || isInSatisfiedAffinity(start, unit)) continue;
     const keys = new Map([[at(origin, unit), 0]]);
     for (const node of nodes.keys()) {
       if (!keys.has(node) && allowedTargets.allows(unit, node)) keys.set(node, keys.size * assignments);
@@ -111,7 +111,7 @@ function choicesOf(start: Assignment): readonly Choice[] | undefined {
 }
 
 /** Whether moving the unit would violate an Affinity rule that is currently satisfied. */
-function isInKeptAffinity(start: Assignment, unit: number): boolean {
+function isInSatisfiedAffinity(start: Assignment, unit: number): boolean {
   return rulesOf(start.rules.affinities, unit).some(
     (counted) => countBroken(counted) === 0 && Math.max(...counted.counts) > guestsOf(counted.rule, unit),
   );

@@ -56,15 +56,15 @@ function targetWithMostMemory(assignment: Assignment, unit: number): number | un
 }
 
 /** Returns by how many bytes the arriving guests exceed the node's available memory. */
-function crowdingOf({ problem, free }: Assignment, node: number): number {
+function memoryDeficitBytes({ problem, free }: Assignment, node: number): number {
   return Math.min(0, at(problem.memoryBudget.free, node)) - at(free, node);
 }
 
 function mostCrowdedNode(assignment: Assignment): number | undefined {
   let [crowded, most]: [number | undefined, number] = [undefined, MIN_BYTES];
   for (let node = 0; node < assignment.free.length; node += 1) {
-    const crowding = crowdingOf(assignment, node);
-    if (crowding > most) [crowded, most] = [node, crowding];
+    const deficitBytes = memoryDeficitBytes(assignment, node);
+    if (deficitBytes > most) [crowded, most] = [node, deficitBytes];
   }
   return crowded;
 }
@@ -80,12 +80,12 @@ interface Exchange {
 function bestExchange({ assignment, held }: GreedyState, crowded: number): Exchange | undefined {
   const { problem, free, place } = assignment;
   const { taken } = problem.memoryBudget;
-  const crowding = crowdingOf(assignment, crowded);
+  const deficitBytes = memoryDeficitBytes(assignment, crowded);
   let best: Exchange | undefined;
   let most = 0;
   const consider = (unit: number, target: number, partner: number | undefined) => {
     const bytes = at(taken, unit) - (partner === undefined ? 0 : at(taken, partner));
-    const relief = Math.min(bytes, crowding) - Math.max(0, bytes - Math.max(0, at(free, target)));
+    const relief = Math.min(bytes, deficitBytes) - Math.max(0, bytes - Math.max(0, at(free, target)));
     if (relief < MIN_BYTES) return;
     const cost = addedCost(assignment, unit) + (partner === undefined ? 0 : addedCost(assignment, partner));
     if (relief / cost <= most || !isAllowedIgnoringMemory(assignment, unit, target)) return;

@@ -72,8 +72,8 @@ function bestMoveAt(state: GreedyState, penalties: Float64Array, node: number): 
     if (!leaves && relief <= RELIEF_EPSILON) continue;
     // There are millions of moves, so skip a unit if even its maximum relief cannot beat the best move so
     // far.
-    const most = relief + maxReliefOf(state, unit);
-    if (most <= RELIEF_EPSILON || most <= (best?.score ?? 0) * minCost(assignment, unit)) continue;
+    const maxRelief = relief + maxReliefOf(state, unit);
+    if (maxRelief <= RELIEF_EPSILON || maxRelief <= (best?.score ?? 0) * minCost(assignment, unit)) continue;
     if (!leaves) {
       consider(unit, node, relief + (at(penalties, source) - penaltyWith(state, source, unit, -1)));
       continue;

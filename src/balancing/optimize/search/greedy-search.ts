@@ -65,12 +65,12 @@ function moveMisplaced(state: GreedyState): void {
   const misplaced = [...held.keys()]
     .filter((unit) => held[unit] !== 1 && isMisplaced(assignment, unit))
     .sort((left, right) => at(demand, right) - at(demand, left) || left - right);
-  let hopeless = Number.POSITIVE_INFINITY;
+  let failedDemandBytes = Number.POSITIVE_INFINITY;
   for (const unit of misplaced) {
     const target = bestTarget(state, unit);
     if (target !== undefined) moveUnit(assignment, unit, target);
-    else if (at(demand, unit) <= hopeless / 2 && !placeByFreeingCapacity(state, unit)) {
-      hopeless = at(demand, unit);
+    else if (at(demand, unit) <= failedDemandBytes / 2 && !placeByFreeingCapacity(state, unit)) {
+      failedDemandBytes = at(demand, unit);
     }
     if (state.search.isStopped()) return;
   }
@@ -112,12 +112,12 @@ function bestTarget(
   const { assignment } = state;
   const { problem, place } = assignment;
   let best: number | undefined;
-  let most = Number.NEGATIVE_INFINITY;
+  let bestRelief = Number.NEGATIVE_INFINITY;
   for (let target = 0; target < problem.nodes.length; target += 1) {
     if (target === at(place, unit) || target === at(problem.origin, unit)) continue;
     const relief = reliefOf(state, unit, target);
-    if (relief <= most || !isWanted(target) || !mayMoveUnit(assignment, unit, target)) continue;
-    most = relief;
+    if (relief <= bestRelief || !isWanted(target) || !mayMoveUnit(assignment, unit, target)) continue;
+    bestRelief = relief;
     best = target;
   }
   return best;

@@ -25,9 +25,9 @@ export function restoreAffinities(state: GreedyState): void {
     const best = bestCommonNode(state, affinity);
     if (best === undefined) gatherOnFullNode(state, affinity);
     else for (const unit of best.units) moveUnit(assignment, unit, best.node);
-    const most = Math.max(...affinity.counts);
+    const maxCount = Math.max(...affinity.counts);
     for (const unit of affinity.rule.units) {
-      if (most > 1 && at(affinity.counts, at(assignment.place, unit)) === most) held[unit] = 1;
+      if (maxCount > 1 && at(affinity.counts, at(assignment.place, unit)) === maxCount) held[unit] = 1;
     }
     if (search.isStopped()) return;
   }
@@ -66,16 +66,16 @@ interface CommonNode {
 function bestCommonNode(state: GreedyState, affinity: CountedRule): CommonNode | undefined {
   const { rule, counts } = affinity;
   if (countBroken(affinity) === 0) return undefined;
-  const most = Math.max(...counts);
+  const maxCount = Math.max(...counts);
   const largest = Math.max(1, ...rule.memberCounts.values());
   let best: CommonNode | undefined;
   for (const node of hostsFirst(affinity)) {
     if (best !== undefined && state.search.isStopped()) break;
     // Skip a node that hosts so few of the rule's guests that the first move to it would add a violation.
-    if (at(counts, node) < most - largest) continue;
+    if (at(counts, node) < maxCount - largest) continue;
     if (best !== undefined && !mayBeBetter(state, rule, node, best)) continue;
     const found = commonNodeAt(state, rule, node);
-    if (found.together > most && (best === undefined || isBetterNode(found, best))) best = found;
+    if (found.together > maxCount && (best === undefined || isBetterNode(found, best))) best = found;
   }
   return best;
 }
@@ -113,9 +113,9 @@ function mayBeBetter(
   return together > best.together || (together === best.together && cost < best.cost + 1);
 }
 
-function isBetterNode(one: CommonNode, than: CommonNode): boolean {
-  if (one.together !== than.together) return one.together > than.together;
-  return one.cost < than.cost - 1 || (one.cost < than.cost + 1 && one.relief > than.relief);
+function isBetterNode(one: CommonNode, baseline: CommonNode): boolean {
+  if (one.together !== baseline.together) return one.together > baseline.together;
+  return one.cost < baseline.cost - 1 || (one.cost < baseline.cost + 1 && one.relief > baseline.relief);
 }
 
 /** Returns which of the rule's units can move to the node, and at what cost. */

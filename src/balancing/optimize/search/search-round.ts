@@ -31,7 +31,7 @@ export function searchRound(original: Problem, search: Search): MigrationOrder |
   const goal = findLoadGoal(problem);
   const order =
     searchExhaustively(problem, goal, search) ??
-    orBeamSearch(problem, searchWithinReach(problem, goal, search), search);
+    withBeamSearchFallback(problem, searchReachable(problem, goal, search), search);
   const helps = isBetterIgnoringCost(scoreOf(order.reached), before);
   return helps || (order.isPartial && isCloser(order.reached, goal)) ? order : undefined;
 }
@@ -53,7 +53,7 @@ function isCloser(reached: Assignment, goal: LoadGoal): boolean {
  * Falls back to a beam search if `order` does not complete all drains and satisfy all required rules. The
  * fallback is used only if the problem has guests that must leave their node.
  */
-function orBeamSearch(problem: Problem, order: MigrationOrder, search: Search): MigrationOrder {
+function withBeamSearchFallback(problem: Problem, order: MigrationOrder, search: Search): MigrationOrder {
   if (!problem.misplaced.some((count) => count > 0) || order.reached.unmet === 0) return order;
   const other = beamSearch(problem, search);
   return other !== undefined && other.reached.unmet < order.reached.unmet ? other : order;
@@ -76,7 +76,7 @@ function withCeiling(problem: Problem): Problem {
  * If the blocked units have to move for a rule or a drain, the search is first repeated without the
  * `relieveAbove` thresholds.
  */
-function searchWithinReach(original: Problem, goal: LoadGoal, search: Search): MigrationOrder {
+function searchReachable(original: Problem, goal: LoadGoal, search: Search): MigrationOrder {
   const held = Uint8Array.from(original.held);
   let problem = original;
   let best: MigrationOrder | undefined;
@@ -127,7 +127,7 @@ function scoreOfOrder({ migrations, reached }: MigrationOrder): Score {
   };
 }
 
-interface Found {
+interface AttemptResult {
   readonly order: MigrationOrder;
   /** The desired assignment, which the migrations may not fully reach. */
   readonly wanted: Assignment;
@@ -136,9 +136,9 @@ interface Found {
 /** Makes the one migration that relieves full nodes best, if there is any. */
 function relieveOne(assignment: Assignment, held: Uint8Array): void {
   const { problem, place } = assignment;
-  let most = scoreOf(assignment);
+  let bestScore = scoreOf(assignment);
   let best: { readonly unit: number; readonly target: number } | undefined;
-  if (most.overfull === 0) return;
+  if (bestScore.overfull === 0) return;
   for (const unit of problem.units.keys()) {
     if (held[unit] === 1 || relievedBy(assignment, unit) === 0) continue;
     const source = at(place, unit);
@@ -147,8 +147,8 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
       moveUnit(assignment, unit, target);
       const score = scoreOf(assignment);
       moveUnit(assignment, unit, source);
-      if (!isBetter(score, most)) continue;
-      most = score;
+      if (!isBetter(score, bestScore)) continue;
+      bestScore = score;
       best = { unit, target };
     }
   }
@@ -160,7 +160,7 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
  *
  * @param held A flag for each unit. 1 means that the unit must keep its assigned node.
  */
-function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: Search): Found {
+function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: Search): AttemptResult {
   const greedy = currentAssignment(problem);
   const together = Uint8Array.from(held);
   const state = { assignment: greedy, goal, held: together, search };
@@ -172,7 +172,7 @@ function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: 
   // If annealing moved nothing, try to relieve a full node directly. Annealing aims for even loads, so it can
   // miss a move that relieves a full node but makes the loads less even.
   if (best.cost === 0) relieveOne(best, held);
-  const orderTo = (wanted: Assignment): Found => {
+  const orderTo = (wanted: Assignment): AttemptResult => {
     const order = orderMigrations(problem, wanted.place, goal, search);
     return { order: { ...order, isPartial: wasInterrupted || (!order.complete && search.isOver()) }, wanted };
   };

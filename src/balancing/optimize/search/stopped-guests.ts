@@ -32,12 +32,12 @@ export function redistributeStoppedGuests(
   const largestFirst = migrations.filter(isFree).sort((one, other) => sizeOf(other.unit) - sizeOf(one.unit));
   for (const { unit } of largestFirst) {
     const here = at(reached.place, unit);
-    let [best, least] = [here, fullnessOn(here, unit)];
+    let [best, minFullness] = [here, fullnessOn(here, unit)];
     for (const node of problem.nodes.keys()) {
-      const fullness = node === here ? least : fullnessOn(node, unit);
-      if (fullness >= least || !mayMoveUnit(reached, unit, node)) continue;
+      const fullness = node === here ? minFullness : fullnessOn(node, unit);
+      if (fullness >= minFullness || !mayMoveUnit(reached, unit, node)) continue;
       if (unmetChange(reached, unit, node) > 0 || unpreferredChange(reached, unit, node) > 0) continue;
-      [best, least] = [node, fullness];
+      [best, minFullness] = [node, fullness];
     }
     moveUnit(later, unit, best);
     moveUnit(reached, unit, best);

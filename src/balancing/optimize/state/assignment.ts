@@ -2,13 +2,13 @@ import type { Problem } from '../problem/problem.ts';
 import type { Rule, Rules } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
 import {
-  allBrokenChange,
   type CountedRules,
   countBroken,
   countRules,
   hasTooMany,
   moveGuests,
   rulesOf,
+  totalViolationChange,
 } from './counted-rules.ts';
 
 /**
@@ -123,8 +123,8 @@ export function unmetChange({ problem, place, rules }: Assignment, unit: number,
   const home = at(problem.origin, unit);
   return (
     (Number(target === home) - Number(source === home)) * at(problem.misplaced, unit) +
-    allBrokenChange(rules.separations, unit, source, target) +
-    allBrokenChange(rules.affinities, unit, source, target)
+    totalViolationChange(rules.separations, unit, source, target) +
+    totalViolationChange(rules.affinities, unit, source, target)
   );
 }
 
@@ -132,7 +132,7 @@ export function unmetChange({ problem, place, rules }: Assignment, unit: number,
  * Returns how moving the unit to the target would change the number of guests that violate preferred rules.
  */
 export function unpreferredChange({ place, rules }: Assignment, unit: number, target: number): number {
-  return allBrokenChange(rules.preferred, unit, at(place, unit), target);
+  return totalViolationChange(rules.preferred, unit, at(place, unit), target);
 }
 
 /** Whether the unit is still on the node that it must leave. */

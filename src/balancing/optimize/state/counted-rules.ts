@@ -59,7 +59,7 @@ export function countBroken({ rule, counts }: CountedRule): number {
  * Returns the sum of `brokenChange` over the unit's rules. Only rules that the search should fix
  * (`Rule.restore`) are included.
  */
-export function allBrokenChange(
+export function totalViolationChange(
   { rules, ofUnit }: CountedRules,
   unit: number,
   from: number,

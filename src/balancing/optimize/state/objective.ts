@@ -36,7 +36,7 @@ export interface Score {
 }
 
 /** The penalty for a spread above `Problem.ceiling`. It outweighs the sum of all spreads. */
-const TOO_WIDE = 1_000_000;
+const CEILING_PENALTY = 1_000_000;
 
 export function scoreOf(assignment: Assignment): Score {
   const excess = excessOf(assignment, ({ targetSpread }) => targetSpread);
@@ -51,14 +51,14 @@ export function scoreOf(assignment: Assignment): Score {
   };
 }
 
-export function isBetter(score: Score, than: Score): boolean {
-  if (score.unmet !== than.unmet) return score.unmet < than.unmet;
-  if (score.overfull !== than.overfull) return score.overfull < than.overfull;
-  if (score.overcommitted !== than.overcommitted) return score.overcommitted < than.overcommitted;
-  if (score.intolerable !== than.intolerable) return score.intolerable < than.intolerable;
-  if (score.unpreferred !== than.unpreferred) return score.unpreferred < than.unpreferred;
-  if (score.excess !== than.excess) return score.excess < than.excess;
-  return score.cost < than.cost - 1;
+export function isBetter(score: Score, baseline: Score): boolean {
+  if (score.unmet !== baseline.unmet) return score.unmet < baseline.unmet;
+  if (score.overfull !== baseline.overfull) return score.overfull < baseline.overfull;
+  if (score.overcommitted !== baseline.overcommitted) return score.overcommitted < baseline.overcommitted;
+  if (score.intolerable !== baseline.intolerable) return score.intolerable < baseline.intolerable;
+  if (score.unpreferred !== baseline.unpreferred) return score.unpreferred < baseline.unpreferred;
+  if (score.excess !== baseline.excess) return score.excess < baseline.excess;
+  return score.cost < baseline.cost - 1;
 }
 
 /** Returns the score with the two fields that measure load imbalance set to 0. */
@@ -66,19 +66,19 @@ export function withoutBalance(score: Score): Score {
   return { ...score, intolerable: 0, excess: 0 };
 }
 
-export function isBetterIgnoringCost(score: Score, than: Score): boolean {
-  return isBetter({ ...score, cost: 0 }, { ...than, cost: 0 });
+export function isBetterIgnoringCost(score: Score, baseline: Score): boolean {
+  return isBetter({ ...score, cost: 0 }, { ...baseline, cost: 0 });
 }
 
 /**
  * Whether the score has improved enough to possibly justify a plan. If only the load balance has improved,
  * the gain must be at least `minimumGain`.
  */
-export function isWorthwhile(score: Score, than: Score, { minimumGain }: Problem): boolean {
-  if (!isBetterIgnoringCost(score, than)) return false;
-  const isMore = isBetterIgnoringCost(withoutBalance(score), withoutBalance(than));
+export function isWorthwhile(score: Score, baseline: Score, { minimumGain }: Problem): boolean {
+  if (!isBetterIgnoringCost(score, baseline)) return false;
+  const improvesConstraints = isBetterIgnoringCost(withoutBalance(score), withoutBalance(baseline));
   // Add 2, because rounding can hide half a percentage point of gain for CPU and another half for memory.
-  return isMore || than.excess - score.excess + 2 >= minimumGain * HALF_POINTS;
+  return improvesConstraints || baseline.excess - score.excess + 2 >= minimumGain * HALF_POINTS;
 }
 
 /** Whether all goals are met, so that only the migration cost could still be improved. */
@@ -122,7 +122,7 @@ function excessOf(assignment: Assignment, limitOf: (resource: CountedResource) =
     const spread = spreadOf(assignment, resource);
     const beyond = spread - limitOf(counted);
     if (beyond <= EPSILON) return sum;
-    const wider = spread > ceiling + EPSILON ? TOO_WIDE : 0;
+    const wider = spread > ceiling + EPSILON ? CEILING_PENALTY : 0;
     return sum + wider + Math.ceil(beyond * HALF_POINTS - EPSILON);
   }, 0);
 }

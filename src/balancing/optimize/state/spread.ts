@@ -77,7 +77,7 @@ export function isWithinTolerance({ value, tolerance }: Imbalance): boolean {
  * burst from slow growth: a slowly growing spread was already close to the tolerance a few minutes before
  * exceeding it.
  */
-const WELL_WITHIN = 0.9;
+const WELL_WITHIN_FRACTION = 0.9;
 
 /**
  * Whether the imbalance was well within the tolerance some minutes ago. The guests' earlier loads are
@@ -95,5 +95,5 @@ export function wasWellWithinTolerance(
     );
   });
   const earlier = searchedImbalance({ ...present, used: Float64Array.from(used) });
-  return isWithinTolerance({ ...earlier, tolerance: WELL_WITHIN * tolerance });
+  return isWithinTolerance({ ...earlier, tolerance: WELL_WITHIN_FRACTION * tolerance });
 }

@@ -2,7 +2,7 @@ import { API_VERSION, GROUP } from '../../../api/resource.ts';
 import { validateManifest } from '../../../api/validation/validate-manifest.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { fieldsOf, textOf } from '../../../lib/fields.ts';
-import { decode, SECRET_TYPE } from '../../../resources/secret-data.ts';
+import { decodeSecretValue, SECRET_TYPE } from '../../../resources/secret-data.ts';
 import type { ClusterAccess, ClusterName } from '../destination.ts';
 
 /** The annotation that identifies an object as created by init. Its value is the cluster's identity. */
@@ -64,7 +64,7 @@ export function requireValid(pveCluster: object): void {
 
 /** Reads the settings from a Secret that an earlier run created. */
 export function accessInSecret(secret: unknown): ClusterAccess {
-  const read = (key: string) => decode(textOf(fieldsOf(fieldsOf(secret).data)[key]));
+  const read = (key: string) => decodeSecretValue(textOf(fieldsOf(fieldsOf(secret).data)[key]));
   const tokenId = read('tokenId');
   const tokenSecret = read('tokenSecret');
   if (!tokenId || !tokenSecret)

@@ -15,7 +15,7 @@ import {
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
 import type { CommandClient } from './kubernetes-options.ts';
-import { createObjects, createPolicies, listGuestReports } from './objects.ts';
+import { createObjectClient, createPolicies, listGuestReports } from './objects.ts';
 import { readOperatorLease } from './operator-lease.ts';
 
 /**
@@ -48,7 +48,7 @@ export function createClusterReader(
 
   async function listOptional<T extends KubernetesObject>(kind: ResourceKind) {
     try {
-      return { items: await createObjects<T>(client, kind, namespace).list(), unreadableKinds: [] };
+      return { items: await createObjectClient<T>(client, kind, namespace).list(), unreadableKinds: [] };
     } catch (error) {
       if (isOperatorError(error, 'Forbidden')) return { items: [], unreadableKinds: [kind.kind] };
       // Treat a 404 as an empty list, because an older installation may lack the CRD.

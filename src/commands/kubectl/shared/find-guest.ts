@@ -6,7 +6,7 @@ import type { ExplainedGuest, ExplainedGuests } from '../../../presentation/gues
 type NamedGuest = Pick<ExplainedGuest, 'vmid' | 'name'>;
 
 /** Whether the policy has GuestReports. If it does, the list of guests is complete. */
-export function isReported({ nodes }: ExplainedGuests): boolean {
+export function hasGuestReports({ nodes }: ExplainedGuests): boolean {
   return nodes.length > 0;
 }
 
@@ -36,6 +36,6 @@ export function findVmid(text: string, guests: readonly NamedGuest[], isComplete
 /** Returns the names that contain the text, or else the closest spelling. */
 function similarNames(text: string, guests: readonly NamedGuest[]): readonly string[] {
   const names = [...new Set(guests.flatMap(({ name }) => name ?? []))];
-  const longer = names.filter((name) => name.toLowerCase().includes(text.toLowerCase()));
-  return longer.length > 0 ? longer : present([similarName(text, names)]);
+  const containing = names.filter((name) => name.toLowerCase().includes(text.toLowerCase()));
+  return containing.length > 0 ? containing : present([similarName(text, names)]);
 }

@@ -38,14 +38,14 @@ export interface CommandClient extends ApiClient {
   /** Gives up ownership of the fields that this command changed. See `disownFields`. */
   disown(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void>;
   /** Whether the user has an RBAC permission. */
-  may(right: Permission, signal: AbortSignal): Promise<boolean>;
+  may(permission: Permission, signal: AbortSignal): Promise<boolean>;
 }
 
 export type KubernetesValues = OptionValues<typeof KUBERNETES_OPTIONS>;
 
 const REQUEST_TIMEOUT_MS = 15_000;
 /** The retry limit, which matches kubectl's. */
-const RETRIES = 10;
+const MAX_RETRIES = 10;
 /** The login timeout is long because a credential plugin may wait for a login in the browser. */
 const LOGIN_TIMEOUT_MS = 600_000;
 
@@ -72,17 +72,17 @@ export async function withKubernetes<T>(
     userAgent: MANAGER,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     credentialsTimeoutMs: LOGIN_TIMEOUT_MS,
-    retries: RETRIES,
+    retries: MAX_RETRIES,
     clock: systemClock,
     logger: io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger,
   };
-  const exchange = createApiTransport(options);
+  const transport = createApiTransport(options);
   const client: CommandClient = {
     ...createApiClient(options),
     context: kubeConfig.context,
     server: kubeConfig.server,
-    disown: (kind, object, signal) => disownFields(exchange, kind, object, MANAGER, signal),
-    may: (right, signal) => hasPermission(exchange, right, signal),
+    disown: (kind, object, signal) => disownFields(transport, kind, object, MANAGER, signal),
+    may: (permission, signal) => hasPermission(transport, permission, signal),
   };
   try {
     await logIn(kubeConfig);

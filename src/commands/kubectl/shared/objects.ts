@@ -16,7 +16,7 @@ import { explainAuthError } from './auth-errors.ts';
 import type { CommandClient } from './kubernetes-options.ts';
 
 /** Access to the objects of one kind. Every method throws `Forbidden` if the user lacks the permission. */
-export interface Objects<T> {
+export interface ObjectClient<T> {
   list(): Promise<readonly T[]>;
   /** Applies a JSON merge patch. */
   change(object: T, patch: object): Promise<T>;
@@ -28,11 +28,11 @@ export interface Objects<T> {
 }
 
 /** Creates a client for one kind in one namespace, or in all if `namespace` is undefined. */
-export function createObjects<T extends KubernetesObject>(
+export function createObjectClient<T extends KubernetesObject>(
   client: CommandClient,
   kind: ResourceKind,
   namespace: string | undefined,
-): Objects<T> {
+): ObjectClient<T> {
   const { signal } = new AbortController();
   const scope = namespace === undefined ? {} : { namespace };
   const change = ({ metadata }: T, patch: object) =>
@@ -59,7 +59,7 @@ async function withAuthErrors<T>(response: Promise<T>): Promise<T> {
 }
 
 /** The BalancePolicies that the command line selects. */
-export interface Policies extends Objects<StoredPolicy> {
+export interface Policies extends ObjectClient<StoredPolicy> {
   /**
    * Returns the selected policies.
    * @throws OperatorError `InvalidInput` if there are none
@@ -74,7 +74,7 @@ export interface Policies extends Objects<StoredPolicy> {
 
 /** Selects policies by namespace and name. An omitted argument matches everything. */
 export function createPolicies(client: CommandClient, namespace?: string, name?: string): Policies {
-  const objects = createObjects<StoredPolicy>(client, BALANCE_POLICIES, namespace);
+  const objects = createObjectClient<StoredPolicy>(client, BALANCE_POLICIES, namespace);
   const place = namespace === undefined ? 'any namespace' : `namespace '${namespace}'`;
 
   async function all(): Promise<readonly StoredPolicy[]> {

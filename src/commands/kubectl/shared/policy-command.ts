@@ -16,7 +16,13 @@ import { type Style, styleFor } from '../../terminal/style.ts';
 import { printable, wrapText } from '../../terminal/table.ts';
 import { type ClusterReader, createClusterReader } from './cluster-reader.ts';
 import { KUBERNETES_OPTIONS, withKubernetes } from './kubernetes-options.ts';
-import { createObjects, createPolicies, listGuestReports, type Objects, type Policies } from './objects.ts';
+import {
+  createObjectClient,
+  createPolicies,
+  listGuestReports,
+  type ObjectClient,
+  type Policies,
+} from './objects.ts';
 
 /** The options of every subcommand. */
 export const SHARED_OPTIONS = {
@@ -38,7 +44,7 @@ export interface PolicyRequest<T extends OptionTable> {
    * Accesses the objects of a kind. `Here` is the context's namespace and `Everywhere` is all namespaces.
    * `--namespace` overrides both.
    */
-  objects<O extends KubernetesObject>(kind: ResourceKind, where: 'Here' | 'Everywhere'): Objects<O>;
+  objects<O extends KubernetesObject>(kind: ResourceKind, where: 'Here' | 'Everywhere'): ObjectClient<O>;
   /**
    * Reads the policy's GuestReports, which explain why each guest stays on its node. The result is empty if
    * there are no GuestReports.
@@ -99,7 +105,7 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
       const parsed = parseOptions<OptionTable>(args, options, { allowPositionals: true });
       const values = parsed.values as OptionValues<T>;
       const { output, ...access } = parsed.values as OptionValues<typeof SHARED_OPTIONS>;
-      const form = outputFormat(output, ['text', 'json']);
+      const format = outputFormat(output, ['text', 'json']);
       const clusterOptions = (['context', 'kubeconfig'] as const)
         .flatMap((option) =>
           access[option] === undefined ? [] : ` --${option} ${shellQuote(access[option])}`,
@@ -124,7 +130,7 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
             policyName,
             clusters: createClusterReader(client, scope, policyName),
             objects: (kind, where) =>
-              createObjects(client, kind, where === 'Here' ? namespace : access.namespace),
+              createObjectClient(client, kind, where === 'Here' ? namespace : access.namespace),
             guestsOf: async ({ metadata }) => readReports(await listGuestReports(client, metadata, signal)),
             io,
             style: styleFor(io),
@@ -136,7 +142,7 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
         },
       );
       const text =
-        form === 'json' ? [JSON.stringify({ policies: reports, maintenances }, undefined, 2)] : lines;
+        format === 'json' ? [JSON.stringify({ policies: reports, maintenances }, undefined, 2)] : lines;
       io.stdout.write(text.map((line) => `${line}\n`).join(''));
       return exitCode ?? 0;
     },
@@ -147,15 +153,15 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
 export function outputPerPolicy(
   policies: readonly StoredPolicy[],
   style: Style,
-  answer: (policy: StoredPolicy) => { readonly lines: readonly string[]; readonly report: object },
+  render: (policy: StoredPolicy) => { readonly lines: readonly string[]; readonly report: object },
 ): CommandOutput {
-  const answers = policies.map((policy) => ({ policy, ...answer(policy) }));
+  const outputs = policies.map((policy) => ({ policy, ...render(policy) }));
   return {
     lines: joinSections(
-      answers.map(({ policy, lines }) => ({ title: titleOf(policy), lines })),
+      outputs.map(({ policy, lines }) => ({ title: titleOf(policy), lines })),
       style,
     ),
-    reports: answers.map(({ policy, report }) => reportOf(policy, report)),
+    reports: outputs.map(({ policy, report }) => reportOf(policy, report)),
   };
 }
 

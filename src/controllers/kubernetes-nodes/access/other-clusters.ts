@@ -10,7 +10,11 @@ import {
   type MemoryAccount,
   type OpenAccount,
 } from '../../../proxmox/responses/memory-budget.ts';
-import { decode, invalid, type SecretData } from '../../../resources/secret-data.ts';
+import {
+  decodeSecretValue,
+  invalidCredentialsError,
+  type SecretData,
+} from '../../../resources/secret-data.ts';
 import { readSecret } from '../../pve-cluster/credentials.ts';
 import { type ApiServer, RequestFailure } from './api-server.ts';
 import { listNodes } from './node-api.ts';
@@ -60,11 +64,11 @@ export function connectOtherCluster(
   let current: (OpenedKubernetes & { readonly credentials: InlineCredentials }) | undefined;
   /** The memory account for the cached nodes. */
   let stored: MemoryAccount | undefined;
-  const unknown = (why: string, status?: number) =>
+  const unreadableError = (why: string, status?: number) =>
     new RequestFailure(`the nodes of '${cluster}' are not known: ${why}`, status);
 
   function opened(): OpenedKubernetes {
-    if (!current) throw unknown('the operator has no credentials for it');
+    if (!current) throw unreadableError('the operator has no credentials for it');
     return current;
   }
 
@@ -79,9 +83,9 @@ export function connectOtherCluster(
     } catch (error) {
       if (signal.aborted || !isOperatorError(error)) throw error;
       // A missing or invalid Secret is reported as a 401, because a user has to fix it.
-      if (!(error instanceof ApiError)) throw unknown(error.message, 401);
+      if (!(error instanceof ApiError)) throw unreadableError(error.message, 401);
       const response = error.status === undefined ? 'does not respond' : `returned HTTP ${error.status}`;
-      throw unknown(`the operator's own API server ${response}`);
+      throw unreadableError(`the operator's own API server ${response}`);
     }
   }
 
@@ -124,15 +128,17 @@ export function connectOtherCluster(
   };
 }
 
-function credentialsIn(data: SecretData, shown: string): InlineCredentials {
-  const read = (key: string) => decode(data[key]) || undefined;
+function credentialsIn(data: SecretData, secretLabel: string): InlineCredentials {
+  const read = (key: string) => decodeSecretValue(data[key]) || undefined;
   const [server, ca, token] = [read('server'), read('ca.crt'), read('token')];
   const [certificate, key] = [read('tls.crt'), read('tls.key')];
   if (!server?.startsWith('https://') || !URL.canParse(server))
-    throw invalid(`${shown} needs \`server\`, such as https://k8s.example:6443`);
+    throw invalidCredentialsError(`${secretLabel} needs \`server\`, such as https://k8s.example:6443`);
   if (!ca?.includes('-----BEGIN CERTIFICATE-----'))
-    throw invalid(`${shown} needs \`ca.crt\`, the certificate of the cluster's CA in PEM form`);
+    throw invalidCredentialsError(
+      `${secretLabel} needs \`ca.crt\`, the certificate of the cluster's CA in PEM form`,
+    );
   if (!token && !(certificate && key))
-    throw invalid(`${shown} needs \`token\`, or \`tls.crt\` and \`tls.key\``);
+    throw invalidCredentialsError(`${secretLabel} needs \`token\`, or \`tls.crt\` and \`tls.key\``);
   return { server, ca, token, certificate, key };
 }

@@ -62,10 +62,14 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
   const isControlPlane = (node: KubernetesNode) => node.runsApiServer || etcd.has(node);
   // While one control-plane node is unavailable, the others must not migrate. A migration pauses the VM
   // briefly, which could cost etcd its quorum.
-  const away = matches.find(({ node }) => isControlPlane(node) && unavailableReason(node) !== undefined);
-  const awayName = away?.source.isTrusted || away?.vmid !== undefined ? away.node.name : 'another one';
-  const waits =
-    away && `is a control-plane node, and stays while ${awayName} ${unavailableReason(away.node)}`;
+  const unavailable = matches.find(
+    ({ node }) => isControlPlane(node) && unavailableReason(node) !== undefined,
+  );
+  const unavailableName =
+    unavailable?.source.isTrusted || unavailable?.vmid !== undefined ? unavailable.node.name : 'another one';
+  const quorumReason =
+    unavailable &&
+    `is a control-plane node, and stays while ${unavailableName} ${unavailableReason(unavailable.node)}`;
   return matches.flatMap(({ node, vmid }) => {
     if (vmid === undefined) return [];
     const { name, cluster, pool } = node;
@@ -74,7 +78,7 @@ function rolesInCluster(matches: readonly NodeMatch[]) {
       hasSplitRoles && etcd.has(node) && 'etcd',
       !isControlPlane(node) && hyphenate('workers', pool),
     ]).map((group) => hyphenate(cluster.split('/').at(-1), group));
-    const unfit = unavailableReason(node) ?? (isControlPlane(node) ? waits : undefined);
+    const unfit = unavailableReason(node) ?? (isControlPlane(node) ? quorumReason : undefined);
     return [{ vmid, name, cluster, isControlPlane: isControlPlane(node), groups, unfit }];
   });
 }

@@ -1,6 +1,6 @@
 import type { VirtualMachine } from '../../../proxmox/guests/virtual-machines.ts';
 import type { NodeSource } from '../access/node-access.ts';
-import { type KubernetesNode, providedGuest } from '../model/kubernetes-node.ts';
+import { guestFromProviderId, type KubernetesNode } from '../model/kubernetes-node.ts';
 
 /**
  * Matches Kubernetes nodes to guests by system UUID. Nodes are labelled and shut down based on the result, so
@@ -57,7 +57,7 @@ function whyAmbiguous(
 }
 
 function whyContradicted(node: KubernetesNode, { vmid, systemUuid }: IdentifiedVm): string | undefined {
-  const provided = providedGuest(node);
+  const provided = guestFromProviderId(node);
   if (provided === undefined || provided === String(vmid) || provided === systemUuid) return undefined;
   return `Its providerID '${node.providerId}' names another guest than its system UUID, which guest ${vmid} has`;
 }

@@ -1,7 +1,7 @@
 import { isLocalOrForbidden } from '../../../lib/local-error.ts';
 import type { VirtualMachine } from '../../../proxmox/guests/virtual-machines.ts';
 import type { ProxmoxCluster } from '../../../proxmox/proxmox-cluster.ts';
-import { type KubernetesNode, providedGuest } from '../model/kubernetes-node.ts';
+import { guestFromProviderId, type KubernetesNode } from '../model/kubernetes-node.ts';
 import type { IdentifiedVm } from './match-nodes.ts';
 
 /**
@@ -66,7 +66,7 @@ export function createVmIdentifier(
         systemUuid !== undefined && !uuids.has(systemUuid) && !OTHER_CLOUD.test(providerId),
     );
     const wanted = new Set(nodes.flatMap(({ systemUuid }) => systemUuid ?? []));
-    const hints = new Set(nodes.flatMap((node) => [node.name, providedGuest(node)]));
+    const hints = new Set(nodes.flatMap((node) => [node.name, guestFromProviderId(node)]));
     const isProbable = ({ vmid, name }: VirtualMachine) =>
       wanted.has(known.get(vmid)?.uuid ?? '') || hints.has(name) || hints.has(String(vmid));
     const expired = vms.filter(({ vmid }) => now() >= (known.get(vmid)?.dueAt ?? Number.NEGATIVE_INFINITY));

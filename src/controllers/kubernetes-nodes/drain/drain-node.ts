@@ -71,13 +71,13 @@ export async function cordonNode(
  * Whether the pod was scheduled despite the cordon. Evicting it is pointless, because its replacement could
  * land on the same node.
  */
-export function hasReturned(pod: Pod, mark: DrainMark | undefined): boolean {
+export function wasScheduledDespiteCordon(pod: Pod, mark: DrainMark | undefined): boolean {
   return mark !== undefined && pod.createdAt > Date.parse(mark.newestPod) && ignoresCordon(pod);
 }
 
 /** The pods that have to leave before the shutdown. */
 export function leavingPods(pods: readonly Pod[], mark: DrainMark | undefined): readonly Pod[] {
-  return pods.filter((pod) => !pod.isNodeAgent && !pod.isFinished && !hasReturned(pod, mark));
+  return pods.filter((pod) => !pod.isNodeAgent && !pod.isFinished && !wasScheduledDespiteCordon(pod, mark));
 }
 
 /** Reports pods without a controller, which an eviction would delete for good. */

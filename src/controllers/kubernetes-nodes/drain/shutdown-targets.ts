@@ -1,7 +1,7 @@
 import type { Cluster, Guest } from '../../../balancing/model/cluster.ts';
 import type { NodeSource } from '../access/node-access.ts';
 import { matchNodes, type NodeMatch } from '../discovery/match-nodes.ts';
-import { describeNode, type KubernetesNode, providedGuest } from '../model/kubernetes-node.ts';
+import { describeNode, guestFromProviderId, type KubernetesNode } from '../model/kubernetes-node.ts';
 import type { DrainTarget, MachineTarget } from './drain-node.ts';
 
 /** Decides whether a guest may be shut down, and which Kubernetes nodes have to be drained first. Pure. */
@@ -80,7 +80,7 @@ function whySuspected(
   const clusterOf = (node: KubernetesNode) =>
     node.cluster === '' ? 'this Kubernetes cluster' : 'another Kubernetes cluster';
   const similar = nodes.find((node) => {
-    const provided = providedGuest(node);
+    const provided = guestFromProviderId(node);
     if (systemUuid !== undefined && provided === systemUuid) return true;
     // Outside the operator's own cluster, ignore a matching name or VMID if the UUIDs differ. Other
     // Kubernetes clusters often span several Proxmox clusters, so names and VMIDs are not unique.

@@ -166,7 +166,7 @@ export function etcdMembers(nodes: readonly KubernetesNode[]): readonly Kubernet
 }
 
 /** The guest that a `providerID` names: a VMID (`proxmox://REGION/VMID`) or a UUID (`proxmox://UUID`). */
-export function providedGuest({ providerId = '' }: KubernetesNode): string | undefined {
+export function guestFromProviderId({ providerId = '' }: KubernetesNode): string | undefined {
   const id = providerId.toLowerCase();
   return (id.startsWith('proxmox://') && id.slice(id.lastIndexOf('/') + 1)) || undefined;
 }

@@ -11,10 +11,10 @@ import {
   type DrainTarget,
   type DrainWait,
   evictPods,
-  hasReturned,
   leavingPods,
   waitForPods,
   waitForVolumes,
+  wasScheduledDespiteCordon,
 } from '../../kubernetes-nodes/drain/drain-node.ts';
 import { findOwnPod, type TargetWithPods } from '../../kubernetes-nodes/drain/outage-facts.ts';
 import { heldBy, releaseAdvice, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
@@ -87,7 +87,7 @@ async function drainAll(context: MaintenanceContext, targets: readonly DrainTarg
   // Evict the operator's own pod first, before other evicted pods fill up the remaining nodes.
   const { target, pod } = own;
   const { name } = target.node;
-  if (hasReturned(pod, target.mark)) {
+  if (wasScheduledDespiteCordon(pod, target.mark)) {
     const message = `The operator's own pod came back to ${name} despite the cordon: narrow the chart's \`tolerations\`.`;
     return [{ message, stalled: true }];
   }

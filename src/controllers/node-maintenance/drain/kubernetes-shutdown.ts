@@ -110,7 +110,9 @@ async function examine(context: MaintenanceContext, guests: HostGuests): Promise
       if (bound.includes(guest)) kept.set(guest.vmid, decision.why);
     } else if (bound.includes(guest) || decision.targets.some(isDrained)) {
       vmids.push(guest.vmid);
-      targets.push(...(await Promise.all(decision.targets.map((target) => complete(target, signal)))));
+      targets.push(
+        ...(await Promise.all(decision.targets.map((target) => withPodsAndMachine(target, signal)))),
+      );
     }
   }
   const value = await readKubernetesClusters(
@@ -169,7 +171,7 @@ async function readView(
 }
 
 /** Adds the node's pods to the target. Also adds its Cluster API Machine, if that is in the same cluster. */
-async function complete(target: DrainTarget, signal: AbortSignal): Promise<TargetWithPods> {
+async function withPodsAndMachine(target: DrainTarget, signal: AbortSignal): Promise<TargetWithPods> {
   const { node, store, authority } = target;
   const pods = await authority.listPods(node.name, signal);
   if (target.machine || !node.machine) return { ...target, pods };

@@ -29,7 +29,7 @@ const PERMANENT_BLOCKS: readonly BlockKind[] = [
   'NoRoom',
 ];
 
-interface Leaving {
+interface DrainFacts {
   readonly node: string;
   readonly action: MaintenanceAction;
   /** The plan that drains the node. */
@@ -43,27 +43,27 @@ interface Leaving {
  * migrating to the node. Templates always stay. For a reboot, stopped guests stay too, as do the guests that
  * Proxmox HA evacuates itself (see `guestsLeftToHa`).
  */
-export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
+export function leavingGuests(leaving: DrainFacts): readonly LeavingGuest[] {
   const { node, cluster, action, plan, impact } = leaving;
   const planned = new Set(plan.migrations.flatMap(movedGuests).map(({ vmid }) => vmid));
   const skipped = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
-  const there = cluster.guests.filter(
+  const onNode = cluster.guests.filter(
     (guest) =>
       guest.node === node &&
       !guest.template &&
       (ACTIONS[action].movesStoppedGuests || guest.status !== 'stopped'),
   );
-  const onlyHa = there.every((guest) => guest.ha !== undefined);
-  const leftToHa = new Set(guestsLeftToHa(there, skipped, leaving));
+  const onlyHa = onNode.every((guest) => guest.ha !== undefined);
+  const leftToHa = new Set(guestsLeftToHa(onNode, skipped, leaving));
   const whyNot = ({ vmid }: Pick<Guest, 'vmid'>): WaitReason | undefined => {
     if (planned.has(vmid)) return undefined;
     const found = skipped.get(vmid);
-    if (found?.block === 'HaNodeAffinity') return haTakesBack(node, found.reason, onlyHa);
+    if (found?.block === 'HaNodeAffinity') return describeHaFailback(node, found.reason, onlyHa);
     const message = found?.reason ?? plan.undecided ?? plan.exhausted ?? 'no other node may take it';
     const stalled = found !== undefined && PERMANENT_BLOCKS.includes(found.block);
     return { reason: found?.block === 'NoRoom' ? 'NoRoom' : 'GuestsLeft', message, stalled };
   };
-  const known = there
+  const known = onNode
     .filter(({ vmid }) => !leftToHa.has(vmid))
     .map((guest) => {
       const { vmid, name } = guest;
@@ -80,14 +80,14 @@ export function leavingGuests(leaving: Leaving): readonly LeavingGuest[] {
       const message = `it could not be read: ${detail}`;
       return { vmid, name: '', why: { reason: 'DataIncomplete', message } };
     });
-  const coming = cluster.incoming
-    .filter((guest) => guest.node === node && !there.some(({ vmid }) => vmid === guest.vmid))
+  const arriving = cluster.incoming
+    .filter((guest) => guest.node === node && !onNode.some(({ vmid }) => vmid === guest.vmid))
     .map(({ vmid }) => ({
       vmid,
       name: cluster.guests.find((guest) => guest.vmid === vmid)?.name ?? '',
       why: undefined,
     }));
-  return [...known, ...unreadable, ...coming].sort((one, other) => one.vmid - other.vmid);
+  return [...known, ...unreadable, ...arriving].sort((one, other) => one.vmid - other.vmid);
 }
 
 /** Matches the guest locks that a task holds while it runs. A killed task leaves its lock behind. */
@@ -103,8 +103,8 @@ function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefin
   const { lock = '', activeTask, type, vmid, status } = guest;
   if (status === 'paused') return `resume it with \`qm resume ${vmid}\`, or shut it down`;
   // Assume that any backup task on the node may hold the guest's lock. A multi-guest backup task has no VMID.
-  const isBackedUp = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
-  if (isBackedUp || activeTask !== undefined || !TASK_LOCKS.test(lock)) return undefined;
+  const isBackupRunning = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
+  if (isBackupRunning || activeTask !== undefined || !TASK_LOCKS.test(lock)) return undefined;
   return `no task of it runs, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
 }
 
@@ -114,7 +114,7 @@ function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefin
  * @param onlyHa Whether HA manages all guests of the node. Only HA guests can leave a node in maintenance
  *   mode.
  */
-function haTakesBack(node: string, reason: string, onlyHa: boolean): WaitReason {
+function describeHaFailback(node: string, reason: string, onlyHa: boolean): WaitReason {
   // The user has to run this command, because Proxmox has no API for HA maintenance mode.
   const command = `, or run on any node: ha-manager crm-command node-maintenance enable ${node}`;
   const message = `${reason}; set \`shutdown_policy=migrate\` for HA in the datacenter's options${onlyHa ? command : ''}`;
@@ -126,9 +126,9 @@ function haTakesBack(node: string, reason: string, onlyHa: boolean): WaitReason 
  * node affinity qualify: if the operator moved them, HA would migrate them back.
  */
 function guestsLeftToHa(
-  there: readonly Guest[],
+  onNode: readonly Guest[],
   skipped: ReadonlyMap<number, { readonly block: BlockKind }>,
-  { node, cluster, action, impact }: Leaving,
+  { node, cluster, action, impact }: DrainFacts,
 ): readonly number[] {
   if (!rebootsNodes(action) || !impact.haMovesGuests) return [];
   const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
@@ -139,7 +139,7 @@ function guestsLeftToHa(
         : [],
     ),
   );
-  return there
+  return onNode
     .filter((guest) => guest.ha !== undefined && skipped.get(guest.vmid)?.block === 'HaNodeAffinity')
     .filter((guest) => {
       const bytes = requiredMemoryBytes(guest);
@@ -162,9 +162,9 @@ function mayRunOn(vmid: number, node: string, { ha, guests }: Cluster): boolean 
         const isListed = rule.nodes.some(({ name }) => name === node);
         return !rule.strict || isListed === (rule.affinity === 'Positive');
       }
-      const beside = guests.some(
+      const sharesNode = guests.some(
         (guest) => guest.vmid !== vmid && guest.node === node && rule.vmids.includes(guest.vmid),
       );
-      return rule.affinity === 'Positive' || !beside;
+      return rule.affinity === 'Positive' || !sharesNode;
     });
 }

@@ -105,9 +105,10 @@ export async function planFor(
   const { migrations, planner, record } = context;
   const { cluster } = inventory;
   // Leave the node's stopped guests out of the plan if the drain is only for a reboot.
-  const isBefore = !ACTIONS[record.object.spec.action].movesStoppedGuests && node.state !== 'Returning';
+  const leavesStoppedGuests =
+    !ACTIONS[record.object.spec.action].movesStoppedGuests && node.state !== 'Returning';
   const guests = cluster.guests.filter(
-    (guest) => !isBefore || guest.node !== node.name || guest.status !== 'stopped',
+    (guest) => !leavesStoppedGuests || guest.node !== node.name || guest.status !== 'stopped',
   );
   const settings = settingsFor(context, node);
   const { cooldowns = [], failingTargets = [] } = migrations.record.status;

@@ -34,10 +34,10 @@ export function whyPaused(
   if (suspend) return { reason: 'Suspended', message: 'The maintenance is suspended.' };
   if (window.kind === 'Closed') {
     const message = `Outside its windows, the next opens at ${formatTime(window.opens)}.`;
-    const doubts = windows
+    const warnings = windows
       .flatMap(({ schedule }) => scheduleWarning(schedule) ?? [])
       .map((warning) => `Check spec.windows: ${warning}`);
-    return { reason: 'OutsideWindow', message: [message, ...doubts].join(' ') };
+    return { reason: 'OutsideWindow', message: [message, ...warnings].join(' ') };
   }
   if (window.closes === undefined || window.closes - now >= milliseconds) return undefined;
   const message = `The window closes at ${formatTime(window.closes)}, and a reboot may take longer.`;
@@ -45,26 +45,26 @@ export function whyPaused(
 }
 
 /** How many recently finished nodes are used to estimate the time per node. One node may be atypical. */
-const NODES_COMPARED = 3;
+const DURATION_SAMPLE_SIZE = 3;
 
 /**
  * Returns how much of the maintenance window must be left to work on the node. A waiting node is expected to
  * take as long as the slowest recently finished node. The estimate is capped at `timeouts.drain` plus
  * `timeouts.reboot`. Every window is at least that long, so one slow node cannot block the remaining nodes.
  */
-function timeNeeded({ spec, status }: StoredMaintenance, { state }: MaintainedNode): number {
+function requiredWindowMs({ spec, status }: StoredMaintenance, { state }: MaintainedNode): number {
   if (!rebootsNodes(spec.action)) return 0;
   const rebootMs = timeoutOf(spec, 'reboot');
   if (state !== 'Waiting') return rebootMs;
   const times = (status?.nodes ?? [])
     .map(({ drainTime = '', doneTime = '' }) => ({
-      begun: Date.parse(drainTime),
+      started: Date.parse(drainTime),
       done: Date.parse(doneTime),
     }))
-    .filter(({ begun: started, done }) => started < done)
+    .filter(({ started, done }) => started < done)
     .sort((one, other) => other.done - one.done)
-    .slice(0, NODES_COMPARED)
-    .map(({ begun: started, done }) => done - started);
+    .slice(0, DURATION_SAMPLE_SIZE)
+    .map(({ started, done }) => done - started);
   const maxMs = timeoutOf(spec, 'drain') + rebootMs;
   return Math.min(maxMs, Math.max(rebootMs, ...times));
 }
@@ -91,11 +91,11 @@ export async function readPreRebootFacts(
     pause:
       node.state === ACTIONS[spec.action].finalState
         ? undefined
-        : whyPaused(spec, now, timeNeeded(context.record.object, node)),
+        : whyPaused(spec, now, requiredWindowMs(context.record.object, node)),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
     notes: [],
-    isBackedUp: false,
+    isBackupRunning: false,
     guests: [],
     shutDown: [],
     kubernetes: NO_SHUTDOWN,
@@ -147,7 +147,7 @@ async function evaluateNode(
   entry: MaintainedNode,
   inventory: Inventory,
 ): Promise<
-  Pick<NodeReading, 'obstacle' | 'notes' | 'isBackedUp' | 'guests' | 'shutDown' | 'drain' | 'kubernetes'>
+  Pick<NodeReading, 'obstacle' | 'notes' | 'isBackupRunning' | 'guests' | 'shutDown' | 'drain' | 'kubernetes'>
 > {
   const { proxmox, signal, record, peers } = context;
   const { spec } = record.object;
@@ -186,7 +186,7 @@ async function evaluateNode(
     obstacle: obstacleOf(preconditions) ?? kubernetes.obstacle,
     notes: [...kubernetes.notes, ...notesOf(preconditions)],
     // Ignore backup tasks older than a day, because a backup that has lost its storage hangs forever.
-    isBackedUp: impact.tasks.some(
+    isBackupRunning: impact.tasks.some(
       (task) => task.startsWith('vzdump') && !impact.oldTasks.some(({ name }) => name === task),
     ),
   };

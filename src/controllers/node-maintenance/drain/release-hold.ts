@@ -50,11 +50,13 @@ export async function releaseHold(
   const isHostOff = hold && inventory && isAllowedOffline(record.object.spec, hold.node, inventory);
   const cordons = await releaseKubernetesNodes(context, record.object, signal, isHostOff);
   if (!cordons && hold?.cordoned) await record.store(withoutCordons);
-  const left = [cordons, await releaseLock(context, proxmox, inventory)].filter((why) => why !== undefined);
-  const [first] = left;
+  const failures = [cordons, await releaseLock(context, proxmox, inventory)].filter(
+    (why) => why !== undefined,
+  );
+  const [first] = failures;
   if (first) {
-    const stalled = isReleaseOverdue(context) || left.some((why) => why.stalled);
-    return { reason: first.reason, message: left.map(({ message }) => message).join(' '), stalled };
+    const stalled = isReleaseOverdue(context) || failures.some((why) => why.stalled);
+    return { reason: first.reason, message: failures.map(({ message }) => message).join(' '), stalled };
   }
   context.memory.releasingSince = undefined;
   await record.store(({ hold: _, ...status }) => status);

@@ -38,7 +38,7 @@ export async function returnGuests(
   inventory: Inventory,
 ): Promise<number> {
   const { name, message } = node;
-  const requeueMs = await untilReturned(context, node, inventory);
+  const requeueMs = await continueReturn(context, node, inventory);
   if (requeueMs !== undefined) return await report(context, { node: name, requeueMs });
   return await report(context, {
     node: name,
@@ -50,7 +50,7 @@ export async function returnGuests(
 }
 
 /** Starts the return migrations. Returns the requeue delay, or undefined if the return is finished. */
-async function untilReturned(
+async function continueReturn(
   context: MaintenanceContext,
   node: MaintainedNode,
   inventory: Inventory,
@@ -59,9 +59,9 @@ async function untilReturned(
   const now = context.clock.now();
   const isLate = now - Date.parse(node.since) > timeoutOf(spec, 'drain');
   if (isLate || whyPaused(spec, now, 0)) return undefined;
-  const wanted = await planFor(context, node, inventory);
-  const isCurrent = await startMigrations(context, inventory, wanted);
-  if (!isCurrent || wanted.plan.migrations.length > 0) return RETURN_POLL_MS;
+  const returnPlan = await planFor(context, node, inventory);
+  const isCurrent = await startMigrations(context, inventory, returnPlan);
+  if (!isCurrent || returnPlan.plan.migrations.length > 0) return RETURN_POLL_MS;
   // Wait for guests that are temporarily busy, for example with a nightly backup. A permanently locked guest
   // cannot be among them, because it could not have left the node in the first place.
   const isBusy = inventory.cluster.guests.some(

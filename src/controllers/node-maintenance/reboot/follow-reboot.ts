@@ -29,20 +29,20 @@ export async function followReboot(context: MaintenanceContext, node: Maintained
     const lost = await readLostInterfaces(context, reboot);
     facts = { ...facts, toStart, unfinished: [...unfinished, ...lost] };
   }
-  const lacking = [...facts.missing, ...facts.unfinished];
-  return await executeStep(context, node, whileSettling(node, facts, clock.now()), lacking);
+  const pendingMessages = [...facts.missing, ...facts.unfinished];
+  return await executeStep(context, node, whileSettling(node, facts, clock.now()), pendingMessages);
 }
 
 /**
  * Executes one step of a reboot.
  *
- * @param lacking Messages that explain why the node is not back in service yet.
+ * @param pendingMessages Messages that explain why the node is not back in service yet.
  */
 async function executeStep(
   context: MaintenanceContext,
   node: MaintainedNode,
   step: RebootStep,
-  lacking: readonly string[] = [],
+  pendingMessages: readonly string[] = [],
 ): Promise<number> {
   const { proxmox, clock, signal, record } = context;
   const { name } = node;
@@ -85,7 +85,7 @@ async function executeStep(
     case 'Fail':
       return await failNode(context, node, step.why);
     case 'Follow': {
-      const entry = inState(node, node.state, now, { notes: lacking });
+      const entry = inState(node, node.state, now, { notes: pendingMessages });
       return await report(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
     }
   }

@@ -42,10 +42,10 @@ export function clusterOfReboot(
   { directory }: Pick<ClusterSource, 'directory'>,
 ): FoundCluster | undefined {
   const state = directory.get(clusterKeyOf(maintenance));
-  const answering = state?.kind === 'Ready' ? state : state?.reachable;
+  const connection = state?.kind === 'Ready' ? state : state?.reachable;
   const reboot = maintenance.status?.reboot;
-  if (!answering || (reboot && answering.identity !== reboot.identity)) return undefined;
-  const { identity, identityProven, proxmox } = answering;
+  if (!connection || (reboot && connection.identity !== reboot.identity)) return undefined;
+  const { identity, identityProven, proxmox } = connection;
   return { identity, identityProven, proxmox, notReady: undefined };
 }
 
@@ -99,9 +99,12 @@ export async function followOrphan(
  * a timeout, so that its credentials are not used indefinitely.
  */
 async function releaseOrphanedLock(context: MaintenanceContext): Promise<ReconcileResult | undefined> {
-  const left = await releaseLock(context, context.proxmox);
-  if (!left) return undefined;
-  context.logger.warn({ detail: left.message }, 'Could not release the lock of a deleted maintenance');
+  const releaseFailure = await releaseLock(context, context.proxmox);
+  if (!releaseFailure) return undefined;
+  context.logger.warn(
+    { detail: releaseFailure.message },
+    'Could not release the lock of a deleted maintenance',
+  );
   if (!isReleaseOverdue(context)) return { kind: 'RequeueAfter', milliseconds: REBOOT_POLL_MS };
   const hasCluster = context.clusters.cluster(clusterKeyOf(context.record.object)) !== undefined;
   return hasCluster ? { kind: 'RequeueAfter', milliseconds: FAILED_POLL_MS } : undefined;

@@ -64,7 +64,7 @@ export function readSettling(
   const sinceRequestMs = reboot ? timeSinceRequestMs(context, reboot, proxmoxTime) : Number.POSITIVE_INFINITY;
   // Detect statistics that predate the reboot, because they would show stopped guests as running.
   const isStale = (node?.uptimeSeconds ?? 0) * 1_000 > sinceRequestMs + MAX_NODE_CLOCK_SKEW_MS;
-  const isYoung = (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
+  const hasJustBooted = (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
   return {
     missing: present([
       !quorate && 'The cluster has no quorum.',
@@ -72,7 +72,7 @@ export function readSettling(
       isStale && `The cluster still reports the uptime of ${name} from before its reboot.`,
       inactive.length > 0 && `Storages are not active on ${name}: ${abbreviateList(inactive)}.`,
     ]),
-    unfinished: isYoung ? ['It has been up for less than 5 minutes.'] : [],
+    unfinished: hasJustBooted ? ['It has been up for less than 5 minutes.'] : [],
     toStart: [],
     sinceRequestMs,
     rebootTimeoutMs: timeoutOf(context.record.object.spec, 'reboot'),

@@ -53,7 +53,7 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
     }),
   );
   // Keep finished nodes that `spec.nodes` no longer selects, because a later edit may select them again.
-  const left = (status.nodes ?? []).filter(
+  const deselected = (status.nodes ?? []).filter(
     ({ name, state }) => state === 'Done' && names.includes(name) && !named.includes(name),
   );
   const running = inventory.cluster.guests.filter(({ status }) => status !== 'stopped');
@@ -65,7 +65,7 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
     waiting: waiting.sort(
       (one, other) => memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
     ),
-    nodes: [...entries, ...left].slice(0, MAX_NODES),
+    nodes: [...entries, ...deselected].slice(0, MAX_NODES),
     why:
       whyNoNode(spec.nodes, names) ??
       whyTooMany(selected) ??

@@ -58,7 +58,7 @@ export interface PreRebootFacts {
   /** Messages that are worth reporting but block nothing. */
   readonly notes: readonly string[];
   /** Whether a backup runs on the node. The wait for it does not count towards the drain timeout. */
-  readonly isBackedUp: boolean;
+  readonly isBackupRunning: boolean;
   readonly guests: readonly LeavingGuest[];
   /** The VMIDs of the guests that stay on the node and may be shut down with it. */
   readonly shutDown: readonly number[];
@@ -139,7 +139,7 @@ function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number)
   const { unreadable, guests } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
   const found = unreadable ?? stuckGuests(guests);
-  const late = facts.isBackedUp
+  const late = facts.isBackupRunning
     ? undefined
     : checkDrainTimeout(node, facts, now, unreadable ? undefined : guests.length);
   if (late)

@@ -95,7 +95,7 @@ function otherMaintenance({ othersNodes: [other] }: RebootPreconditions) {
 }
 
 function absentNodes(preconditions: RebootPreconditions) {
-  const absent = othersAbsent(preconditions)
+  const absent = unavailableNodes(preconditions)
     .filter(({ mayBeOff }) => !mayBeOff)
     .map(({ name, detail }) => `${name} (${detail})`);
   return (
@@ -105,7 +105,7 @@ function absentNodes(preconditions: RebootPreconditions) {
 }
 
 /** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
-function othersAbsent({ node, cluster, spec: { nodesThatMayBeOff = [] } }: RebootPreconditions) {
+function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: RebootPreconditions) {
   return cluster.nodes
     .flatMap((each) => (each.availability === 'Online' ? [] : [each]))
     .filter(({ name, availability }) => name !== node || availability !== 'Maintenance')
@@ -123,10 +123,13 @@ function othersAbsent({ node, cluster, spec: { nodesThatMayBeOff = [] } }: Reboo
  * uptime too, because its reboot is later detected by a short uptime.
  */
 function recentlyBootedNodes({ node, cluster }: RebootPreconditions) {
-  const young = cluster.nodes
+  const justBooted = cluster.nodes
     .filter(({ name, availability }) => name === node || availability === 'Online')
     .filter(({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS);
-  return young.length > 0 && `Up for less than 5 minutes: ${abbreviateList(young.map(({ name }) => name))}.`;
+  return (
+    justBooted.length > 0 &&
+    `Up for less than 5 minutes: ${abbreviateList(justBooted.map(({ name }) => name))}.`
+  );
 }
 
 function busyHa({ cluster: { guests, ha } }: RebootPreconditions) {
@@ -166,7 +169,7 @@ function nameAll(guests: readonly Guest[]): string {
 /** Returns the messages that are worth reporting but do not block the node. */
 export function notesOf(preconditions: RebootPreconditions): readonly string[] {
   const { node, wouldStart, cluster } = preconditions;
-  const off = othersAbsent(preconditions).filter(({ mayBeOff }) => mayBeOff);
+  const off = unavailableNodes(preconditions).filter(({ mayBeOff }) => mayBeOff);
   const inErrorState = cluster.guests.filter(({ ha }) => ha?.state === 'error');
   const [first] = inErrorState;
   return present([

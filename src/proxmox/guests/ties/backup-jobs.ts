@@ -47,10 +47,11 @@ export async function backupTies({ guest, targets, storages, get }: TieContext):
     return reachedFrom.length === 0 || reachedFrom.includes(node);
   }
 
-  const present = jobs.find((job) => worksOn(job, guest.node));
-  if (present === undefined) return [];
-  const limit = present.node === undefined ? `nodes with storage ${present.storage}` : present.node;
-  const detail = `its backups would stop, because job '${present.id ?? ''}' is limited to ${limit}`;
+  const coveringJob = jobs.find((job) => worksOn(job, guest.node));
+  if (coveringJob === undefined) return [];
+  const limit =
+    coveringJob.node === undefined ? `nodes with storage ${coveringJob.storage}` : coveringJob.node;
+  const detail = `its backups would stop, because job '${coveringJob.id ?? ''}' is limited to ${limit}`;
   return await tiesByTarget('BackupJob', targets, (target) =>
     jobs.some((job) => worksOn(job, target)) ? undefined : { harm: 'Later', detail },
   );

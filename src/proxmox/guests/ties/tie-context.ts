@@ -28,8 +28,8 @@ export async function tiesByTarget(
   check: (target: string) => Promise<Finding | undefined> | Finding | undefined,
 ): Promise<readonly NodeTie[]> {
   const checked = await Promise.all(targets.map(async (node) => ({ node, finding: await check(node) })));
-  return [...Map.groupBy(checked, ({ finding }) => finding?.detail).values()].flatMap((alike) => {
-    const finding = alike[0]?.finding;
-    return finding ? [{ kind, ...finding, nodes: alike.map(({ node }) => node) }] : [];
+  return [...Map.groupBy(checked, ({ finding }) => finding?.detail).values()].flatMap((group) => {
+    const finding = group[0]?.finding;
+    return finding ? [{ kind, ...finding, nodes: group.map(({ node }) => node) }] : [];
   });
 }

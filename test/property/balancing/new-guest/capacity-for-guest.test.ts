@@ -4,7 +4,7 @@ import { createAdditiveCluster } from '../../../../bench/planner/oracle/additive
 import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
 import { findCapacityForGuest } from '../../../../src/balancing/new-guest/capacity-for-guest.ts';
 import { chooseNode } from '../../../../src/balancing/new-guest/choose-node.ts';
-import { expectGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
+import { modelNewGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
 import { unitGuests } from '../../../../src/balancing/optimize/problem/unit.ts';
 import { plannerCase } from '../../../support/balancing/planner-cases.ts';
 
@@ -25,9 +25,9 @@ describe('whatever the cluster, migrations that make room for a new guest', () =
             ...{ memoryBytes: Math.round(largest * share), cpuCount: 1, tags: ['new'] },
             ...{ disk: undefined, pool: undefined, like: undefined },
           };
-          const now = chooseNode(expectGuest(cluster, request, settings), settings);
+          const now = chooseNode(modelNewGuest(cluster, request, settings), settings);
           if (now.best !== undefined && now.overfilled.length === 0) return;
-          const room = findCapacityForGuest(expectGuest(cluster, request, settings), settings);
+          const room = findCapacityForGuest(modelNewGuest(cluster, request, settings), settings);
           if (room === undefined) return;
           found += 1;
           const after = createAdditiveCluster(cluster);
@@ -37,7 +37,7 @@ describe('whatever the cluster, migrations that make room for a new guest', () =
             expect(whyNoLongerPossible(planned, after.cluster(), settings)).to.equal(undefined);
             for (const { vmid } of unitGuests(migration)) after.move(vmid, target);
           }
-          const then = chooseNode(expectGuest(after.cluster(), request, settings), settings);
+          const then = chooseNode(modelNewGuest(after.cluster(), request, settings), settings);
           expect(then.best, room.node).not.to.equal(undefined);
           expect(then.overfilled).to.deep.equal([]);
         },

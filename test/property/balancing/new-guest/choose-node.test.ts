@@ -6,13 +6,13 @@ import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import { chooseNode } from '../../../../src/balancing/new-guest/choose-node.ts';
 import {
   type ExpectedGuest,
-  expectGuest,
+  modelNewGuest,
   withGuestOn,
 } from '../../../../src/balancing/new-guest/new-guest.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
 import { createRandom, shuffled } from '../../../../src/lib/random.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
-import { plannerCase, strangeCase } from '../../../support/balancing/planner-cases.ts';
+import { plannerCase, unconstrainedCase } from '../../../support/balancing/planner-cases.ts';
 
 const size = fc.record({ gibs: fc.integer({ min: 1, max: 48 }), cpuCount: fc.integer({ min: 1, max: 8 }) });
 const tags = fc.subarray(['web', 'db']);
@@ -34,7 +34,7 @@ function expected({ cluster, settings }: PlannerCase, { size, tags, like }: Wish
     pool: undefined,
     like: copied,
   };
-  return expectGuest(cluster, request, settings);
+  return modelNewGuest(cluster, request, settings);
 }
 
 function isMigrated(guest: ExpectedGuest, node: string, { settings }: PlannerCase): boolean {
@@ -55,7 +55,7 @@ function balanced({ cluster, settings }: PlannerCase): Cluster | undefined {
 describe('whatever the cluster, the node chosen for a new guest', () => {
   for (const [kind, cases] of [
     ['likely clusters', plannerCase],
-    ['strange clusters', strangeCase],
+    ['strange clusters', unconstrainedCase],
   ] as const) {
     it(`is one where Optimize leaves the guest, if there is any, on ${kind}`, () => {
       fc.assert(

@@ -8,12 +8,12 @@ import { evaluatePlan } from '../../../../bench/planner/oracle/verdict.ts';
 import { isWithinTolerance } from '../../../../bench/planner/score.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { createRandom, shuffled } from '../../../../src/lib/random.ts';
-import { plannerCase, shownByName, strangeCase } from '../../../support/balancing/planner-cases.ts';
-import { wayToTolerance } from '../../../support/balancing/reachable-placement.ts';
+import { plannerCase, printedByName, unconstrainedCase } from '../../../support/balancing/planner-cases.ts';
+import { findPathToTolerance } from '../../../support/balancing/reachable-placement.ts';
 
 const CASES = [
   ['likely clusters', plannerCase],
-  ['strange clusters', strangeCase],
+  ['strange clusters', unconstrainedCase],
 ] as const;
 
 function plan({ cluster, settings }: PlannerCase) {
@@ -127,10 +127,10 @@ describe('whatever the cluster, Optimize', () => {
         guests: fc.integer({ min: 3, max: 6 }),
         seed: fc.nat({ max: 1_000_000 }),
       })
-      .map(({ family, seed, ...size }) => shownByName(generateCase(family, size, seed)));
+      .map(({ family, seed, ...size }) => printedByName(generateCase(family, size, seed)));
     let reached = 0;
     alwaysHolds(tiny, 30, (one) => {
-      const way = wayToTolerance(one);
+      const way = findPathToTolerance(one);
       if (way === undefined) return;
       reached += 1;
       const verdict = evaluatePlan(one.cluster, one.settings, plan(one).migrations);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import {
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   isBalanced,
@@ -24,7 +24,7 @@ async function undisturbed() {
   const world = begin();
   const balanced = await runToTheEnd(world);
   expect(balanced).to.equal(true);
-  expectSoundRecord(world);
+  expectConsistentRecord(world);
   return { calls: world.ioCalls, tasks: world.proxmox.tasks.length };
 }
 
@@ -36,7 +36,7 @@ describe('a killed operator', () => {
       world.crashAt({ at, when: 'After' });
       const balanced = await runToTheEnd(world);
       expect(balanced, `balanced after a crash at ${at}`).to.equal(true);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
       const unstarted = history(world).filter(({ outcome }) => outcome === 'NotStarted');
       const others = history(world).filter(
         ({ outcome }) => outcome !== 'NotStarted' && outcome !== 'Succeeded',
@@ -59,7 +59,7 @@ describe('a killed operator', () => {
         told += isTold() ? 1 : 0;
       }
       expect(await runToTheEnd(world), `balanced after the time was up at ${at}`).to.equal(true);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
       expect(history(world).map(({ outcome }) => outcome)).to.deep.equal(
         world.proxmox.tasks.map(() => 'Succeeded'),
       );
@@ -80,7 +80,7 @@ describe('a killed operator', () => {
         await world.run(HOUR_MS, () => world.ioCalls >= from + next);
       }
       expect(await runToTheEnd(world), `balanced after crashes from ${at} on`).to.equal(true);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
     }
   });
 });

@@ -8,7 +8,7 @@ import {
   runToTheEnd,
 } from '../../../support/policies/ha-worlds.ts';
 import {
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   messageOf,
   outcomes,
@@ -46,7 +46,7 @@ describe('guests that HA moves together', () => {
       world.restart();
       expect(await runToTheEnd(world), `restarted at ${at}`).to.equal(true);
       expect(outcomes(world), `restarted at ${at}`).to.deep.equal(['100 Succeeded']);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
     }
   });
 
@@ -71,7 +71,7 @@ describe('guests that HA moves together', () => {
         }
         const ended = () => outcomes(world).some((outcome) => !outcome.endsWith(' NotStarted'));
         expect(await world.run(HOUR_MS, ended), 'ended').to.equal(true);
-        expectSoundRecord(world);
+        expectConsistentRecord(world);
         expect(world.proxmox.requests).to.have.lengthOf(1);
         const entry = history(world)[0];
         const arrived = GROUP.every((vmid) => {
@@ -92,7 +92,7 @@ describe('guests that HA moves together', () => {
       const world = createGroupWorld();
       world.crashAt({ at, when: 'After' });
       expect(await runToTheEnd(world), `balanced after a crash at ${at}`).to.equal(true);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
       const ended = outcomes(world).filter((outcome) => outcome !== '100 NotStarted');
       expect(ended, `crash at ${at}`).to.deep.equal(['100 Succeeded']);
       for (const { companions } of history(world)) expect(companions).to.deep.equal(COMPANIONS);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { createHaWorld, runToTheEnd } from '../../../support/policies/ha-worlds.ts';
-import { expectSoundRecord, isBalanced, outcomes } from '../../../support/policies/policy-assertions.ts';
+import { expectConsistentRecord, isBalanced, outcomes } from '../../../support/policies/policy-assertions.ts';
 import type { PolicyWorld } from '../../../support/policies/policy-world.ts';
 
 const SECOND_MS = 1_000;
@@ -19,7 +19,7 @@ describe('a guest that HA manages', () => {
       world.restart();
       expect(await world.run(HOUR_MS, () => isBalanced(world)), `restarted at ${at}`).to.equal(true);
       expect(outcomes(world), `restarted at ${at}`).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
     }
   });
 
@@ -45,7 +45,7 @@ describe('an operator that is killed while it moves guests of HA', () => {
       const world = createHaWorld(crashSpec);
       world.crashAt({ at, when: 'After' });
       expect(await runToTheEnd(world), `balanced after a crash at ${at}`).to.equal(true);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
       const others = outcomes(world).filter((outcome) => !/ (?:Succeeded|NotStarted)$/.test(outcome));
       expect(others, `crash at ${at}`).to.deep.equal([]);
       expect(outcomes(world).filter((outcome) => outcome.endsWith('Succeeded'))).to.have.lengthOf(2);

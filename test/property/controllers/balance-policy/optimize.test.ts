@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { gib } from '../../../support/balancing/cluster-model.ts';
-import { conditionOf, expectSoundRecord } from '../../../support/policies/policy-assertions.ts';
+import { conditionOf, expectConsistentRecord } from '../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
 import type { FakeProxmoxCluster } from '../../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 
@@ -156,7 +156,7 @@ describe('a policy with the strategy Optimize', () => {
         const rested = (await world.run(6 * HOUR, rests)) || pauses();
         moves += proxmox.tasks.length;
         expect(wrong).to.deep.equal([]);
-        expectSoundRecord(world);
+        expectConsistentRecord(world);
         expect(rested, JSON.stringify(world.policy().status?.conditions)).to.equal(true);
       }),
       // Each run simulates a whole world, so shrinking would take too long.

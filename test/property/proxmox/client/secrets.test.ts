@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { Credentials } from '../../../../src/proxmox/client/settings.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { type LoopbackServer, startLoopbackServer } from '../../../support/proxmox-api/loopback-server.ts';
-import { impatientClock, LOGIN, TOKEN, testClient } from '../../../support/proxmox-api/proxmox-client.ts';
+import { instantClock, LOGIN, TOKEN, testClient } from '../../../support/proxmox-api/proxmox-client.ts';
 
 const HEADERS = { Date: 'Sat, 22 Nov 2025 12:00:00 GMT', Server: 'pve-api-daemon/3.0' };
 const TICKET = 'PVE:balancer@pve:6921A596::c2lnbmF0dXJl+/aGVyZQ==';
@@ -91,7 +91,7 @@ describe('Proxmox client: secrets', () => {
         loginWorks = works;
         echo = echoed;
         for (status of STATUSES) {
-          const clock = impatientClock();
+          const clock = instantClock();
           const { url, caCertificate: caCertificates } = server;
           const client = testClient([url], { caCertificates, credentials, clock, logger });
           shown.push(client, await failure(client.get('/version')));

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { contradictions } from '../../../../scripts/demo/truth.ts';
+import { historyMismatches } from '../../../../scripts/demo/truth.ts';
 import { createClusterView } from '../../../../simulator/cluster-view.ts';
 import { startMigration } from '../../../../simulator/ha/start-migration.ts';
 import type { Cluster } from '../../../../simulator/world/cluster.ts';
@@ -25,7 +25,7 @@ function migrated(): { readonly cluster: Cluster; readonly entry: HistoryEntry }
 }
 
 function contradictionsOf(cluster: Cluster, history: readonly HistoryEntry[]): string[] {
-  return contradictions(
+  return historyMismatches(
     createClusterView(cluster, () => {}),
     history,
   );

@@ -8,7 +8,7 @@ import { staleFiles } from '../../../../scripts/generate/generated-file.ts';
 import { CONDITION, CONDITION_MEANINGS } from '../../../../src/api/conditions.ts';
 import { MAINTENANCE_REASONS, REASONS } from '../../../../src/api/reasons.ts';
 import type { StructuralSchema } from '../../../../src/api/validation/structural-schema.ts';
-import { credentialsIn } from '../../../../src/resources/secret-data.ts';
+import { parseSecretCredentials } from '../../../../src/resources/secret-data.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
 
 const ROOT = new URL('../../../../', import.meta.url);
@@ -90,8 +90,8 @@ describe('the API reference', () => {
     const data = (keys: readonly string[]) =>
       Object.fromEntries(keys.map((key) => [key, Buffer.from('value').toString('base64')]));
     const [tokenId = '', tokenSecret = '', username = '', password = ''] = Object.keys(SECRET_KEYS);
-    expect(credentialsIn(data([tokenId, tokenSecret]), 'it').kind).to.equal('Token');
-    expect(credentialsIn(data([username, password]), 'it').kind).to.equal('Password');
+    expect(parseSecretCredentials(data([tokenId, tokenSecret]), 'it').kind).to.equal('Token');
+    expect(parseSecretCredentials(data([username, password]), 'it').kind).to.equal('Password');
   });
 });
 

@@ -5,7 +5,7 @@ import { schemaViolations } from '../../../../src/api/validation/shape.ts';
 import type { StructuralSchema } from '../../../../src/api/validation/structural-schema.ts';
 import { isRecord } from '../../../../src/lib/is-record.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
-import { fullest, withinSums } from '../../../support/crds/fullest.ts';
+import { maximalValue, withinSums } from '../../../support/crds/fullest.ts';
 import { readReleases } from '../../../support/released/release-folder.ts';
 
 const MIGRATION: StructuralSchema = {
@@ -36,7 +36,7 @@ describe('a value that is fitted into a schema', () => {
     const { status } = schema.properties ?? {};
     // A GuestReport has no status.
     if (status === undefined) continue;
-    const full = withinSums(status, fullest(status));
+    const full = withinSums(status, maximalValue(status));
 
     it(`is the same if it is the fullest status of a ${kind}`, () => {
       expect(fitToSchema(status, full)).to.deep.equal(full);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import { chooseNodes } from '../../../../src/balancing/new-guest/choose-node.ts';
-import { expectGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
+import { modelNewGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { gib, settings } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
@@ -56,7 +56,7 @@ describe('the CPUs that guests are configured with', () => {
     const chosen = (cpuOvercommitShare?: number) => {
       const placement = cpuOvercommitShare === undefined ? {} : { cpuOvercommitRatio: cpuOvercommitShare };
       const given = optimize({ tolerance: 0.5, placement });
-      const choices = chooseNodes(expectGuest(cluster, request, given), 4, given);
+      const choices = chooseNodes(modelNewGuest(cluster, request, given), 4, given);
       return choices.filter(({ best }) => best?.name === 'small').length;
     };
 

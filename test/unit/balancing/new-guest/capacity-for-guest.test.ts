@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import { findCapacityForGuest } from '../../../../src/balancing/new-guest/capacity-for-guest.ts';
-import { expectGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
+import { modelNewGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../../support/balancing/placement-settings.ts';
@@ -15,7 +15,7 @@ function roomFor(memoryGib: number, cluster: Cluster, traits: OptimizeTraits = {
     ...{ memoryBytes: gib(memoryGib), cpuCount: 4, tags: ['new'] },
     ...{ disk: undefined, pool: undefined, like: undefined },
   };
-  const room = findCapacityForGuest(expectGuest(cluster, request, settings), settings);
+  const room = findCapacityForGuest(modelNewGuest(cluster, request, settings), settings);
   return room && [...room.migrations.map(({ guest, target }) => `${guest.vmid} to ${target}`), room.node];
 }
 

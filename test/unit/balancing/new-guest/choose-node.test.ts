@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../../../src/balancing/model/plan.ts';
 import { chooseNode, chooseNodes, type NodeChoice } from '../../../../src/balancing/new-guest/choose-node.ts';
-import { expectGuest, type GuestRequest } from '../../../../src/balancing/new-guest/new-guest.ts';
+import { type GuestRequest, modelNewGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
 import {
   absentNode,
   examined,
@@ -31,7 +31,7 @@ function choose(
   settings: BalanceSettings = optimize(),
 ): NodeChoice {
   const guest = { ...NOTHING, memoryBytes: gib(8), cpuCount: 4, ...request };
-  return chooseNode(expectGuest(cluster, guest, settings), settings);
+  return chooseNode(modelNewGuest(cluster, guest, settings), settings);
 }
 
 /** Returns why each other node was not chosen. */
@@ -176,7 +176,7 @@ describe('the node for a new guest', () => {
     const cluster = loaded(THREE, [vm(102, 'pve3', 30), like], { storages: [local] });
     const nodesFor = (given: Cluster, request: Partial<GuestRequest>) => {
       const wanted = { ...NOTHING, memoryBytes: gib(8), cpuCount: 4, ...request };
-      const choices = chooseNodes(expectGuest(given, wanted, optimize()), 5, optimize());
+      const choices = chooseNodes(modelNewGuest(given, wanted, optimize()), 5, optimize());
       return choices.map(({ best }) => best?.name);
     };
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { chooseNodes } from '../../../../src/balancing/new-guest/choose-node.ts';
-import { expectGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
+import { modelNewGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
 import { placeMany } from '../../../../src/balancing/new-guest/place-many.ts';
 import { cluster, gib, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
@@ -26,7 +26,7 @@ describe('many new guests in a large cluster', () => {
     ['by their rules', ['db']],
   ] as const) {
     it(`go where they would go one by one, ${what}, without a plan for each`, () => {
-      const expected = expectGuest(cluster({ nodes, guests }), { ...request, tags }, settings);
+      const expected = modelNewGuest(cluster({ nodes, guests }), { ...request, tags }, settings);
       const choices = placeMany(expected, 100, settings, () => expect.fail('a plan was started'));
       const exact = chooseNodes(expected, 100, settings, () => true);
 

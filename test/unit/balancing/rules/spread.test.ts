@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import type { Placement } from '../../../../src/balancing/model/placement.ts';
 import { chooseNode } from '../../../../src/balancing/new-guest/choose-node.ts';
-import { expectGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
+import { modelNewGuest } from '../../../../src/balancing/new-guest/new-guest.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { absentNode, gib } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
@@ -116,7 +116,11 @@ describe('a Spread', () => {
   it('chooses the node for a new guest', () => {
     const settings = optimize({ tolerance: 1, placement: { rules: [spread()] } });
     const request = { memoryBytes: gib(1), cpuCount: 1, disk: undefined, pool: undefined, like: undefined };
-    const expected = expectGuest(loaded(NODES, replicas([1, 2, 2])), { ...request, tags: ['web'] }, settings);
+    const expected = modelNewGuest(
+      loaded(NODES, replicas([1, 2, 2])),
+      { ...request, tags: ['web'] },
+      settings,
+    );
     const { best, others } = chooseNode(expected, settings);
     expect(best?.name).to.equal('pve1');
     expect(others.map(({ whyNot }) => whyNot)).to.deep.equal(

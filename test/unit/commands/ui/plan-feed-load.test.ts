@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { readSnapshot } from '../../../../src/commands/plan/cluster-source.ts';
-import { createPlanFeed, explainForPage } from '../../../../src/commands/ui/plan-feed.ts';
+import { createPlanFeed, explainForUi } from '../../../../src/commands/ui/plan-feed.ts';
 import { recordedIo } from '../../../support/commands/command-io.ts';
 import { createPlanFolder, SKEWED } from '../../../support/commands/plan-folder.ts';
 
@@ -10,7 +10,7 @@ describe('the load series of cslb ui', () => {
     const seen = await readSnapshot(folder.save('lab.json', SKEWED.snapshot), recordedIo()).finally(
       folder.remove,
     );
-    const plan = await explainForPage(
+    const plan = await explainForUi(
       seen,
       { policy: undefined, strategy: undefined },
       new AbortController().signal,

@@ -3,9 +3,9 @@ import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { pageAssets } from '../../../../src/commands/ui/assets.ts';
-import { type PageFeed, publishState } from '../../../../src/commands/ui/feed.ts';
-import { type PageServer, servePage } from '../../../../src/commands/ui/server.ts';
-import type { PageAction } from '../../../../src/presentation/ui-data.ts';
+import { publishState, type UiFeed } from '../../../../src/commands/ui/feed.ts';
+import { startUiServer, type UiServer } from '../../../../src/commands/ui/server.ts';
+import type { UiAction } from '../../../../src/presentation/ui-data.ts';
 import { viewClusters } from '../../../../src/presentation/view-cluster.ts';
 import { demoPolicy } from '../../../support/policies/demo-policy.ts';
 
@@ -13,16 +13,16 @@ const MAX_BYTES = 60_000;
 const ASSETS = { script: 'run()', style: 'b {}' };
 
 describe("the web UI's server", () => {
-  let server: PageServer;
+  let server: UiServer;
   let secret: string;
-  const done: PageAction[] = [];
+  const done: UiAction[] = [];
   const { publish, state, follow } = publishState({
     source: 'context lab',
     clusters: [],
-    trouble: undefined,
-    rights: {},
+    outage: undefined,
+    denials: {},
   });
-  const feed: PageFeed = {
+  const feed: UiFeed = {
     state,
     follow,
     guests: async () => [],
@@ -57,7 +57,7 @@ describe("the web UI's server", () => {
   const known = (headers = {}) => ({ 'x-cslb-secret': secret, ...headers });
 
   before(async () => {
-    server = await servePage(ASSETS, feed, 0);
+    server = await startUiServer(ASSETS, feed, 0);
     secret = new URL(server.address).hash.replace('#secret=', '');
   });
 
@@ -133,10 +133,10 @@ describe("the web UI's server", () => {
     const response = await fetch(new URL('/updates', server.address), { headers: known() });
     const lines = response.body?.pipeThrough(new TextDecoderStream()).getReader();
     expect((await lines?.read())?.value).to.equal(`${JSON.stringify(state())}\n`);
-    publish({ rights: {} });
-    publish({ rights: {}, trouble: { since: '2026-01-01T00:00:00Z', message: 'away' } });
+    publish({ denials: {} });
+    publish({ denials: {}, outage: { since: '2026-01-01T00:00:00Z', message: 'away' } });
     expect((await lines?.read())?.value).to.equal(
-      '{"trouble":{"since":"2026-01-01T00:00:00Z","message":"away"}}\n',
+      '{"outage":{"since":"2026-01-01T00:00:00Z","message":"away"}}\n',
     );
     const viewOf = (names: readonly string[], suspended?: string) => {
       const policies = names.map((name) => {
@@ -157,7 +157,7 @@ describe("the web UI's server", () => {
 
   it('explains what to do when another program has the port', async () => {
     const { port } = new URL(server.address);
-    const refused = await servePage(ASSETS, feed, Number(port)).catch((error: Error) => error.message);
+    const refused = await startUiServer(ASSETS, feed, Number(port)).catch((error: Error) => error.message);
     expect(refused).to.equal(
       `port ${port} cannot be used, another program uses it: choose another --port, or leave it out for a free one.`,
     );

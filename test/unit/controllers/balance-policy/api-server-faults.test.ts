@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
-import { expectSoundRecord, isBalanced, outcomes } from '../../../support/policies/policy-assertions.ts';
+import { expectConsistentRecord, isBalanced, outcomes } from '../../../support/policies/policy-assertions.ts';
 import type { PolicyWorld } from '../../../support/policies/policy-world.ts';
 import { createSerialPolicyWorld } from '../../../support/policies/serial-policy-world.ts';
 
@@ -26,7 +26,7 @@ describe('the API server', () => {
     await world.run(500);
     expect(world.proxmox.requests).to.deep.equal([]);
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   for (const after of [false, true]) {
@@ -44,7 +44,7 @@ describe('the API server', () => {
         '100 Succeeded',
         '200 Succeeded',
       ]);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
     });
   }
 
@@ -59,7 +59,7 @@ describe('the API server', () => {
         };
         expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
         expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-        expectSoundRecord(world);
+        expectConsistentRecord(world);
       });
     }
   }
@@ -88,6 +88,6 @@ describe('the API server', () => {
     await world.run(5_000);
     world.api.fail('get', apiError(undefined), { times: 30 });
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { createHaWorld } from '../../../support/policies/ha-worlds.ts';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   isBalanced,
   outcomes,
@@ -75,7 +75,7 @@ describe("a policy whose operator's clock is set back", () => {
     await world.run(HOUR);
 
     expect(world.proxmox.requests.length).to.be.greaterThan(requests);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 });
 

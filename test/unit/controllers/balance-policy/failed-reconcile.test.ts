@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   inFlight,
   isBalanced,
   messageOf,
@@ -38,7 +38,7 @@ describe('a policy that cannot do its job', () => {
     world.setCluster('Ready');
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(conditionOf(world, 'Stalled')).to.equal(undefined);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('waits for a PveCluster that is not ready, also with migrations in flight', async () => {
@@ -52,7 +52,7 @@ describe('a policy that cannot do its job', () => {
     expect(kstatus(world.policy())).to.equal('InProgress');
     world.setCluster('Ready');
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('follows its migrations while its PveCluster is not ready but responds', async () => {
@@ -94,7 +94,7 @@ describe('a policy that cannot do its job', () => {
     await world.run(5_000);
     world.putCluster('lab', { generation: 2 });
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   for (const [what, change] of [
@@ -140,7 +140,7 @@ describe('a policy that cannot do its job', () => {
     world.proxmox.identity = identity;
     world.setCluster('Ready');
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('migrates nothing without a quorum, and reports it', async () => {
@@ -219,7 +219,7 @@ describe('a policy that cannot do its job', () => {
       expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
       expect(world.events.filter(({ type }) => type === 'Warning')).to.have.lengthOf(1);
       expect(kstatus(world.policy())).to.equal('Current');
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
     });
   }
 
@@ -234,7 +234,7 @@ describe('a policy that cannot do its job', () => {
     expect(await world.run(3_000, isForbidden)).to.equal(true);
     expect(reads() - before).to.equal(2);
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('leaves out a guest that cannot be examined, and migrates others', async () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { MAX_STATUS_BYTES } from '../../../../src/controllers/status-record.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
-import { fullest, withinSums } from '../../../support/crds/fullest.ts';
+import { maximalValue, withinSums } from '../../../support/crds/fullest.ts';
 import { history, inFlight } from '../../../support/policies/policy-assertions.ts';
 import { createSerialPolicyWorld } from '../../../support/policies/serial-policy-world.ts';
 
@@ -12,7 +12,7 @@ const HOUR_MS = 3_600_000;
 function fullStatus(): BalancePolicyStatus {
   const schema = CRD_FILES.find(({ kind }) => kind === 'BalancePolicy')?.schema.properties?.status;
   if (schema === undefined) throw new Error('BalancePolicy has no status in its CRD');
-  return withinSums(schema, fullest(schema)) as BalancePolicyStatus;
+  return withinSums(schema, maximalValue(schema)) as BalancePolicyStatus;
 }
 
 describe('a policy whose status is full', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   isBalanced,
@@ -29,7 +29,7 @@ describe('several policies on one cluster', () => {
     expect(await world.run(HOUR_MS, () => isBalanced(world, 'old') && isBalanced(world, 'young'))).to.equal(
       true,
     );
-    expectSoundRecord(world, ['old', 'young']);
+    expectConsistentRecord(world, ['old', 'young']);
     expect(history(world, 'young')).to.deep.equal([]);
     expect(history(world, 'old')).to.have.lengthOf(6);
     const held = world.api.calls.filter(
@@ -58,7 +58,7 @@ describe('several policies on one cluster', () => {
     world.cachedPolicies = () => stale;
     await world.run(20 * MINUTE_MS);
     expect(history(world, 'young')).to.deep.equal([]);
-    expectSoundRecord(world, ['old', 'young']);
+    expectConsistentRecord(world, ['old', 'young']);
   });
 
   it('stay exclusive while the caches do not show a started migration yet', async () => {
@@ -89,7 +89,7 @@ describe('several policies on one cluster', () => {
     expect(conditionOf(world, 'Ready', 'old')).to.equal('True ClusterHeld');
     expect(world.proxmox.requests).to.have.lengthOf(1);
     expect(await world.run(HOUR_MS, () => isBalanced(world, 'old'))).to.equal(true);
-    expectSoundRecord(world, ['old', 'young']);
+    expectConsistentRecord(world, ['old', 'young']);
   });
 
   for (const historyLimit of [50, 0]) {
@@ -114,7 +114,7 @@ describe('several policies on one cluster', () => {
       const end = world.proxmox.tasks[0]?.endTime ?? 0;
       expect((first ?? 0) - end).to.be.at.least(25_000);
       expect(await world.run(HOUR_MS, () => isBalanced(world, 'young'))).to.equal(true);
-      if (historyLimit > 0) expectSoundRecord(world, ['old', 'young']);
+      if (historyLimit > 0) expectConsistentRecord(world, ['old', 'young']);
     });
   }
 
@@ -151,7 +151,7 @@ describe('several policies on one cluster', () => {
     world.markDeleted('old');
     expect(await world.run(HOUR_MS, () => isBalanced(world, 'young'))).to.equal(true);
     expect(history(world, 'old')).to.have.lengthOf(1);
-    expectSoundRecord(world, ['old', 'young']);
+    expectConsistentRecord(world, ['old', 'young']);
   });
 
   for (const [what, spec, holds] of [
@@ -293,6 +293,6 @@ describe('untracked migrations', () => {
     world.proxmox.lingering.clear();
     expect(world.events.map(({ reason }) => reason)).to.not.include('MigrationsDropped');
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createGroupWorld, createHaWorld } from '../../../support/policies/ha-worlds.ts';
 import {
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   isBalanced,
@@ -43,7 +43,7 @@ describe('a wiped status', () => {
         const present = [...inFlight(world), ...history(world)].map(({ id }) => id);
         expect(present, `at ${at}`).to.include.members(before.map(({ id }) => id));
         expect(await world.run(HOUR_MS, () => isBalanced(world)), `at ${at}`).to.equal(true);
-        expectSoundRecord(world);
+        expectConsistentRecord(world);
         expect(world.events.map(({ reason }) => reason)).to.not.include('MigrationAdopted');
       }
     });
@@ -61,7 +61,7 @@ describe('a wiped status', () => {
     ]);
     expect(world.events.filter(({ reason }) => reason === 'MigrationAdopted')).to.have.lengthOf(2);
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('has its task reported as untracked if the target stays unknown', async () => {

@@ -12,7 +12,7 @@ import { createRecordingLogger } from '../../../support/commands/recording-logge
 import { createFakeApiClient } from '../../../support/kubernetes/fake-api-client.ts';
 import { credentialsSecret, storedCluster } from '../../../support/policies/stored-cluster.ts';
 import { type LoopbackServer, startLoopbackServer } from '../../../support/proxmox-api/loopback-server.ts';
-import { impatientClock, LOGIN, TOKEN } from '../../../support/proxmox-api/proxmox-client.ts';
+import { instantClock, LOGIN, TOKEN } from '../../../support/proxmox-api/proxmox-client.ts';
 import { fixtureData } from '../../../support/proxmox-api/proxmox-fixture.ts';
 
 const TICKET = 'PVE:balancer@pve:6921A596::c2lnbmF0dXJl+/aGVyZQ==';
@@ -57,7 +57,7 @@ describe('the connection that a PveCluster asks for', () => {
     const client = createFakeApiClient();
     const logger = createRecordingLogger();
     const events: ObjectEvent[] = [];
-    const clock = impatientClock();
+    const clock = instantClock();
     const key = 'default/lab';
     const { signal } = new AbortController();
     client.put(credentialsSecret('lab-pve', content));

@@ -10,7 +10,7 @@ import {
   startLoopbackServer,
 } from '../../../support/proxmox-api/loopback-server.ts';
 import {
-  impatientClock,
+  instantClock,
   operatorError,
   REQUEST_TIMEOUT_MS,
   testClient,
@@ -219,7 +219,7 @@ describe('Proxmox client: connections', () => {
         else answerOk(request, response);
       },
     });
-    const clock = impatientClock();
+    const clock = instantClock();
     const client = testClient([server.url], { caCertificates: server.caCertificate, clock });
     await Promise.all(Array.from({ length: 3 }, () => client.get('/version')));
 

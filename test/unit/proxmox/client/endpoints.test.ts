@@ -9,7 +9,7 @@ import {
   startLoopbackServer,
 } from '../../../support/proxmox-api/loopback-server.ts';
 import {
-  impatientClock,
+  instantClock,
   operatorError,
   REQUEST_TIMEOUT_MS,
   testClient,
@@ -91,7 +91,7 @@ describe('Proxmox client: several endpoints', () => {
     let handler = breakOff;
     const first = await start({ handler: (request, response) => handler(request, response) });
     const second = await start();
-    const clock = impatientClock();
+    const clock = instantClock();
     const logger = createRecordingLogger();
     const client = clientOf([first, second], { clock, logger });
 
@@ -120,7 +120,7 @@ describe('Proxmox client: several endpoints', () => {
     let handler = breakOff;
     const first = await start({ handler: (request, response) => handler(request, response) });
     const second = await start();
-    const clock = impatientClock();
+    const clock = instantClock();
     const client = clientOf([first, second], { clock });
     await client.get('/version');
     handler = answerOk;

@@ -7,7 +7,7 @@ import { ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
 import { createMemoryBudget } from '../../../../src/proxmox/responses/memory-budget.ts';
 import { type LoopbackServer, startLoopbackServer } from '../../../support/proxmox-api/loopback-server.ts';
 import {
-  impatientClock,
+  instantClock,
   operatorError,
   TOKEN,
   testClient,
@@ -223,7 +223,7 @@ describe('Proxmox client: responses', () => {
   });
 
   it('a slow failure is not retried', async () => {
-    const clock = impatientClock();
+    const clock = instantClock();
     let asked = 0;
     answer = (response) => {
       asked += 1;

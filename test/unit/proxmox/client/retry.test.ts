@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import nock from 'nock';
 import type { ProxmoxClientObserver } from '../../../../src/proxmox/client/client-observer.ts';
 import {
-  impatientClock,
+  instantClock,
   operatorError,
   TOKEN,
   testClient,
@@ -47,7 +47,7 @@ describe('Proxmox client: retries', () => {
   });
 
   it('repeats a GET after a connection fault, waiting longer each time', async () => {
-    const clock = impatientClock();
+    const clock = instantClock();
     nock(FIRST).get('/api2/json/version').twice().replyWithError(fault('ECONNRESET'));
     nock(FIRST).get('/api2/json/version').reply(200, { data: 1 }, HEADERS);
 
@@ -79,7 +79,7 @@ describe('Proxmox client: retries', () => {
   }
 
   it('backs off with a rejected token, and resets once it is accepted', async () => {
-    const clock = impatientClock();
+    const clock = instantClock();
     const client = testClient([FIRST], { clock, random: () => 0.5 });
     let asked = 0;
     const refuse = () => {

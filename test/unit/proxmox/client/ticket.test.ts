@@ -10,8 +10,8 @@ import { createRedaction } from '../../../../src/proxmox/client/redaction.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { type LoopbackServer, startLoopbackServer } from '../../../support/proxmox-api/loopback-server.ts';
 import {
-  type ImpatientClock,
-  impatientClock,
+  type InstantClock,
+  instantClock,
   LOGIN,
   operatorError,
   testClient,
@@ -41,7 +41,7 @@ interface Guard {
 describe('Proxmox client: login by password', () => {
   let server: LoopbackServer;
   let guard: Guard;
-  let clock: ImpatientClock;
+  let clock: InstantClock;
   const seen: IncomingMessage[] = [];
 
   before(async () => {
@@ -54,7 +54,7 @@ describe('Proxmox client: login by password', () => {
   });
   after(() => server.close());
   beforeEach(() => {
-    clock = impatientClock();
+    clock = instantClock();
     seen.length = 0;
     guard = {
       logins: [],

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import type { PostOutcome } from '../../../../src/proxmox/client/client.ts';
+import type { WriteOutcome } from '../../../../src/proxmox/client/client.ts';
 import { type MigrationRequest, startMigration } from '../../../../src/proxmox/guests/migration.ts';
 import type { Query } from '../../../../src/proxmox/responses/reader.ts';
 import { fixtureData } from '../../../support/proxmox-api/proxmox-fixture.ts';
@@ -11,7 +11,7 @@ const CONTAINER = { vmid: 201, type: 'lxc', node: 'pve1', target: 'pve2' } as co
 const CAPABILITIES = '9.1/GET_nodes_{node}_capabilities_qemu_migration';
 const DATE = Date.UTC(2025, 10, 22, 12);
 
-function done(data: unknown, { date }: { date: number | undefined } = { date: DATE }): PostOutcome {
+function done(data: unknown, { date }: { date: number | undefined } = { date: DATE }): WriteOutcome {
   const body = JSON.stringify({ data });
   const response = {
     endpoint: 'https://pve1.example:8006',
@@ -29,7 +29,7 @@ function done(data: unknown, { date }: { date: number | undefined } = { date: DA
 
 /** @param capable The nodes that can migrate conntrack state. */
 async function start(
-  outcome: PostOutcome,
+  outcome: WriteOutcome,
   migration: MigrationRequest = VM,
   capable: readonly string[] = [],
 ) {

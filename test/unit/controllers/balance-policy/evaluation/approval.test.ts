@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   isBalanced,
   messageOf,
   outcomes,
@@ -96,7 +96,7 @@ describe('a policy with the mode Approve', () => {
     expect(planOf(world)).to.not.equal(plan);
     expect(conditionOf(world, 'Ready')).to.equal('True AwaitingApproval');
     expect(messageOf(world, 'Ready')).to.not.include('is for another plan');
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('balances the cluster with one approval after the other', async () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   inFlight,
   messageOf,
 } from '../../../../support/policies/policy-assertions.ts';
@@ -50,7 +50,7 @@ describe('a policy that drains nodes', () => {
       'No guest is left on pve1. Templates do not count: 900 on pve1.',
     );
     expect([...seen]).to.include.members(['False Migrating', 'False Settling', 'True Drained']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('reports throughout the run what keeps guests there', async () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { OperatorError } from '../../../../../src/lib/errors.ts';
 import { conditionOf, isBalanced, messageOf } from '../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
-import { rememberingPlanner } from '../../../../support/policies/remembering-planner.ts';
+import { cachingPlanner } from '../../../../support/policies/remembering-planner.ts';
 
 const HOUR = 3_600_000;
 
@@ -21,13 +21,13 @@ describe('a policy whose planning is delegated', () => {
     };
     await world.run(HOUR, () => conditionOf(world, 'Ready') === 'False ProgressingWithRetry');
     expect(messageOf(world, 'Ready')).to.equal('The plan takes too much memory.');
-    world.planner = rememberingPlanner;
+    world.planner = cachingPlanner;
     expect(await world.run(HOUR, () => isBalanced(world))).to.equal(true);
   });
 
   it('reports that the time for planning ran out', async () => {
     world.planner = {
-      makePlan: async (...wanted) => ({ ...(await rememberingPlanner.makePlan(...wanted)), cutShort: true }),
+      makePlan: async (...wanted) => ({ ...(await cachingPlanner.makePlan(...wanted)), cutShort: true }),
     };
     world.apply('lab', { spec: { strategy: 'Optimize', mode: 'DryRun' } });
     await world.run(HOUR);
@@ -48,7 +48,7 @@ describe('a policy whose planning is delegated', () => {
     world.planner = {
       makePlan(cluster, settings, request) {
         seen.push({ tenant: request.tenant, isNeeded: ended?.aborted === false });
-        return rememberingPlanner.makePlan(cluster, settings, request);
+        return cachingPlanner.makePlan(cluster, settings, request);
       },
     };
     await world.run(HOUR, () => isBalanced(world));

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   isBalanced,
   messageOf,
   outcomes,
@@ -157,7 +157,7 @@ describe('a policy with stabilization', () => {
 
     await world.run(3 * HOUR);
     expect(world.proxmox.requests.length).to.be.greaterThan(requests);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('leaves a guest alone that another policy on the cluster has migrated', async () => {
@@ -278,7 +278,7 @@ describe('a policy with windows', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
     expect(outcomes(world)).to.have.lengthOf(1);
     expect(world.events.map(({ reason }) => reason)).to.include('MigrationsDropped');
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('starts nothing after it closed, however long it takes to examine a guest', async () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { RETRY_NODES } from '../../../../../src/api/resource.ts';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   isBalanced,
   messageOf,
@@ -50,7 +50,7 @@ describe('a node on which guests do not start', () => {
     expect(outcomes(world).filter((each) => each.endsWith('Failed'))).to.have.lengthOf(1);
     expect(world.proxmox.requests.filter(({ target }) => target === 'pve3')).to.have.lengthOf(1);
     expect(world.events.map(({ reason }) => reason)).to.not.include('MigrationsFailing');
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is named, with the guest and the command that starts it', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { expectSoundRecord } from '../../../../support/policies/policy-assertions.ts';
+import { expectConsistentRecord } from '../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
 
 const MINUTE = 60_000;
@@ -36,7 +36,7 @@ describe('a container whose migration failed', () => {
 
     expect(warnings(world)).to.have.lengthOf(1);
     expect(warnings(world)[0]).to.match(/: pct start 400$/);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is ignored while HA is about to restart it', async () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createHaWorld } from '../../../../support/policies/ha-worlds.ts';
 import {
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   outcomes,
@@ -31,7 +31,7 @@ describe('a node that dies right after it got a guest', () => {
       expect(await world.run(20 * MINUTE_MS, () => history(world).length === 2)).to.equal(true);
       expect(outcomes(world)).to.deep.equal(['100 Unknown', '200 Succeeded']);
       expect(history(world)[1]?.message).to.contain('pve3 does not respond: look for the guest there');
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
     });
 
     it(`is waited for while it restarts: ${how}`, async () => {

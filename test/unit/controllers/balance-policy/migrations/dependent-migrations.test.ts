@@ -4,7 +4,7 @@ import { movesOf } from '../../../../../src/policy/evaluation/approval.ts';
 import { gib } from '../../../../support/balancing/cluster-model.ts';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   messageOf,
   outcomes,
 } from '../../../../support/policies/policy-assertions.ts';
@@ -72,7 +72,7 @@ describe('migrations that build on each other', () => {
     expect(overlaps(world)).to.equal(false);
     expect(outcomes(world)).to.deep.equal(['401 Succeeded', '402 Succeeded', '401 Succeeded']);
     expect(dropped(world)).to.deep.equal([]);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('say meanwhile what they wait for', async () => {
@@ -97,7 +97,7 @@ describe('migrations that build on each other', () => {
     expect(
       await world.run(5 * MINUTE, () => conditionOf(world, 'Ready') === 'True AwaitingApproval'),
     ).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('are dropped immediately when nothing could help them', async () => {
@@ -157,7 +157,7 @@ describe('a stopped guest of a drained node', () => {
     expect(outcomes(world)).to.have.members(['401 Succeeded', '402 Succeeded']);
     for (const request of world.proxmox.requests) expect(request.stopped).to.equal(true);
     expect(world.policy().status?.history?.map(({ memory }) => memory)).to.deep.equal(['0', '0']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is moved by HA if HA keeps it stopped', async () => {

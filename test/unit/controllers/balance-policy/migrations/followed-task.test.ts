@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import {
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   isBalanced,
@@ -41,7 +41,7 @@ describe('a followed task', () => {
     expect(lines).to.have.lengthOf(1);
     world.proxmox.unreachable.delete('pve1');
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   for (const [exitStatus, moves, outcome] of [
@@ -71,7 +71,7 @@ describe('a task that failed because its target died', () => {
       await world.run(40_000);
       expect(outcomes(world)[0]).to.equal('100 Failed');
       expect(history(world).at(-1)?.message).to.contain('The guest is on its source (running)');
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
     });
   }
 });

@@ -7,7 +7,7 @@ import {
   runToTheEnd,
 } from '../../../../support/policies/ha-worlds.ts';
 import {
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   isBalanced,
@@ -55,7 +55,7 @@ describe('guests that HA moves together', () => {
     expect(entry?.message).to.equal(`Migrated by HA with 101, 102, and started on ${entry?.target}.`);
     expect(world.policy().status?.totals).to.deep.equal({ succeeded: 1, failed: 0 });
     expect(guestsInCooldown(world)).to.deep.equal(GROUP);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('have succeeded when the last of them has stayed on the target for 25 s', async () => {
@@ -96,7 +96,7 @@ describe('guests that HA moves together', () => {
       const onTarget = course === 'Errs' ? '100, 101, 102' : '100, 102';
       expect(history(world)[0]?.message).to.contain(`: ${onTarget}`);
       expect(guestsInCooldown(world)).to.deep.equal(GROUP);
-      expectSoundRecord(world);
+      expectConsistentRecord(world);
     });
   }
 
@@ -109,7 +109,7 @@ describe('guests that HA moves together', () => {
     world.proxmox.startForeign(101, inFlight(world)[0]?.target ?? '');
     expect(await runToTheEnd(world)).to.equal(true);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('count for the limits each, as long as any of them is in flight', async () => {
@@ -130,7 +130,7 @@ describe('guests that HA moves together', () => {
       return isBalanced(world) && inFlight(world).length === 0;
     });
     expect(most.value).to.be.at.most(3);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('that are more than the limits allow start when nothing else is in flight', async () => {
@@ -248,7 +248,7 @@ describe('guests that HA moves together', () => {
     world.apply('lab', { annotations: { 'pve-cslb.io/approve': plan?.id ?? '' } });
     expect(await runToTheEnd(world)).to.equal(true);
     expect(history(world)[0]).to.deep.include({ outcome: 'Succeeded', companions: COMPANIONS });
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('whose names are longer than the plan shows them run as they were approved', async () => {
@@ -274,6 +274,6 @@ describe('guests that HA moves together', () => {
     expect(inFlight(world)[0]).to.deep.include({ vmid: 100, companions: COMPANIONS });
     expect(await runToTheEnd(world)).to.equal(true);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 });

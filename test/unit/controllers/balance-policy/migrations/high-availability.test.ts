@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createHaWorld } from '../../../../support/policies/ha-worlds.ts';
 import {
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   isBalanced,
@@ -34,7 +34,7 @@ describe('a guest that HA manages', () => {
     expect(history(world)[0]?.upid).to.contain(':hamigrate:100:');
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('counts for the limits once while HA works on it', async () => {
@@ -45,7 +45,7 @@ describe('a guest that HA manages', () => {
     expect(states(world)).to.deep.equal(['100 Queued', '200 Queued']);
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(world.proxmox.requests).to.have.lengthOf(2);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is refused when 60 s later nothing of it has moved', async () => {
@@ -81,7 +81,7 @@ describe('a guest that HA manages', () => {
     expect(states(world)).to.deep.equal(['100 Queued']);
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('has failed when HA moves it back', async () => {
@@ -142,7 +142,7 @@ describe('a guest that HA manages', () => {
     expect(world.events.filter(({ reason }) => reason === 'MigrationOverdue')).to.have.lengthOf(1);
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is followed through a log of its request that is gone', async () => {
@@ -166,7 +166,7 @@ describe('a guest that HA manages', () => {
     world.proxmox.withoutLog.clear();
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is superseded when another user has HA move it', async () => {

@@ -1,5 +1,9 @@
 import { expect } from 'chai';
-import { expectSoundRecord, isBalanced, outcomes } from '../../../../support/policies/policy-assertions.ts';
+import {
+  expectConsistentRecord,
+  isBalanced,
+  outcomes,
+} from '../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
 
 const HOUR_MS = 3_600_000;
@@ -28,7 +32,7 @@ describe('a guest with disks on its node alone', () => {
       { vmid: 101, withLocalDisks: false },
       { vmid: 200, withLocalDisks: false },
     ]);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('moves with them if the policy says so, and others without the option', async () => {
@@ -39,7 +43,7 @@ describe('a guest with disks on its node alone', () => {
       { vmid: 200, withLocalDisks: false },
     ]);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('that came after the plan was made stays as well', async () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import {
   conditionOf,
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   isBalanced,
@@ -31,7 +31,7 @@ describe('a policy', () => {
   it('balances the cluster to the end and records every migration', async () => {
     const world = begin();
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
     expect(outcomes(world)).to.deep.equal([
       '100 Succeeded',
       '200 Succeeded',
@@ -80,7 +80,7 @@ describe('a policy', () => {
     };
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(most).to.equal(2);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('reads a cluster that others keep busy now and then, not with every poll', async () => {
@@ -115,7 +115,7 @@ describe('a policy', () => {
     world.apply('lab', { spec: { suspend: true } });
     await world.run(10 * MINUTE_MS);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
     expect(conditionOf(world, 'Ready')).to.equal('True Suspended');
     expect(world.events.map(({ reason }) => reason)).to.include('MigrationsDropped');
   });
@@ -152,7 +152,7 @@ describe('a policy', () => {
     expect(world.policy().status?.observedGeneration).to.equal(2);
     expect(isBalanced(world)).to.equal(true);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('leaves what is in flight alone when it is deleted', async () => {
@@ -226,7 +226,7 @@ describe('a policy', () => {
     expect(outcomes(world)).to.have.members(['100 Failed', '200 Succeeded']);
     expect(history(world).find(({ vmid }) => vmid === 100)?.message).to.contain('hostpci0');
     expect(world.policy().status?.totals).to.deep.equal({ succeeded: 1, failed: 1 });
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('records what Proxmox refuses, and continues with the others', async () => {
@@ -234,7 +234,7 @@ describe('a policy', () => {
     world.proxmox.nextStart(100, { kind: 'Refused', message: 'storage local is not available' });
     await world.run(MINUTE_MS - 1);
     expect(outcomes(world)).to.have.members(['100 Refused', '200 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('reports that nothing could be started when all of a plan turned out impossible', async () => {
@@ -258,7 +258,7 @@ describe('a policy', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
     expect(world.events.filter(({ reason }) => reason === 'MigrationOverdue')).to.have.lengthOf(1);
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('starts nothing beside a migration that is overdue, and continues when it has ended', async () => {
@@ -273,6 +273,6 @@ describe('a policy', () => {
     expect(conditionOf(world, 'Ready')).to.equal('False MigrationsOverdue');
     await world.run(5 * MINUTE_MS);
     expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.include(200);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { apiError } from '../../../../support/kubernetes/fake-api-client.ts';
 import {
-  expectSoundRecord,
+  expectConsistentRecord,
   history,
   inFlight,
   isBalanced,
@@ -24,7 +24,7 @@ describe('a migrate request without a response', () => {
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(world.proxmox.requests.filter(({ vmid }) => vmid === 100)).to.have.lengthOf(1);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is never repeated, even if its task starts late', async () => {
@@ -33,7 +33,7 @@ describe('a migrate request without a response', () => {
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(world.proxmox.requests.filter(({ vmid }) => vmid === 100)).to.have.lengthOf(1);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('has its task adopted even if that failed before its log came to name a target', async () => {
@@ -49,7 +49,7 @@ describe('a migrate request without a response', () => {
     await world.run(8_000);
     const message = `migration aborted: ${errorText}.`;
     expect(history(world)[0]).to.deep.include({ vmid: 100, outcome: 'Failed', upid, message });
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is found though the credentials were replaced by those of another token before its response came', async () => {
@@ -80,7 +80,7 @@ describe('a migrate request without a response', () => {
     expect(world.policy().status?.cooldowns?.map(({ vmid, failures }) => [vmid, failures])).to.deep.include([
       100, 1,
     ]);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('that never arrived is NotStarted after 120 s of Proxmox time and not before, and holds the limits until then', async () => {
@@ -92,7 +92,7 @@ describe('a migrate request without a response', () => {
     await world.run(5_000);
     expect(outcomes(world)).to.deep.equal(['100 NotStarted']);
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expectSoundRecord(world);
+    expectConsistentRecord(world);
   });
 
   it('is not given up after one poll: a new process needs two, 15 s apart', async () => {

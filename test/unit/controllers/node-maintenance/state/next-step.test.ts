@@ -55,7 +55,7 @@ function* cases(): Generator<Case> {
                   obstacle: isBlocked && guests ? why : undefined,
                   guests: guests ?? [],
                   notes: [],
-                  isBackedUp: false,
+                  isBackupRunning: false,
                   shutDown: [],
                   drainTimeoutMs: 2 * HOUR,
                 };
