@@ -87,15 +87,19 @@ function scaleOf(name: ScaleName, compared: readonly NodeInPlan[], status: Balan
 
 /**
  * Returns the largest spread (highest minus lowest node load) that is certain to count as balanced. Optimize
- * limits the spread directly. Cslb limits the standard deviation, which is at most half the spread.
+ * limits the spread directly. Cslb limits the sample standard deviation, which is largest if half of the
+ * nodes are at each end of the spread.
  */
-function toleratedWidth(name: ScaleName, { imbalance }: BalancePolicyStatus): number | undefined {
+function toleratedWidth(name: ScaleName, { imbalance, nodes = [] }: BalancePolicyStatus): number | undefined {
   const tolerance = parseLoad(imbalance?.tolerance);
   if (tolerance === undefined) return undefined;
   if (name !== 'weight')
     return imbalance?.resources?.some((each) => each.name === name) ? tolerance : undefined;
   const mean = Number(imbalance?.mean);
-  return Number.isFinite(mean) ? 2 * tolerance * mean : undefined;
+  const count = nodes.filter(({ weight }) => weight !== undefined).length;
+  const deviationPerSpread = Math.sqrt(Math.floor(count ** 2 / 4) / (count * (count - 1)));
+  const width = (tolerance * mean) / deviationPerSpread;
+  return Number.isFinite(width) ? width : undefined;
 }
 
 /**

@@ -45,6 +45,11 @@ describe('the tolerance band', () => {
     it(`yields "${summary}"`, () => expect(summaryOf(loads)).to.equal(summary));
   }
 
+  it('never holds all weights of a cluster that Cslb finds imbalanced', () => {
+    expect(summaryOf([85, 115], 'weight')).to.equal('1 of 2 nodes is well above the rest: pve2 (115).');
+    expect(summaryOf([86, 114], 'weight')).to.equal('2 nodes from 86 to 114.');
+  });
+
   it('surrounds the majority of weights, although hot nodes pull the mean away', () => {
     expect(summaryOf([258, 260, 140, 140, 139, 139], 'weight')).to.equal(
       '2 of 6 nodes are well above the rest: pve2 (260), pve1 (258).',
