@@ -38,7 +38,7 @@ export interface Option {
 
 export interface OptionFormat {
   /**
-   * Describes the format in error messages, such as `a percentage` in "--growth is a percentage, not 'x'".
+   * The format's name in error messages, such as `a percentage` in "--growth must be a percentage".
    */
   readonly name: string;
   matches(text: string): boolean;
@@ -179,7 +179,7 @@ export function parseOptionValue(
   }
   if (/^(1|true|yes|on)$/i.test(text)) return true;
   if (/^(0|false|no|off)$/i.test(text)) return false;
-  throw usageError(`${variable} is true or false, not '${text}'.`);
+  throw usageError(`${variable} must be true or false, not '${text}'.`);
 }
 
 function checkedValue(text: string, variable: string, form: OptionFormat | undefined): string {
@@ -187,7 +187,7 @@ function checkedValue(text: string, variable: string, form: OptionFormat | undef
   if (form.matches(text)) return form.normalize?.(text) ?? text;
   const likely = form.suggest?.(text);
   const ending = likely !== undefined && form.matches(likely) ? `: did you mean ${likely}?` : '.';
-  throw usageError(`${variable} is ${form.name}, not '${text}'${ending}`);
+  throw usageError(`${variable} must be ${form.name}, not '${text}'${ending}`);
 }
 
 /**

@@ -54,7 +54,7 @@ Example:
     if (values.scenario === undefined) throw usageError('simulate needs --scenario FILE.');
     const { host, port } = parseAddress(address) ?? {};
     if (host === undefined || port === undefined) {
-      throw usageError(`--listen is ADDRESS:PORT such as 127.0.0.1:8006, not '${address}'.`);
+      throw usageError(`--listen must be ADDRESS:PORT such as 127.0.0.1:8006, not '${address}'.`);
     }
     const text = await orInvalidInput(
       readFile(values.scenario, 'utf8'),

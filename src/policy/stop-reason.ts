@@ -24,7 +24,7 @@ export function runStopReason(
   if (metadata?.deletionTimestamp !== undefined) return 'the object is being deleted';
   if (spec.suspend) return 'spec.suspend is set';
   if (run.specDigest !== current.specDigest) return 'the spec was changed';
-  if (run.identity !== current.identity) return 'the PveCluster is another physical cluster now';
+  if (run.identity !== current.identity) return 'the PveCluster now points to another physical cluster';
   if (windowState(spec.windows, now).kind === 'Closed') return 'the window has closed';
   // Planning always sets `lastEvaluationTime`. If it is missing, the status was wiped, including the
   // in-flight entries that enforce the concurrency limits.

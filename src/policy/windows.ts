@@ -9,8 +9,8 @@ export type WindowState =
   | { readonly kind: 'Open'; readonly closes: number | undefined }
   | { readonly kind: 'Closed'; readonly opens: number };
 
-// Searches for past window starts begin this far in the future, so that they include a window that opens
-// exactly now.
+// The backward search for window starts excludes its starting time. Adding this offset to the current time
+// lets the search find a window that opens exactly now.
 const SEARCH_OFFSET_MS = 1_000;
 
 /**
@@ -18,7 +18,8 @@ const SEARCH_OFFSET_MS = 1_000;
  * - A window's duration is always elapsed time.
  * - If the clocks skip a window's start time, the window opens right after the skipped hour.
  * - If the start time occurs twice, the window opens only once.
- * - A schedule with `*` in its minute or hour field matches in every hour that actually occurs.
+ * - Exception: the last two rules do not apply to a schedule with `*` in its minute or hour field. Such a
+ *   schedule matches in every hour that actually occurs.
  *
  * @throws OperatorError InvalidSpec if a schedule or time zone is invalid, or a schedule never matches.
  */
@@ -116,12 +117,12 @@ function parseCron(schedule: string, timezone: string, index: number): Cron {
       mode: '5-part',
       timezone,
       paused: true,
-      // Apply the daylight saving rules for fixed times to every schedule without a wildcard minute or hour,
-      // including one with several starts a day, such as `0 2,14 * * *`.
+      // Treat a schedule as having fixed times unless its minute or hour is `*`. Daylight saving changes then
+      // neither skip nor repeat a start, even with several starts a day, as in `0 2,14 * * *`.
       fixedTimeRule: 'no-wildcard',
     });
     if (cron.nextRun() === null) {
-      throw invalid(index, `the schedule '${schedule}' never matches, such as on 30 February`);
+      throw invalid(index, `the schedule '${schedule}' never matches (like 30 February)`);
     }
     return cron;
   } catch (error) {

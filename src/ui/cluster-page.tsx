@@ -75,7 +75,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
           <summary>
             Policy {policy.name} <small>{policy.summary}</small>
           </summary>
-          <p>Settings are changed where they come from: in Git, or with kubectl.</p>
+          <p>Change settings at their source: in Git, or with kubectl.</p>
           <pre>{policy.yaml}</pre>
         </details>
       )}

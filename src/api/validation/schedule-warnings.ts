@@ -22,10 +22,10 @@ export function timeZoneWarning(timeZone: string): string | undefined {
     return `there is no time zone '${timeZone}', so the operator will reject it: use one such as 'Europe/Berlin'.`;
   }
   if (!SHORT_NAME.test(timeZone) || fullName === 'UTC') return undefined;
-  return `the time zone '${timeZone}' is taken for '${fullName}', but means others too: write the full name.`;
+  return `the time zone '${timeZone}' is ambiguous and is read as '${fullName}': write the full name.`;
 }
 
-/** The days of the month that are in its first, second, third and fourth week. */
+/** The cron day-of-month ranges for the first four weeks of a month. */
 const WEEKS = ['1-7', '8-14', '15-21', '22-28'];
 
 /**

@@ -47,7 +47,7 @@ function problemOf(error: ErrorObject, document: unknown): Problem {
     const fields = Object.keys(schema.properties ?? {}).join(', ');
     return {
       path: formatPath([...steps, String(error.params.additionalProperty)]),
-      message: `is not a known field; known here are ${fields}`,
+      message: `is not a known field; the known fields are ${fields}`,
     };
   }
   if (error.keyword === 'required') {

@@ -35,7 +35,7 @@ export function findUnknowns(model: FailoverModel, placement: LossPlacement): re
   const uncertainRestart = restarts.find((restart) => restartUncertainty(restart, model, restarts));
   return [
     failoverFacts?.seesAllGuests === false &&
-      unknownProblem('guests may be affected that the credentials cannot see', 'grant VM.Audit on /vms'),
+      unknownProblem('guests that the credentials cannot see may be affected', 'grant VM.Audit on /vms'),
     stale?.availability === 'Unknown' &&
       unknownProblem(
         `the outcome depends on ${stale.name}, which could not be read (${stale.detail.replace(/\.$/, '')})`,

@@ -29,7 +29,7 @@ export function cpuIncompatibility(
   const isArm = source.architecture === 'aarch64';
   const isNamed = cpu.kind === 'Named' || (cpu.kind === 'Default' && !isArm);
   if (!isNamed) {
-    if (source.cpuModel !== target.cpuModel) return `${what}, and it is another model than that of its node`;
+    if (source.cpuModel !== target.cpuModel) return `${what}, and the two nodes have different CPU models`;
     // ARM nodes report no CPU flags. Trying the migration is safe: on ARM, QEMU rejects an incompatible CPU,
     // and the VM keeps running on the source node.
     if (isArm && target.architecture === 'aarch64') return undefined;

@@ -44,7 +44,7 @@ export function describeNoMoves(
   if (above.length === 0) {
     const few =
       participants.length <= 4 ? `, and with ${participants.length} nodes, at most one ever can` : '';
-    return `CSLB finds no node that should give guests: none weighs more than ${describeLimit(imbalance)}${few}`;
+    return `CSLB finds no overloaded node: none weighs more than ${describeLimit(imbalance)}${few}`;
   }
   if (sources.length === 0) {
     return `CSLB finds no node to take guests from: ${abbreviateList(above.map((node) => describeFewGuests(node, skipped)))}, and it takes none from a node with fewer than two`;

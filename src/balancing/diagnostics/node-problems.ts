@@ -36,7 +36,7 @@ function findDomainProblems(
     ),
     ...listProblem(
       'domains',
-      'leave out nodes, which get no guests of rules across domains',
+      'leave out nodes, which rules across domains therefore cannot use',
       left,
       'NoGuests',
     ),
@@ -66,7 +66,7 @@ function findDrainProblems(
   const reason = 'matches every node, so none is left for the guests';
   return [
     ...listProblem(subject, 'has nodes that are not in the cluster', unmatched(literal, names)),
-    ...listProblem(subject, 'has nodes that exclusions.nodes also has, so no guest may leave them', held),
+    ...listProblem(subject, 'has nodes that are also in exclusions.nodes, so no guest may leave them', held),
     ...(isAll ? [{ subject, kind: 'Conflict' as const, reason }] : []),
     ...listProblem(subject, 'has patterns that match no node now', unmatched(patterns, names), 'NoGuests'),
   ];

@@ -51,7 +51,7 @@ export function withAverageLoads(
   });
   const known = now - (history[0]?.time ?? now);
   const needed = Math.min(milliseconds, MIN_HISTORY_MS);
-  const unsettledLoad = `The loads of the nodes are known for ${formatDuration(known)}, and are compared once it is ${formatDuration(needed)}`;
+  const unsettledLoad = `The load history covers ${formatDuration(known)}, and comparing nodes needs ${formatDuration(needed)}`;
   return { ...cluster, guests, nodes, ...(known < needed && { unsettledLoad }) };
 }
 

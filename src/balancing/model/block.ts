@@ -23,7 +23,7 @@ const GUEST_MESSAGES = messageTable({
   BusyWithTask: ({ task }: { task: string }) => `busy with a task (${task})`,
   CoolingDown: ({ until }: { until: string }) => `in cooldown until ${until}`,
   HardToMigrate: ({ until }: { until: string }) =>
-    `its migration did not converge or paused a VM for long, so it does not move for balance until ${until}`,
+    `its migration did not converge or paused a VM for too long, so it does not move for balance until ${until}`,
   Settling: () => 'just migrated or started, and its statistics do not show it yet',
   /** `why` is a phrase that follows the name of the Kubernetes node. */
   KubernetesNode: ({ name, why }: { name: string; why: string }) => `its Kubernetes node ${name} ${why}`,

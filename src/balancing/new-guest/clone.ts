@@ -25,7 +25,7 @@ export function cloneRejections(
   const isElsewhere = (name: string) => name !== node;
 
   const path = volumes.find(({ kind }) => kind === 'NodePath')?.key ?? examined(source)?.sharedMount;
-  if (path !== undefined) return reject(`it clones no guest with a path of its node, such as ${path}`);
+  if (path !== undefined) return reject(`it cannot clone a guest that uses a host path, such as ${path}`);
   const target = storages.find(({ name }) => name === storage);
   if (target !== undefined && !target.nodes.includes(node)) {
     return reject(`storage ${target.name} is not available on ${node}, where it clones guest ${vmid}`);

@@ -120,7 +120,7 @@ function weightsOf(values: BalanceValues): BalancePolicySpec['weights'] {
 export function strategyOf(text: string): BalancePolicySpec['strategy'] {
   const strategy = capitalized(text);
   if (strategy === 'Cslb' || strategy === 'Optimize') return strategy;
-  throw usageError(`--strategy is cslb or optimize, not '${text}'.`);
+  throw usageError(`--strategy must be cslb or optimize, not '${text}'.`);
 }
 
 /** Converts an option's value to its spelling in a policy: `restart` becomes `Restart`. */

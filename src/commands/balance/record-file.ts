@@ -28,7 +28,7 @@ export function makeParentDirectory(file: string): Promise<void> {
 }
 
 function fileErrorMessage(file: string, what: 'read' | 'written'): (why: string) => string {
-  return (why) => `${file}: cannot be ${what}: ${why}. --state takes another file.`;
+  return (why) => `${file}: cannot be ${what}: ${why}. Choose another file with --state.`;
 }
 
 /** Replaces a file atomically. The new content is on disk when the promise resolves. */

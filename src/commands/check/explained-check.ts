@@ -95,7 +95,7 @@ export async function explainCheck(
 function addNode(cluster: Cluster, node: NewNode): Cluster {
   const larger = withNode(cluster, node);
   if (larger === undefined)
-    throw invalidInput('--with-node: no node is online that the new one could be like.');
+    throw invalidInput('--with-node: there is no online node to model the new one on.');
   return larger;
 }
 

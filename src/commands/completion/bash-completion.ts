@@ -19,7 +19,7 @@ export function bashCompletion({ name, commands, aliases }: CompletionSpec): str
 ${complete}() {
   local word=\${COMP_WORDS[COMP_CWORD]} previous=\${COMP_WORDS[COMP_CWORD-1]} command=\${COMP_WORDS[1]}
   local words='' files='' line
-  # Bash takes --output=json for three words.
+  # Bash splits --output=json into three words.
   if [[ $word == '=' ]]; then
     word=''
   elif [[ $previous == '=' ]]; then

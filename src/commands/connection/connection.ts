@@ -39,7 +39,7 @@ export async function readConnection(settings: ConnectionSettings, io: CommandIo
 
 function proxyOf({ 'proxmox-proxy': proxy }: ConnectionSettings): string | undefined {
   if (proxy === undefined || (/^https?:\/\//.test(proxy) && URL.canParse(proxy))) return proxy;
-  throw usageError(`--proxmox-proxy is a URL such as http://proxy.example:3128, not '${proxy}'.`);
+  throw usageError(`--proxmox-proxy must be a URL such as http://proxy.example:3128, not '${proxy}'.`);
 }
 
 function hostsOf({ 'proxmox-node': hosts = [] }: ConnectionSettings): readonly string[] {
@@ -50,7 +50,7 @@ function hostsOf({ 'proxmox-node': hosts = [] }: ConnectionSettings): readonly s
 export function portOf({ 'proxmox-port': port }: ConnectionSettings): string | undefined {
   if (port === undefined || (/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535))
     return port;
-  throw usageError(`--proxmox-port is a number from 1 to 65535, not '${port}'.`);
+  throw usageError(`--proxmox-port must be a number from 1 to 65535, not '${port}'.`);
 }
 
 /**
@@ -63,7 +63,7 @@ export function sshDestinations(settings: ConnectionSettings): readonly string[]
   const { 'proxmox-user': user = 'root@pam' } = settings;
   const [name = '', realm = 'pam'] = user.split('@');
   if (realm !== 'pam' || !/^\w[\w.-]*$/.test(name)) {
-    const message = `--proxmox-user '${user}' cannot log in by SSH: it takes a user of the system, such as root@pam.`;
+    const message = `--proxmox-user '${user}' cannot log in by SSH: use a system user, such as root@pam.`;
     throw usageError(message);
   }
   const port = portOf(settings) ?? '';
@@ -74,7 +74,7 @@ export function sshDestinations(settings: ConnectionSettings): readonly string[]
     if (hostname !== undefined) {
       return `ssh://${name}@${hostname}${hostPort === '' || hostPort === API_PORT ? '' : `:${hostPort}`}`;
     }
-    throw usageError(`--proxmox-node is a host or HOST:PORT, not '${host}'.`);
+    throw usageError(`--proxmox-node must be a host or HOST:PORT, not '${host}'.`);
   });
 }
 
@@ -83,14 +83,14 @@ export function endpointOf(host: string, port = API_PORT, source = '--proxmox-no
   const address = isIPv6(host) ? `[${host}]` : host.replace(/\/$/, '');
   const url = host.includes('://') ? host : `https://${address}${/:\d+$/.test(address) ? '' : `:${port}`}`;
   if (URL.canParse(url)) return parseEndpoint(url);
-  throw usageError(`${source} is a host, HOST:PORT or a URL, not '${host}'.`);
+  throw usageError(`${source} must be a host, HOST:PORT or a URL, not '${host}'.`);
 }
 
 async function credentialsOf(settings: ConnectionSettings, io: CommandIo): Promise<Credentials> {
   const { 'token-id': id, 'proxmox-user': username } = settings;
   if (id !== undefined) {
     if (!isTokenId(id)) {
-      const message = `--token-id is user, realm and name of a token, such as balancer@pve!cslb, not '${redactSecret(id)}'.`;
+      const message = `--token-id must be the user, realm and name of a token, such as balancer@pve!cslb, not '${redactSecret(id)}'.`;
       throw usageError(message);
     }
     const { 'token-secret': given, 'token-secret-file': file } = settings;
@@ -136,7 +136,7 @@ async function trustOf(
   const { 'ca-file': file, fingerprint: fingerprints = [] } = settings;
   for (const fingerprint of fingerprints) {
     if (isFingerprint(fingerprint)) continue;
-    throw usageError(`--fingerprint is 32 pairs of hex digits with colons, not '${fingerprint}'.`);
+    throw usageError(`--fingerprint must be 32 pairs of hex digits with colons, not '${fingerprint}'.`);
   }
   return { fingerprints, ...(file === undefined ? {} : { caCertificates: await readText(file, io) }) };
 }

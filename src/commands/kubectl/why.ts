@@ -161,7 +161,7 @@ function describeUnnamed(
     `The current plan does not migrate guest ${vmid}.`,
     findCondition(conditions, 'Balanced')?.message,
     more.length > 0 &&
-      `It may be among the guests that are only counted: ${more.join(', ')}. \`cslb plan\` names them all.`,
+      `It may be among the guests that are counted but not listed: ${more.join(', ')}. \`cslb plan\` names them all.`,
   ]).join(' ');
 }
 

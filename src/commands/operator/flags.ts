@@ -96,7 +96,7 @@ export function readFlags(args: readonly string[], env: Environment) {
   const values = readValues(args, env);
   const logLevel = LOG_LEVELS.find((known) => known === values['log-level']);
   if (!logLevel) {
-    throw usageError(`The log level is one of ${LOG_LEVELS.join(', ')}, not '${values['log-level']}'.`);
+    throw usageError(`The log level must be one of ${LOG_LEVELS.join(', ')}, not '${values['log-level']}'.`);
   }
   return {
     ...(values.kubeconfig ? { kubeconfig: values.kubeconfig } : {}),
@@ -177,7 +177,7 @@ function addressIn(values: Values, flag: FlagName): ListenAddress | undefined {
  * @throws OperatorError Usage
  */
 function rejectFlag(flag: FlagName, text: string | undefined, form: string): never {
-  throw usageError(`--${flag} is ${form}, not '${text}'.`);
+  throw usageError(`--${flag} must be ${form}, not '${text}'.`);
 }
 
 /**

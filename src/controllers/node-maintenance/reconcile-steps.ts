@@ -364,7 +364,7 @@ async function executeStep(
       return await report(context, {
         node: name,
         entry: inState(node, 'Drained', now),
-        event: `No guest is left on ${name} that has to leave it.`,
+        event: `No more guests have to leave ${name}.`,
         requeueMs: IMMEDIATE_REQUEUE_MS,
       });
     case 'Reboot':

@@ -33,7 +33,7 @@ export async function boundTrust(
   const binding = (['ca.crt', 'fingerprints'] as const).find((key) => data[key] !== undefined);
   if (binding !== undefined && insecureSkipVerify === true) {
     throw invalidCredentialsError(
-      `${secret} has the key \`${binding}\`, so its credentials go to no endpoint whose certificate is not verified: remove spec.tls.insecureSkipVerify`,
+      `${secret} has the key \`${binding}\`, so its credentials are sent only to endpoints with a verified certificate: remove spec.tls.insecureSkipVerify`,
     );
   }
   requireEndpoints(cluster, data);

@@ -130,7 +130,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
       const series = seriesOf(object, event);
       if (queue.has(series)) return;
       if (queue.size >= MAX_QUEUE_LENGTH || !takeToken(object.metadata.uid)) {
-        logger.debug(logFields(series), 'Dropped an event, there are too many');
+        logger.debug(logFields(series), 'Dropped an event because the queue is full');
         return;
       }
       queue.add(series);

@@ -120,7 +120,7 @@ function checkInFlightEntries(runContext: RunContext, migration: PlannedMigratio
   const open = allInFlightEntries(runContext).find((entry) =>
     movedGuests(entry).some(({ vmid }) => moved.has(vmid)),
   );
-  return open && `a migration of it from ${open.source} to ${open.target} is not over`;
+  return open && `its migration from ${open.source} to ${open.target} has not finished`;
 }
 
 /** Returns the inventory's cluster, updated with the current in-flight migrations and failing targets. */

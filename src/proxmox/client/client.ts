@@ -150,7 +150,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   /** Rejects a response that echoes a secret, because parts of responses end up in messages. */
   function rejectEchoedSecret(response: HttpResponse): void {
     if (redaction.containsSecret(response.body))
-      throw notProxmoxError(response, 'it repeats the credentials it was sent');
+      throw notProxmoxError(response, 'it echoes the credentials of the request');
   }
 
   /** Sends a GET. If PVE no longer accepts the ticket, logs in again and retries once. */

@@ -92,7 +92,7 @@ export function classifyConnectionError(
     return endpointFailure(new OperatorError('CertificateUntrusted', untrusted), true);
   }
   if (BROKEN_RESPONSE.test(code)) {
-    const what = code.startsWith('HPE_') ? 'is not HTTP as Proxmox VE speaks it' : 'cannot be decompressed';
+    const what = code.startsWith('HPE_') ? 'is not valid HTTP' : 'cannot be decompressed';
     const message = `The response of ${endpoint} to ${method} ${path} ${what} (${code}).`;
     return responseFailure(new OperatorError('UnexpectedAnswer', message));
   }

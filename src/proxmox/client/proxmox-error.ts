@@ -65,7 +65,7 @@ export function errorOf(
   const quote = (words: string) =>
     hasProxmoxServerHeader(response)
       ? words
-      : `status ${status} of a server that does not call itself Proxmox VE`;
+      : `status ${status} from a server that does not identify as Proxmox VE`;
 
   if (status >= 595 && status <= 599) {
     const why = quote(`${status} ${text}`);

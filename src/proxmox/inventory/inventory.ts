@@ -92,7 +92,7 @@ export async function readInventory(
   const failures = await hostMemory.refresh(counted, reads.resources, online, reads.resourcesTime);
   const nodes = present.map((node): ClusterNode => {
     if (!isShuttingDown(node, running, reads)) return markUnknownOnFailure(node, failures.get(node.name));
-    const detail = 'it shuts down, or stops all of its guests';
+    const detail = 'it is shutting down, or stopping all of its guests';
     return { name: node.name, uptimeSeconds: node.uptimeSeconds, availability: 'Maintenance', detail };
   });
   const { guests, unreadable } = readGuests(
@@ -165,7 +165,7 @@ function checkSize({ resources }: ClusterReads): void {
   const nodes = resources.filter(({ type }) => type === 'node').length;
   const guests = resources.filter(isGuest).length;
   if (nodes <= MAX_NODES && nodes * guests <= MAX_PLACEMENTS) return;
-  const message = `The cluster has ${nodes} nodes and ${guests} guests, which is too large to be balanced: there may be ${MAX_NODES} nodes, and nodes times guests may be ${MAX_PLACEMENTS}.`;
+  const message = `The cluster has ${nodes} nodes and ${guests} guests, which is too large to be balanced: the limits are ${MAX_NODES} nodes and ${MAX_PLACEMENTS} for nodes times guests.`;
   throw new OperatorError('UnexpectedAnswer', message);
 }
 
@@ -182,7 +182,8 @@ const MAX_COMPARISONS = 100_000_000;
 
 /**
  * Throws `UnexpectedAnswer` if the HA anti-affinity rules are so large that planning would block the process
- * for minutes. Proxmox itself ignores an anti-affinity rule that has more guests than the cluster has nodes.
+ * for minutes. Working rules are unlikely to reach the limit, because Proxmox ignores an anti-affinity rule
+ * that has more guests than the cluster has nodes.
  */
 function rejectOversizedRules({ nodes, ha }: Pick<Cluster, 'nodes' | 'ha'>): void {
   const partners = new Map<number, number>();

@@ -146,7 +146,7 @@ function onlineNode(
     const isNewer = reading.kind === 'Read' && !isVersion8(reading.status);
     return stale(
       version8Nodes.length > 0 && isNewer
-        ? `/cluster/resources has no statistics of it: if ${version8Nodes.join(' or ')} was asked, which has Proxmox VE 8, update pve-manager there or ask another node`
+        ? `/cluster/resources has no statistics of it: if the endpoint is ${version8Nodes.join(' or ')}, which runs Proxmox VE 8, update pve-manager there or use another node`
         : 'its statistics are stale: /cluster/resources has had none for minutes; check pvestatd on it',
     );
   }

@@ -126,6 +126,6 @@ export function nodeCheckError(printed: string, endpoint: string): OperatorError
     return new OperatorError('InvalidInput', message);
   }
   if (user === '0') return undefined;
-  const message = `pvesh works only for root, and cslb is another user on ${endpoint}: use sudo, or --proxmox-user root@pam over SSH.`;
+  const message = `pvesh works only for root, and cslb runs as another user on ${endpoint}: use sudo, or --proxmox-user root@pam over SSH.`;
   return new OperatorError('Forbidden', message);
 }

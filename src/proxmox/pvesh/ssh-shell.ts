@@ -117,7 +117,7 @@ function sshError(destination: string, stderr: string): OperatorError {
   const host = hostname.replace(/^\[|\]$/g, '');
   if (/REMOTE HOST IDENTIFICATION HAS CHANGED/.test(stderr)) {
     const known = port === '' ? host : `'[${host}]:${port}'`;
-    const message = `The host key of ${destination} is not the one that is known here: if the node was reinstalled, forget the old key with \`ssh-keygen -R ${known}\`.`;
+    const message = `The host key of ${destination} differs from the known key: if the node was reinstalled, forget the old key with \`ssh-keygen -R ${known}\`.`;
     return new OperatorError('CertificateUntrusted', message);
   }
   if (/Host key verification failed/.test(stderr)) {

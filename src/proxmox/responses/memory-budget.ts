@@ -144,6 +144,6 @@ export function openWriteAccount(): MemoryAccount {
 
 function budgetExhausted(): OperatorError {
   const message =
-    'There is no memory left for the responses of this cluster while those of others are read; it is tried again soon.';
+    'There is no memory left to read this cluster while other clusters are read; the request is retried soon.';
   return new OperatorError('MemoryShort', message);
 }

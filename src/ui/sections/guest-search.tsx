@@ -106,7 +106,7 @@ export function GuestExplanationPanel({ why, rules, possible, uncertainty, obsta
         <p>{uncertainty ?? 'It could go to no other node.'}</p>
       ) : (
         <p>
-          With room for its memory, it could go to <b>{abbreviateList(possible)}</b>.
+          If enough memory is free, it could go to <b>{abbreviateList(possible)}</b>.
         </p>
       )}
       {obstacles.length > 0 && (

@@ -174,7 +174,7 @@ describe('cslb through pvesh', function () {
         {
           what: { known: 'stranger' },
           code: 2,
-          says: /is not the one that is known here.*ssh-keygen -R pve2/,
+          says: /differs from the known key.*ssh-keygen -R pve2/,
         },
         { what: { port: 1 }, code: 1, says: /cannot be reached: .*Connection refused/ },
       ];

@@ -1,7 +1,7 @@
 import { POLICY_HEAD, policyManifest } from '../crds/manifests.ts';
 import type { ManifestCase } from './manifest-case.ts';
 
-const KNOWN = 'is not a known field; known here are';
+const KNOWN = 'is not a known field; the known fields are';
 
 /** Errors that apply to any kind: in field names, metadata and the API version. */
 export const INVALID_OBJECTS: readonly ManifestCase[] = [

@@ -48,7 +48,7 @@ export function fakeClusterModel(state: FakeClusterState): Cluster {
       }
       if (isShuttingDownGuests(name)) {
         const uptimeSeconds = state.uptimeSeconds(name);
-        return { name, availability: 'Maintenance', uptimeSeconds, detail: 'it shuts down' };
+        return { name, availability: 'Maintenance', uptimeSeconds, detail: 'it is shutting down' };
       }
       const own = model.filter((guest) => guest.node === name && guest.status === 'running');
       const used = own.reduce((sum, guest) => sum + requiredMemoryBytes(guest), gib(5));

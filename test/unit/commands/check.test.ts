@@ -94,8 +94,8 @@ c          6  no          0        4     2`,
     [['--without', ','], /name at least one node/],
     [['--domains'], /the policy has no placement\.domains/],
     [['--domains', '--without', 'a'], /exclude each other/],
-    [['--growth', '20'], /--growth is a percentage such as 20%, not '20'/],
-    [['--with-node', 'memory=256,cpus=32'], /--with-node is a size such as memory=256Gi,cpus=32/],
+    [['--growth', '20'], /--growth must be a percentage such as 20%, not '20'/],
+    [['--with-node', 'memory=256,cpus=32'], /--with-node must be a size such as memory=256Gi,cpus=32/],
     [['-o', 'html'], /'html': must be one of table, json, yaml/],
   ];
   for (const [args, message] of mistakes) {

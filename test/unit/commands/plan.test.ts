@@ -73,7 +73,7 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
     const refused = await folder.planOf({}, '--strategy', 'Best');
     expect(refused).to.deep.include({
       code: 2,
-      stderr: "cslb: --strategy is cslb or optimize, not 'Best'.\n",
+      stderr: "cslb: --strategy must be cslb or optimize, not 'Best'.\n",
     });
   });
 

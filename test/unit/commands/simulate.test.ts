@@ -72,9 +72,9 @@ describe('cslb simulate', () => {
       [[], /^cslb: simulate needs --scenario FILE\.\n$/],
       [['--scenario', missing], /^cslb: The scenario .*missing\.yaml cannot be read: /],
       [['--scenario', broken], /^cslb: The scenario is wrong at nodes\[0\]\.cpus: must be >= 1\.\n$/],
-      [['--scenario', scenario, '--listen', '8006'], /^cslb: --listen is ADDRESS:PORT such as /],
-      [['--scenario', scenario, '--speed', 'fast'], /^cslb: --speed is a number above 0 and /],
-      [['--scenario', scenario, '--output', 'xml'], /^cslb: --output is text or json, not 'xml'\.\n$/],
+      [['--scenario', scenario, '--listen', '8006'], /^cslb: --listen must be ADDRESS:PORT such as /],
+      [['--scenario', scenario, '--speed', 'fast'], /^cslb: --speed must be a number above 0 and /],
+      [['--scenario', scenario, '--output', 'xml'], /^cslb: --output must be text or json, not 'xml'\.\n$/],
       [
         ['--scenario', scenario, '--listen', '127.0.0.1:0', '--ca-out', directory],
         /^cslb: The CA certificate cannot be written to /,

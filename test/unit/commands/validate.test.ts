@@ -64,7 +64,7 @@ describe('cslb validate', () => {
   }
 
   for (const [timeZone, warning] of [
-    ['BST', "the time zone 'BST' is taken for 'Asia/Dhaka'"],
+    ['BST', "the time zone 'BST' is ambiguous and is read as 'Asia/Dhaka'"],
     ['UTC+1', "there is no time zone 'UTC+1'"],
   ]) {
     it(`accepts the time zone ${timeZone}, as the API server does, with a warning`, async () => {

@@ -92,7 +92,7 @@ const NO_PAYOFF: Reason = {
 
 const SLIGHT_RELIEF: Reason = {
   kind: 'NoGain',
-  text: 'its node would stay too full, and lose less than a point',
+  text: 'its node would stay too full, and its load would drop by less than a point',
 };
 
 const UNDER_PRESSURE: Reason = {
@@ -102,7 +102,7 @@ const UNDER_PRESSURE: Reason = {
 
 const NO_CAPACITY_BELOW_THRESHOLD: Reason = {
   kind: 'NoRoom',
-  text: 'wherever it went, that node would be above relieveAbove',
+  text: 'it would push every target above relieveAbove',
 };
 
 function skipReasonOf(

@@ -17,8 +17,8 @@ export interface ApiServer {
   readonly client: ApiClient;
   readonly clock: Pick<Clock, 'monotonic'>;
   /**
-   * Opens an account that counts responses against the memory budget of the tenant, which is the PveCluster's
-   * namespace. Absent for the operator's own API server.
+   * Starts counting response bytes against the memory budget of the PveCluster's namespace. Absent for the
+   * operator's own API server.
    */
   readonly openAccount?: OpenAccount;
 }

@@ -53,11 +53,11 @@ function whyAmbiguous(
   if (twin) return `The node ${twin.name} has the same system UUID`;
   if (vms.length === 1) return undefined;
   const vmids = vms.map(({ vmid }) => vmid).join(' and ');
-  return `The guests ${vmids} have the same system UUID: give one of them another in its option smbios1`;
+  return `The guests ${vmids} have the same system UUID: change the smbios1 option of one of them`;
 }
 
 function whyContradicted(node: KubernetesNode, { vmid, systemUuid }: IdentifiedVm): string | undefined {
   const provided = guestFromProviderId(node);
   if (provided === undefined || provided === String(vmid) || provided === systemUuid) return undefined;
-  return `Its providerID '${node.providerId}' names another guest than its system UUID, which guest ${vmid} has`;
+  return `Its providerID '${node.providerId}' conflicts with its system UUID, which belongs to guest ${vmid}`;
 }

@@ -86,7 +86,7 @@ export function checkControllers(node: KubernetesNode, leaving: readonly Pod[]):
   const [first] = bare;
   if (!first) return undefined;
   const command = `kubectl delete pod --namespace ${first.namespace} ${first.name}`;
-  const message = `Pods without a controller are on ${describeNode(node)}, delete them: ${nameAll(bare)} (\`${command}\`).`;
+  const message = `Pods without a controller are on ${describeNode(node)}. Delete them: ${nameAll(bare)} (\`${command}\`).`;
   return { message, stalled: true };
 }
 

@@ -59,7 +59,10 @@ function authorize(matches: readonly NodeMatch[]): GuestShutdown {
       if (!source.drain) return kept(UNTRUSTED);
       targets.push({ node, store, authority: source.drain });
     } else if (source.machines) machine = { node, store, authority: source.machines };
-    else return kept('it is a Machine of Cluster API, which only `rbac.nodeNamespaces` may have shut down');
+    else
+      return kept(
+        'it is a Machine of Cluster API, which the operator shuts down only for `rbac.nodeNamespaces`',
+      );
   }
   if (machine && targets.length === 0)
     return kept(
@@ -93,14 +96,14 @@ function whySuspected(
     const [any] = systemUuid === undefined ? nodes : [];
     return any && `it may be a node of ${clusterOf(any)}, because it has no SMBIOS UUID`;
   }
-  // A kubelet in a container reports neither a VMID nor its own UUID, so only names can be compared. Host
-  // names are included because a kubelet may also run directly on a host.
+  // A kubelet in a container reports neither a VMID nor its own UUID, so only names can be compared. The
+  // names of Proxmox nodes also count as known, because a kubelet may run directly on a Proxmox node.
   const containers = cluster.guests.filter((guest) => guest.type === 'lxc');
   const known = new Set([...containers, ...cluster.nodes].map((each) => hostOf(each.name)));
   const unknown = nodes.find((node) => hasProxmoxKernel(node) && !known.has(hostOf(node.name)));
   const which = source.isTrusted ? `the node ${unknown?.name}` : 'a node';
   return (
-    unknown && `it may be ${which} of ${clusterOf(unknown)}, which runs in a container that has another name`
+    unknown && `it may be ${which} of ${clusterOf(unknown)}, which runs in a container with a different name`
   );
 }
 

@@ -50,7 +50,7 @@ export async function drainKubernetesNodes(
   // cordoning keeps failing, measure the timeout from when the Proxmox host became Drained instead.
   const isUnmarked = hasFailed && targets.every(({ node }) => node.drainMark === undefined);
   const isLate = isUnmarked ? isHostLate(context) : isKubernetesDrainLate(context);
-  const prefix = isLate ? 'Kubernetes nodes are not empty in time. ' : '';
+  const prefix = isLate ? 'Kubernetes nodes were not drained in time. ' : '';
   return { why: { ...why, message: prefix + why.message }, isLate };
 }
 

@@ -69,8 +69,8 @@ export async function readKubernetesShutdown(
   guests: HostGuests,
 ): Promise<KubernetesShutdown> {
   const { host, bound } = guests;
-  // A Waiting host has no drained Kubernetes nodes, so skip its movable guests. A Draining host may have
-  // drained nodes, because a host can go back from Drained to Draining.
+  // No Kubernetes node on a Waiting host is drained yet, so skip its movable guests. On a Draining host, some
+  // Kubernetes nodes may already be drained, because a host can go back from Drained to Draining.
   const unbound = host.state === 'Waiting' ? [] : guests.unbound;
   if (bound.length + unbound.length + kubeletsOn(context, host.name).length === 0) return NO_SHUTDOWN;
   const result = await orFailure(examine(context, { ...guests, unbound }));

@@ -105,7 +105,7 @@ function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefin
   // Assume that any backup task on the node may hold the guest's lock. A multi-guest backup task has no VMID.
   const isBackupRunning = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
   if (isBackupRunning || activeTask !== undefined || !TASK_LOCKS.test(lock)) return undefined;
-  return `no task of it runs, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
+  return `it has no running task, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
 }
 
 /**

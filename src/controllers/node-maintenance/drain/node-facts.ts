@@ -33,7 +33,7 @@ export function whyPaused(
   const window = windowState(windows, now);
   if (suspend) return { reason: 'Suspended', message: 'The maintenance is suspended.' };
   if (window.kind === 'Closed') {
-    const message = `Outside its windows, the next opens at ${formatTime(window.opens)}.`;
+    const message = `No window is open. The next one opens at ${formatTime(window.opens)}.`;
     const warnings = windows
       .flatMap(({ schedule }) => scheduleWarning(schedule) ?? [])
       .map((warning) => `Check spec.windows: ${warning}`);

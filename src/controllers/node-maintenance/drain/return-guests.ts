@@ -44,7 +44,7 @@ export async function returnGuests(
     node: name,
     entry: inState(node, 'Done', context.clock.now(), { notes: message === undefined ? [] : [message] }),
     change: ({ away: _, awayFrom: __, ...status }) => status,
-    event: `The guests of ${name} have returned as far as they can.`,
+    event: `All guests that can return to ${name} have returned.`,
     requeueMs: IMMEDIATE_REQUEUE_MS,
   });
 }

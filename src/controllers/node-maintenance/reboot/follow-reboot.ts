@@ -109,5 +109,5 @@ export async function failNode(
 }
 
 function describeOldKernel({ name, kernelAfter, kernelInstalled }: MaintainedNode): string {
-  return `It booted ${kernelAfter} again although ${kernelInstalled} is installed, so the operator reboots it for no other kernel. If the old kernel is pinned, run \`proxmox-boot-tool kernel unpin\` on ${name}; otherwise \`proxmox-boot-tool refresh\` says what is wrong. Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.`;
+  return `It booted ${kernelAfter} again although ${kernelInstalled} is installed, so the operator stops rebooting it for new kernels. If the old kernel is pinned, run \`proxmox-boot-tool kernel unpin\` on ${name}; otherwise \`proxmox-boot-tool refresh\` says what is wrong. Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.`;
 }

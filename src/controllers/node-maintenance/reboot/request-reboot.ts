@@ -267,7 +267,7 @@ export function describeReboot(node: string, shutDown: readonly number[], { gues
   const more = present([
     shutDown.length > 0 && `shuts down guests that cannot leave: ${list(shutDown)}`,
     movedByHa.length > 0 &&
-      `leaves it to HA to move guests away first: ${list(movedByHa.map(({ vmid }) => vmid))}`,
+      `relies on HA to move guests away first: ${list(movedByHa.map(({ vmid }) => vmid))}`,
   ]);
   return more.length === 0 ? `${node} is empty and reboots.` : `${node} reboots, and ${more.join('; it ')}.`;
 }

@@ -156,7 +156,7 @@ export function checkDrainTimeout(
 ): WaitReason | undefined {
   if (drainTime === undefined || now - Date.parse(drainTime) <= drainTimeoutMs) return undefined;
   const left = guestsLeft === undefined ? '' : `, ${guestsLeft} guests are left`;
-  return { reason: 'GuestsLeft', message: `${name} is not empty in time${left}.` };
+  return { reason: 'GuestsLeft', message: `${name} was not drained in time${left}.` };
 }
 
 /** Returns what keeps guests on the node, or undefined if all can leave. */

@@ -91,7 +91,7 @@ function missingPrivileges({ missingPrivileges, seesAllGuests }: RebootPrecondit
 }
 
 function otherMaintenance({ othersNodes: [other] }: RebootPreconditions) {
-  return other && `NodeMaintenance '${other.by}' has ${other.name}, and one node at a time may be down.`;
+  return other && `NodeMaintenance '${other.by}' has ${other.name}, and only one node may be down at a time.`;
 }
 
 function absentNodes(preconditions: RebootPreconditions) {
@@ -140,7 +140,7 @@ function busyHa({ cluster: { guests, ha } }: RebootPreconditions) {
     .sort((one, other) => one.vmid - other.vmid)
     .map((guest) => `${guest.vmid} (${guest.ha?.state})`);
   if (busy.length > 0) return `Proxmox HA is busy with guests: ${abbreviateList(busy)}.`;
-  return managed.length > 0 && ha.hold !== undefined && `Proxmox HA moves no guest now: ${ha.hold}.`;
+  return managed.length > 0 && ha.hold !== undefined && `Proxmox HA cannot move guests now: ${ha.hold}.`;
 }
 
 function tasks({ node, impact, foreignMigrations }: RebootPreconditions) {

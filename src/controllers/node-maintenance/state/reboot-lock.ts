@@ -31,9 +31,12 @@ type Owner = Pick<MaintenanceContext, 'record' | 'clusters'>;
 
 /**
  * Returns the lock's ID if the lock belongs to this maintenance. The ID is normally the maintenance's UID. A
- * restored or recreated maintenance has a new UID, so the lock is also compared with its status and its
- * PveCluster. A matching name alone is not enough, because another Kubernetes cluster may have a maintenance
- * with the same name.
+ * restored or recreated maintenance has a new UID, so it also owns the lock in these cases:
+ * - The lock's ID and node match `status.hold`.
+ * - The lock has the maintenance's name, and its node and time match `status.reboot`.
+ * - The lock has the maintenance's name and the UID of the maintenance's PveCluster.
+ *
+ * The name alone is not enough, because another Kubernetes cluster may use the same name.
  */
 export function ownLockId({ record, clusters }: Owner, comment: string): string | undefined {
   const {
@@ -134,7 +137,7 @@ export async function whyLocked(
  * Reports another holder's unfinished reboot, which matters even if no node needs maintenance. There are two
  * cases:
  * - The lock is abandoned.
- * - The holder has this maintenance's name. The holder may then be this same maintenance, before it was
+ * - The holder has this maintenance's name. This maintenance may have taken the lock itself and then been
  *   restored from a backup without its status.
  */
 export async function whyUnfinished(

@@ -349,13 +349,13 @@ const REFUSED: readonly (readonly [BlockKind, string, Situation])[] = [
   ],
   [
     'CpuIncompatible',
-    'it may not run on the CPU of pve2: its CPU type is default, and it is another model than that of its node',
+    'it may not run on the CPU of pve2: its CPU type is default, and the two nodes have different CPU models',
     { guest: withCpu('Default'), source: ARM, target: { ...ARM, cpuModel: 'Cortex-A76' } },
   ],
   [...NO_ROOM, { guest: needing({ hugepages: 'Any' }), target: { memoryUsedGib: 97 } }],
   [
     'CpuIncompatible',
-    'it may not run on the CPU of pve2: its CPU type is host, and it is another model than that of its node',
+    'it may not run on the CPU of pve2: its CPU type is host, and the two nodes have different CPU models',
     { guest: host, target: { cpuModel: 'Other' } },
   ],
   [

@@ -358,7 +358,7 @@ describe('planCslb', () => {
         ),
       });
       expect(planCslb(pairs, settings()).exhausted).to.equal(
-        'CSLB finds no node that should give guests: none weighs more than mean 160 + deviation 69, ' +
+        'CSLB finds no overloaded node: none weighs more than mean 160 + deviation 69, ' +
           'and with 4 nodes, at most one ever can',
       );
     });

@@ -157,7 +157,7 @@ describe('the problems of a placement', () => {
       'a node that is in no domain',
       { domains: ROOMS.slice(1), rules: [rule('Spread', [101, 102], { acrossDomains: true })] },
       [],
-      'NoGuests: domains leave out nodes, which get no guests of rules across domains: pve1, pve2',
+      'NoGuests: domains leave out nodes, which rules across domains therefore cannot use: pve1, pve2',
     ],
     [
       'guests together that are pinned to different nodes',
@@ -211,7 +211,7 @@ describe('the problems of a placement', () => {
       'a node to be drained that is excluded',
       { drainNodes: ['pve4'] },
       [],
-      'Conflict: drainNodes has nodes that exclusions.nodes also has, so no guest may leave them: pve4',
+      'Conflict: drainNodes has nodes that are also in exclusions.nodes, so no guest may leave them: pve4',
     ],
   ];
   for (const [what, placement, rules, problem] of cases) {
@@ -258,7 +258,7 @@ describe('the problems of a placement', () => {
     });
     const plan = makePlan(model, wanted);
     expect(plan.exhausted).to.equal(
-      'drainNodes has nodes that exclusions.nodes also has, so no guest may leave them: pve1, pve2',
+      'drainNodes has nodes that are also in exclusions.nodes, so no guest may leave them: pve1, pve2',
     );
     expect(makePlan({ ...model, nodes: model.nodes.toReversed() }, wanted)).to.deep.equal(plan);
   });

@@ -133,7 +133,7 @@ describe('average loads', () => {
       expect(planFor(uneven, 1)).to.deep.include({
         balanced: undefined,
         migrations: [],
-        undecided: 'The loads of the nodes are known for 1m, and are compared once it is 5m',
+        undecided: 'The load history covers 1m, and comparing nodes needs 5m',
       });
       expect(planFor(uneven, 5).migrations).to.have.length(1);
     });

@@ -143,7 +143,7 @@ describe('kubectl cslb', () => {
       ['120', 'is left alone until 2026-01-08T01:00:00Z, because its last migrations failed (2).'],
       ['121', 'from pve1 to pve2, ended 2h ago (Failed): No bridge vmbr7.'],
       ['130', 'Guest 130 is migrating from pve1 to pve2 (Running, 40%).'],
-      ['999', 'It may be among the guests that are only counted: Locked (3).'],
+      ['999', 'It may be among the guests that are counted but not listed: Locked (3).'],
     ] as const) {
       it(`explains guest ${vmid}`, async () => {
         const { stdout } = await run('why', vmid);

@@ -64,11 +64,11 @@ describe('the flags of cslb operator', () => {
     [['--leader-election-id', 'No Name'], /name of a Lease, not 'No Name'/],
     [
       ['--leader-election-lease-duration', '15'],
-      /--leader-election-lease-duration is a duration such as 15s/,
+      /--leader-election-lease-duration must be a duration such as 15s/,
     ],
-    [['--health-address', '8081'], /--health-address is an address such as :8081/],
-    [['--metrics-address', 'example.com:80'], /--metrics-address is an address/],
-    [['--metrics-address', ':70000'], /--metrics-address is an address/],
+    [['--health-address', '8081'], /--health-address must be an address such as :8081/],
+    [['--metrics-address', 'example.com:80'], /--metrics-address must be an address/],
+    [['--metrics-address', ':70000'], /--metrics-address must be an address/],
     [['--unknown'], /unknown/i],
   ];
   for (const [args, message] of wrong) {

@@ -239,7 +239,7 @@ describe('a guest with an open entry', () => {
     world.editStatus('other', (status) => ({ ...status, migrations: [open] }));
     await world.run(50_000);
     expect(world.proxmox.requests.map(({ vmid }) => vmid)).to.deep.equal([100]);
-    expect(messages(world)).to.match(/200.*is not over/);
+    expect(messages(world)).to.match(/200.*has not finished/);
   });
 });
 

@@ -224,7 +224,9 @@ describe('a Kubernetes node whose guest is in doubt', () => {
   it('is left alone when its providerID names another guest', async () => {
     const spec = { providerID: 'proxmox://lab/777' };
     const doubt = await doubtful((world) => world.addNode('worker-101', 101, { spec }));
-    expect(doubt).to.include("'proxmox://lab/777' names another guest").and.to.include('guest 101');
+    expect(doubt)
+      .to.include("'proxmox://lab/777' conflicts with its system UUID")
+      .and.to.include('guest 101');
   });
 
   it('is left alone when no guest has its system UUID', async () => {

@@ -84,7 +84,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
   it('leaves it to a user to delete pods that nothing would start again', async () => {
     const world = worldWithWorker();
     addPod(world.api, 'by-hand', 'worker-1', { owner: null });
-    await expectUntouched(world, 'delete them: shop/by-hand');
+    await expectUntouched(world, 'Delete them: shop/by-hand');
     expect(messageOf(world, 'Stalled')).to.include('`kubectl delete pod --namespace shop by-hand`');
   });
 

@@ -273,7 +273,7 @@ describe('Proxmox client: responses', () => {
     const error = await operatorError(client().get('/version'));
 
     expect(error.code).to.equal('UnexpectedAnswer');
-    expect(error.message).to.contain('not HTTP');
+    expect(error.message).to.contain('not valid HTTP');
   });
 
   it('reads as much as 10,000 guests take', async () => {

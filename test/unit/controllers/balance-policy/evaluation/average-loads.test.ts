@@ -60,7 +60,7 @@ describe('a policy with the strategy Optimize', () => {
     const world = await evaluated({ strategy: 'Optimize' }, { forMinutes: 1 });
 
     expect(conditionOf(world, 'Balanced')).to.equal('Unknown DataIncomplete');
-    expect(messageOf(world, 'Ready')).to.include('The loads of the nodes are known for 1m');
+    expect(messageOf(world, 'Ready')).to.include('The load history covers 1m');
   });
 
   describe('for an imbalance of a moment ago', () => {

@@ -9,7 +9,7 @@ describe('the Event of a reboot', () => {
   it('calls a node empty only if it is', () => {
     expect(describeReboot('pve3', [], model)).to.equal('pve3 is empty and reboots.');
     expect(describeReboot('pve2', [102], model)).to.equal(
-      'pve2 reboots, and shuts down guests that cannot leave: 102; it leaves it to HA to move guests away first: 101.',
+      'pve2 reboots, and shuts down guests that cannot leave: 102; it relies on HA to move guests away first: 101.',
     );
   });
 });

@@ -153,14 +153,14 @@ const OBSTACLES: readonly Obstacle[] = [
     arrange: ({ proxmox }) => proxmox.addGuest(300, 'pve3', { lock: 'backup' }),
     clear: ({ proxmox }) => proxmox.addGuest(300, 'pve3'),
     reason: 'GuestsLeft',
-    message: 'locked (backup); no task of it runs, so remove the lock: `qm unlock 300`',
+    message: 'locked (backup); it has no running task, so remove the lock: `qm unlock 300`',
   },
   {
     title: 'a hibernation has left a lock on a guest',
     arrange: ({ proxmox }) => proxmox.addGuest(300, 'pve3', { lock: 'suspending' }),
     clear: ({ proxmox }) => proxmox.addGuest(300, 'pve3'),
     reason: 'GuestsLeft',
-    message: 'locked (suspending); no task of it runs, so remove the lock: `qm unlock 300`',
+    message: 'locked (suspending); it has no running task, so remove the lock: `qm unlock 300`',
   },
   {
     title: 'a guest is paused, which its reboot would end',
