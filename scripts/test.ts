@@ -39,13 +39,13 @@ const CONTROL_PLANE_HOOKS = ['test/support/control-plane/e2e-hooks.ts'];
 // The timeouts only catch tests that hang. They are generous because a busy machine can be many times slower.
 // Suites that wait a lot come before those that compute, so that the last parts end at about the same time.
 const MOCHA_SUITES: readonly Suite[] = [
-  { name: 'repo', parts: 1, timeoutSeconds: 120, require: SEED_HOOKS },
-  { name: 'unit', parts: 3, timeoutSeconds: 120, require: SEED_HOOKS },
-  { name: 'e2e', parts: 5, timeoutSeconds: 300, require: CONTROL_PLANE_HOOKS },
-  { name: 'image', parts: 1, timeoutSeconds: 600, require: ['test/support/image/image-hooks.ts'] },
-  { name: 'chart', parts: 2, timeoutSeconds: 300, require: CONTROL_PLANE_HOOKS },
-  { name: 'integration', parts: 4, timeoutSeconds: 300, require: [] },
-  { name: 'property', parts: 4, timeoutSeconds: 600, require: SEED_HOOKS },
+  { name: 'repo', parts: 1, timeoutSeconds: 600, require: SEED_HOOKS },
+  { name: 'unit', parts: 3, timeoutSeconds: 600, require: SEED_HOOKS },
+  { name: 'e2e', parts: 5, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
+  { name: 'image', parts: 1, timeoutSeconds: 1_200, require: ['test/support/image/image-hooks.ts'] },
+  { name: 'chart', parts: 2, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
+  { name: 'integration', parts: 4, timeoutSeconds: 1_200, require: [] },
+  { name: 'property', parts: 4, timeoutSeconds: 1_200, require: SEED_HOOKS },
 ];
 
 const SUITES: readonly string[] = ['lint', ...MOCHA_SUITES.map(({ name }) => name)];

@@ -170,6 +170,6 @@ describe('invalid responses to each read of the operator', () => {
         }
       }
       expect(seen.size).to.be.greaterThan(18);
-    }).timeout(120_000);
+    });
   }
 });

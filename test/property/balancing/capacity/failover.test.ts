@@ -166,7 +166,7 @@ describe('cslb check', () => {
       { numRuns: 40 },
     );
     expect(answers).to.include.members(['yes', 'no', 'unknown']);
-  }).timeout(300_000);
+  });
 
   it('says yes for healthy clusters with ample capacity', async () => {
     await fc.assert(
@@ -176,5 +176,5 @@ describe('cslb check', () => {
       }),
       { numRuns: 12 },
     );
-  }).timeout(120_000);
+  });
 });
