@@ -49,9 +49,12 @@ const MOCHA_SUITES: readonly Suite[] = [
 ];
 
 const SUITES: readonly string[] = ['lint', ...MOCHA_SUITES.map(({ name }) => name)];
+/** These suites run completely in the core tier. */
+const CORE_ONLY_SUITES: readonly string[] = ['lint', 'repo'];
 
 function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[] {
-  if (name === 'lint') return tier === 'extended' ? [] : [{ suite: name, title: name, run: runLintSuite }];
+  if (tier === 'extended' && CORE_ONLY_SUITES.includes(name)) return [];
+  if (name === 'lint') return [{ suite: name, title: name, run: runLintSuite }];
   return MOCHA_SUITES.filter((suite) => suite.name === name).flatMap((suite) => {
     const all = splitIntoParts(
       filesOfTier(testFiles(suite), tier),
@@ -60,7 +63,12 @@ function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[]
     return all.map((files, index) => ({
       suite: name,
       title: all.length === 1 ? name : `${name}, part ${index + 1} of ${all.length}`,
-      run: (output) => runMochaSuite(suite, { files, tier, mochaOptions }, output),
+      run: (output) =>
+        runMochaSuite(
+          suite,
+          { files, tier: CORE_ONLY_SUITES.includes(name) ? undefined : tier, mochaOptions },
+          output,
+        ),
     }));
   });
 }
