@@ -14,6 +14,7 @@ export interface LoadResult {
   readonly metricsBytes: number;
   /** The operator's total CPU time during the measurement, divided by the number of evaluations. */
   readonly cpuMsPerEvaluation: number;
+  readonly requestsPerEvaluation: number;
   readonly evaluations: number;
 }
 
@@ -52,11 +53,13 @@ export async function measureLoad(
     }
     const scrape = async () =>
       (await fetch(`http://127.0.0.1:${operator.portOf('/metrics')}/metrics`)).text();
-    const before = { cpu: cpuSeconds(operator.pid), evaluations: evaluationsIn(await scrape()) };
+    const before = { cpu: cpuSeconds(operator.pid), metrics: await scrape() };
     await sleep(WINDOW_MS);
     const cpu = cpuSeconds(operator.pid) - before.cpu;
     const metrics = await scrape();
-    const evaluations = evaluationsIn(metrics) - before.evaluations;
+    const increase = (prefix: string) => sumOf(metrics, prefix) - sumOf(before.metrics, prefix);
+    // Each reconcile of a policy that migrates nothing is one evaluation.
+    const evaluations = increase('controller_runtime_reconcile_total{controller="balance');
     const memory = memoryMiB(operator.pid);
     return {
       clusters,
@@ -64,6 +67,7 @@ export async function measureLoad(
       peakMemoryMiB: memory.peak,
       metricsBytes: Buffer.byteLength(metrics),
       cpuMsPerEvaluation: (cpu * 1000) / evaluations,
+      requestsPerEvaluation: increase('pve_cslb_proxmox_requests_total') / evaluations,
       evaluations,
     };
   } finally {
@@ -84,11 +88,9 @@ function ordinaryCluster(name: string): ScenarioDocument {
   return { ...skewedCluster(name), guests };
 }
 
-/** Counts evaluations. A policy with nothing to migrate is evaluated once per reconcile. */
-function evaluationsIn(metrics: string): number {
+/** Adds up the samples whose name and labels start with `prefix`. */
+function sumOf(metrics: string, prefix: string): number {
   let sum = 0;
-  for (const [name, value] of parseSamples(metrics)) {
-    if (name.startsWith('controller_runtime_reconcile_total{controller="balance')) sum += value;
-  }
+  for (const [name, value] of parseSamples(metrics)) if (name.startsWith(prefix)) sum += value;
   return sum;
 }

@@ -73,6 +73,7 @@ async function measureClusters(
     [`memory, ${name}, MiB`, result.memoryMiB.toFixed(0), isOne ? '100' : '180'],
     [`memory at most, ${name}, MiB`, result.peakMemoryMiB.toFixed(0), ''],
     [`/metrics, ${name}, kB`, (result.metricsBytes / 1000).toFixed(0), isOne ? '' : '500'],
+    [`requests an evaluation, ${name}`, result.requestsPerEvaluation.toFixed(1), ''],
     [`CPU ms an evaluation, ${name} (${result.evaluations})`, result.cpuMsPerEvaluation.toFixed(1), '15'],
   ];
 }
