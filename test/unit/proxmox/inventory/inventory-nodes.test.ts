@@ -172,7 +172,7 @@ describe('inventory', () => {
       expect(node(inventory, 'pve1')?.availability).to.equal('Online');
       expect(node(inventory, 'pve3'))
         .to.have.property('detail')
-        .that.includes('if pve1 was asked')
+        .that.includes('if the endpoint is pve1')
         .and.not.includes('pvestatd');
     });
 

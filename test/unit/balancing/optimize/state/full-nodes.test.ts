@@ -47,7 +47,7 @@ describe('a node above relieveAbove', () => {
 
     expect(plan).to.deep.include({ balanced: false, migrations: [] });
     expect(plan.exhausted).to.equal(
-      'Optimize finds no migration that helps, although pve1 uses 92.0% of its memory (relieveAbove is 90.0%); of the guests: 1 × pve2 has no room for its memory, 1 × it would push every target above relieveAbove',
+      'Optimize finds no migration that helps, although pve1 uses 92.0% of its memory (relieveAbove is 90.0%); of the guests: 1 × it would push every target above relieveAbove, 1 × pve2 has no room for its memory',
     );
   });
 
