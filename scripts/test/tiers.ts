@@ -56,7 +56,6 @@ export const EXTENDED_FILES: readonly string[] = [
   'test/e2e/kubernetes-nodes.test.ts',
   'test/e2e/kubernetes-reflector.test.ts',
   'test/e2e/kubernetes-status-writer.test.ts',
-  'test/e2e/older-crds.test.ts',
   'test/e2e/operator-bad-input.test.ts',
   'test/e2e/operator-conflicts.test.ts',
   'test/e2e/operator-drains.test.ts',
