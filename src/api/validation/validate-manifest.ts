@@ -1,7 +1,7 @@
 import type { Fields } from '../../lib/fields.ts';
 import { isRecord } from '../../lib/is-record.ts';
 import type { BalancePolicy, BalancePolicyStatus } from '../generated/balance-policy.ts';
-import type { NodeMaintenance } from '../generated/node-maintenance.ts';
+import type { NodeMaintenance, NodeMaintenanceStatus } from '../generated/node-maintenance.ts';
 import type { PveCluster } from '../generated/pve-cluster.ts';
 import { API_VERSION } from '../resource.ts';
 import { KINDS, type Kind, kindSchema, manifestSchema } from './crd-schema.ts';
@@ -59,12 +59,17 @@ function invalid(path: string, message: string): Validation<never> {
  * Reads a status that another version of cslb may have stored. Drops fields that this version does not know,
  * as the API server does. Undefined if the status does not fit the CRD.
  */
-export function readPolicyStatus(value: unknown): BalancePolicyStatus | undefined {
-  const schema = kindSchema('BalancePolicy').properties?.status;
-  if (schema === undefined) throw new Error('The CRD of BalancePolicy has no status.');
+export function readStatus<K extends keyof Statuses>(kind: K, value: unknown): Statuses[K] | undefined {
+  const schema = kindSchema(kind).properties?.status;
+  if (schema === undefined) throw new Error(`The CRD of ${kind} has no status.`);
   const status = withoutUnknownFields(schema, value);
   // Safe: the type is generated from the schema.
-  return schemaViolations(schema, status).length === 0 ? (status as BalancePolicyStatus) : undefined;
+  return schemaViolations(schema, status).length === 0 ? (status as Statuses[K]) : undefined;
+}
+
+interface Statuses {
+  readonly BalancePolicy: BalancePolicyStatus;
+  readonly NodeMaintenance: NodeMaintenanceStatus;
 }
 
 function withoutUnknownFields(schema: StructuralSchema, value: unknown): unknown {

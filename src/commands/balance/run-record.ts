@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
-import { readPolicyStatus } from '../../api/validation/validate-manifest.ts';
+import { readStatus } from '../../api/validation/validate-manifest.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { parseFields } from '../../lib/fields.ts';
@@ -69,7 +69,7 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
 function parseStateFile(text: string | undefined, name: string) {
   if (!text) return undefined;
   const { version, identity, uid, runs, status: stored } = parseFields(text);
-  const status = readPolicyStatus(stored);
+  const status = readStatus('BalancePolicy', stored);
   const isRecord = version === 1 && typeof identity === 'string' && typeof uid === 'string';
   if (isRecord && typeof runs === 'number' && status) return { version, identity, uid, runs, status };
   const message = `${name}: is not a valid cslb state file. If no migration is running, remove the file.`;
