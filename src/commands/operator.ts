@@ -149,6 +149,7 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
     instance,
     ...(io.env.POD_NAMESPACE && { ownPod: { namespace: io.env.POD_NAMESPACE, name: instance } }),
     namespaces: flags.namespaces,
+    checkpointConfigMap: flags.checkpointConfigMap,
     ...(flags.nodeLabels && { nodeLabels: flags.nodeLabels }),
     ...(flags.evictsPodsFor && { evictsPodsFor: flags.evictsPodsFor }),
     clock,

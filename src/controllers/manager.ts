@@ -15,6 +15,7 @@ import type { MigrationObserver } from './balance-policy/migration-observer.ts';
 import type { ControllerDependencies } from './dependencies.ts';
 import { createNodeAccess, type NodeAccessOptions } from './kubernetes-nodes/access/node-access.ts';
 import type { ProbedCluster } from './node-maintenance/reboot/orphaned-reboot.ts';
+import type { CheckpointOptions, CheckpointStore } from './node-maintenance/state/checkpoint-store.ts';
 import { createMaintenanceMemories } from './node-maintenance/state/maintenance-memory.ts';
 import { createObjectMemories } from './object-memory.ts';
 import { createClusterDirectory } from './physical-cluster/cluster-directory.ts';
@@ -24,7 +25,8 @@ import type { Caches, DependentCache } from './triggers.ts';
 
 export interface OperatorOptions
   extends Pick<ControllerDependencies, 'planner' | 'clock' | 'random' | 'graceSignal'>,
-    Pick<NodeAccessOptions, 'client' | 'openKubernetes' | 'nodeLabels' | 'evictsPodsFor' | 'ownPod'> {
+    Pick<NodeAccessOptions, 'client' | 'openKubernetes' | 'nodeLabels' | 'evictsPodsFor' | 'ownPod'>,
+    Pick<CheckpointOptions, 'checkpointConfigMap'> {
   readonly openProxmox: OpenProxmox;
   /** The pod's name, which identifies this process in Events. */
   readonly instance: string;
@@ -52,6 +54,8 @@ type ControllerName = (typeof CONTROLLERS)[number];
 export interface Controller extends Pick<ControllerOptions, 'name' | 'queue' | 'deadline' | 'reconcile'> {
   /** Whether the controller starts only after the BalancePolicy and NodeMaintenance caches have synced. */
   readonly waitsForPeers: boolean;
+  /** Runs on a graceful shutdown, after all controllers have stopped and while connections are still open. */
+  finish?(): Promise<void>;
   /** Releases the controller's resources. Called after all controllers have stopped. */
   close?(): Promise<void>;
 }
@@ -89,7 +93,10 @@ const EVENTS_FLUSH_TIMEOUT_MS = 3_000;
 /** The shared state from which each controller is built. */
 export type Manager = ReturnType<typeof createManager>;
 
-export function createManager(options: OperatorOptions, caches: Caches) {
+export function createManager(
+  options: OperatorOptions & { readonly checkpoints: CheckpointStore },
+  caches: Caches,
+) {
   const { client, clock, random, logger, graceSignal, instance, planner } = options;
   const maintenanceMemories = createMaintenanceMemories();
   const dependencies: ControllerDependencies = {
@@ -167,6 +174,8 @@ export async function runControllers(manager: Manager, controllers: readonly Con
 
   try {
     await Promise.all(controllers.map(run));
+    if (!manager.options.graceSignal.aborted)
+      for (const controller of controllers) await controller.finish?.();
   } finally {
     await manager.dependencies.events.stop(EVENTS_FLUSH_TIMEOUT_MS);
     for (const controller of controllers) await controller.close?.();

@@ -13,6 +13,8 @@ import { createPolicyController } from './balance-policy/controller.ts';
 import { createKubernetesNodesController } from './kubernetes-nodes/controller.ts';
 import { createManager, type OperatorOptions, runControllers } from './manager.ts';
 import { createMaintenanceController } from './node-maintenance/controller.ts';
+import { withStalledOrphans } from './node-maintenance/state/checkpoint.ts';
+import { createCheckpointStore } from './node-maintenance/state/checkpoint-store.ts';
 import { createObjectCache } from './object-cache.ts';
 import { createClusterController } from './pve-cluster/controller.ts';
 import { createSchemaAwareClient } from './schema-aware-client.ts';
@@ -26,6 +28,9 @@ const CONTROLLER_FACTORIES = [
   createMaintenanceController,
   createKubernetesNodesController,
 ];
+
+/** How often a failed read or write of the maintenances' checkpoints is repeated. */
+const CHECKPOINT_RETRY_MS = 30_000;
 
 export interface KindReadiness {
   readonly kind: string;
@@ -55,6 +60,7 @@ export function createOperator(options: OperatorOptions) {
     maintenances: cacheOf<StoredMaintenance>(NODE_MAINTENANCES, true),
   };
   const { clusters, policies, maintenances } = caches;
+  const checkpoints = createCheckpointStore(options);
 
   function readinessOf(kind: string, problem?: string): KindReadiness {
     const missing = schemas.missing(kind);
@@ -66,15 +72,25 @@ export function createOperator(options: OperatorOptions) {
     for (const cache of [clusters, policies, maintenances]) cache.start(signal);
     await Promise.all([clusters.waitForSync(signal), schemas.refresh(signal)]);
     await elector?.acquire(signal);
+    // Read the checkpoints only as the leader, because the previous leader may write them until then.
+    await checkpoints.sync(signal);
+  }
+
+  async function keepCheckpointsInSync(): Promise<void> {
+    while (options.checkpointConfigMap) {
+      await clock.sleep(CHECKPOINT_RETRY_MS, signal);
+      await checkpoints.sync(signal);
+    }
   }
 
   async function runUntilStopped(): Promise<void> {
     if (!(await resolvesBeforeAbort(prepare(), signal))) return;
-    const manager = createManager({ ...options, client, signal, graceSignal }, caches);
-    await runControllers(
-      manager,
-      CONTROLLER_FACTORIES.map((create) => create(manager)),
-    );
+    const manager = createManager({ ...options, client, signal, graceSignal, checkpoints }, caches);
+    const controllers = CONTROLLER_FACTORIES.map((create) => create(manager));
+    await Promise.all([
+      runControllers(manager, controllers),
+      resolvesBeforeAbort(keepCheckpointsInSync(), signal),
+    ]);
   }
 
   return {
@@ -106,9 +122,10 @@ export function createOperator(options: OperatorOptions) {
       ];
     },
 
-    /** These three functions list the cached objects. */
+    /** These two functions list the cached objects. */
     policies: policies.list,
     clusters: clusters.list,
-    maintenances: maintenances.list,
+    /** Lists the cached maintenances, and the deleted ones that the operator cannot clean up after. */
+    maintenances: () => withStalledOrphans(maintenances.list(), checkpoints.list(), clock.now()),
   };
 }

@@ -90,6 +90,8 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
     readonly memory?: StatusMemory<S>;
     /** A final change that is applied to the status before every write. */
     readonly beforeWrite?: StatusChangeOf<S>;
+    /** Called after every successful `store` and `storeWithRetry`, even if the write was skipped. */
+    readonly onStored?: (object: T) => Promise<void>;
   },
 ): FinalizerRecord<T, S> {
   const { client, kind, clock, random, logger, signal, graceSignal } = options;
@@ -113,10 +115,12 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
     },
     async store(change) {
       const status = prepareForWrite(change(statusOf(object)));
-      if (statusEquals(status, written)) return;
-      object = remembered(
-        await writeStatus({ client, kind, object, status, fieldManager: FIELD_MANAGER, signal }),
-      );
+      if (!statusEquals(status, written)) {
+        object = remembered(
+          await writeStatus({ client, kind, object, status, fieldManager: FIELD_MANAGER, signal }),
+        );
+      }
+      await options.onStored?.(object);
     },
     async storeWithRetry(change) {
       const stored = await persistStatusChange({
@@ -138,6 +142,7 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
         throw new OperatorError('ObjectGone', `${kind.kind} '${namespace}/${name}' was deleted`);
       }
       object = remembered(stored);
+      await options.onStored?.(object);
     },
   };
   return Object.assign(recordOf(backend, clock), {

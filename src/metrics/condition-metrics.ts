@@ -21,7 +21,7 @@ export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatu
 /** The gauges for the conditions of each NodeMaintenance. */
 export const MAINTENANCE_GAUGES: StatusGauges<NodeMaintenanceStatus> = {
   pve_cslb_maintenance_condition: {
-    help: 'The status of the condition of the NodeMaintenance: 1 is True, 0 is False, -1 is Unknown; absent if the condition is not set.',
+    help: 'The status of the condition of the NodeMaintenance: 1 is True, 0 is False, -1 is Unknown; absent if the condition is not set. Stalled is also 1 for a deleted maintenance that needs a manual cleanup.',
     labels: ['condition'],
     read: ({ conditions }) => conditionSamples(MAINTENANCE_CONDITIONS, conditions),
   },

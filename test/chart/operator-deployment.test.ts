@@ -88,11 +88,12 @@ describe('the pods of the operator chart', () => {
     });
   });
 
-  it('know their name and namespace', async () => {
+  it('know their name, their namespace and their checkpoints', async () => {
     const { container } = await renderOperator();
     expect(container.env).to.deep.equal([
       { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
       { name: 'POD_NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
+      { name: 'CHECKPOINT_CONFIGMAP', value: 'pve-cslb-system/pve-cslb-operator-checkpoints' },
     ]);
   });
 
@@ -222,7 +223,7 @@ describe('the pods of the operator chart', () => {
     expect(spec.template.metadata.labels).to.include({ 'sidecar.istio.io/inject': 'false' });
     expect(deployment.metadata.annotations).to.include({ 'reloader.stakater.com/auto': 'true' });
     const extra = objects.filter(({ kind }) => kind === 'ConfigMap').map(({ metadata }) => metadata.name);
-    expect(extra).to.have.members(['lab-extra', 'pve-balancer-text']);
+    expect(extra).to.have.members(['lab-extra', 'pve-balancer-checkpoints', 'pve-balancer-text']);
   });
 
   it('accept tolerations, affinity, priority and image pull Secrets', async () => {

@@ -139,12 +139,14 @@ describe('the charts, installed with their defaults on a real API server,', () =
     ]);
   });
 
-  it('give it a Lease in its own namespace besides', async () => {
+  it('give it a Lease and its checkpoints in its own namespace besides', async () => {
     const elsewhere = await rightsIn('proxmox');
     const added = (await rightsIn(SYSTEM)).filter((right) => !elsewhere.includes(right));
     expect(added).to.have.members([
       'leases.coordination.k8s.io [] [] [create]',
       `leases.coordination.k8s.io [] [${OPERATOR}] [get update]`,
+      `configmaps [] [${OPERATOR}-checkpoints] [get patch]`,
+      `namespaces [] [${SYSTEM}] [get]`,
     ]);
   });
 

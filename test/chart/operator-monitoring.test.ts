@@ -272,7 +272,14 @@ describe('the dashboard of the operator chart', () => {
   );
 
   it('comes in a ConfigMap that the sidecar of Grafana finds', async () => {
-    const map = await find('ConfigMap', { metrics: { grafanaDashboard: { enabled: true } } });
+    const objects = await renderChart({
+      chart: CHART,
+      values: { metrics: { grafanaDashboard: { enabled: true } } },
+    });
+    const map = objectOf(
+      objects.filter(({ metadata }) => !metadata.name.endsWith('-checkpoints')),
+      'ConfigMap',
+    );
     expect(map.metadata.labels).to.include({ grafana_dashboard: '1' });
     const { 'pve-cslb.json': text = '' } = map.data as Readonly<Record<string, string>>;
     expect(JSON.parse(text)).to.deep.equal(dashboard);

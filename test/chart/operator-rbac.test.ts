@@ -70,10 +70,11 @@ async function bound(values: object): Promise<ReadonlyMap<string, readonly Rule[
 
 describe('the permissions that the operator chart gives the operator', () => {
   const LEADS = `${NAMESPACE}/pve-cslb-operator:leader-election`;
+  const CLEANS = `${NAMESPACE}/pve-cslb-operator:cleanup`;
 
   it('are those it needs, in every namespace, and those on its Lease', async () => {
     const rights = await bound({});
-    expect([...rights.keys()]).to.have.members(['/pve-cslb-system:pve-cslb-operator', LEADS]);
+    expect([...rights.keys()]).to.have.members(['/pve-cslb-system:pve-cslb-operator', LEADS, CLEANS]);
     expect(rights.get('/pve-cslb-system:pve-cslb-operator')).to.deep.equal([...RULES, LIST_NODES]);
     expect(rights.get(LEADS)).to.deep.equal([
       { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['create'] },
@@ -86,12 +87,25 @@ describe('the permissions that the operator chart gives the operator', () => {
     ]);
   });
 
+  it('include its own namespace and its checkpoints, by name', async () => {
+    expect((await bound({})).get(CLEANS)).to.deep.equal([
+      {
+        apiGroups: [''],
+        resources: ['configmaps'],
+        resourceNames: ['pve-cslb-operator-checkpoints'],
+        verbs: ['get', 'patch'],
+      },
+      { apiGroups: [''], resources: ['namespaces'], resourceNames: [NAMESPACE], verbs: ['get'] },
+    ]);
+  });
+
   it('are those in the watched namespaces and nowhere else, if they are named', async () => {
     const rights = await bound({ watchNamespaces: ['one', 'two'] });
     expect([...rights.keys()]).to.have.members([
       'one/pve-cslb-system:pve-cslb-operator',
       'two/pve-cslb-system:pve-cslb-operator',
       LEADS,
+      CLEANS,
     ]);
     for (const namespace of ['one', 'two']) {
       expect(rights.get(`${namespace}/pve-cslb-system:pve-cslb-operator`)).to.deep.equal(RULES);
@@ -105,13 +119,13 @@ describe('the permissions that the operator chart gives the operator', () => {
     expect(rules).to.deep.include({ ...RULES[6], resourceNames: ['lab-ca'] });
   });
 
-  it('never let Secrets be listed or watched, nor anything be written but status, NodeMaintenances, GuestReports, Events and the Lease', async () => {
+  it('never let Secrets be listed or watched, nor anything be written but status, NodeMaintenances, GuestReports, Events, the Lease and the checkpoints', async () => {
     for (const values of [{}, { watchNamespaces: ['one'] }]) {
       for (const rule of [...(await bound(values)).values()].flat()) {
         expect(rule.verbs).not.to.include('*');
         if (rule.resources.includes('secrets')) expect(rule.verbs).to.deep.equal(['get']);
         const writes = rule.verbs.filter((verb) => !['get', 'list', 'watch'].includes(verb));
-        if (writes.length === 0) continue;
+        if (writes.length === 0 || String(rule.resourceNames) === 'pve-cslb-operator-checkpoints') continue;
         expect(
           rule.resources.every((name) =>
             /\/status$|^nodemaintenances$|^guestreports$|^events$|^leases$/.test(name),
@@ -125,6 +139,7 @@ describe('the permissions that the operator chart gives the operator', () => {
   it('exclude Leases without leader election', async () => {
     expect([...(await bound({ leaderElection: { enabled: false } })).keys()]).to.deep.equal([
       '/pve-cslb-system:pve-cslb-operator',
+      CLEANS,
     ]);
   });
 

@@ -67,7 +67,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
     severity: critical
   annotations:
     summary: The reboot of nodes has stopped.
-    description: The NodeMaintenance {{ "{{ $labels.namespace }}/{{ $labels.maintenance }}" }} cannot go on, and a node may be down. Its condition Stalled says which and what to do.
+    description: The NodeMaintenance {{ "{{ $labels.namespace }}/{{ $labels.maintenance }}" }} cannot go on, and a node may be down. Its condition Stalled says which and what to do. If it was deleted, the operator's checkpoints ConfigMap does.
 - alert: PveCslbPolicyNotReady
   expr: >-
     max by (namespace, policy) (last_over_time(pve_cslb_policy_condition{status="",condition="Ready"}[15m]) == 0)

@@ -48,6 +48,10 @@
 {{- default (include "pve-cslb-operator.fullname" .) .Values.leaderElection.leaseName -}}
 {{- end -}}
 
+{{- define "pve-cslb-operator.checkpointsName" -}}
+{{- include "pve-cslb-operator.suffixed" (list (include "pve-cslb-operator.fullname" .) "checkpoints") -}}
+{{- end -}}
+
 {{- define "pve-cslb-operator.metricsServiceName" -}}
 {{- include "pve-cslb-operator.suffixed" (list (include "pve-cslb-operator.fullname" .) "metrics") -}}
 {{- end -}}

@@ -92,6 +92,9 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            {{- /* This is not a flag, because an older image would reject it. */}}
+            - name: CHECKPOINT_CONFIGMAP
+              value: {{ printf "%s/%s" (include "pve-cslb-operator.namespace" .) (include "pve-cslb-operator.checkpointsName" .) | quote }}
             {{- with .Values.extraEnv }}
             {{- include "pve-cslb-operator.rendered" (dict "context" $ "value" .) | nindent 12 }}
             {{- end }}

@@ -103,6 +103,46 @@ roleRef:
 subjects:
   {{- include "pve-cslb-operator.subjects" . | nindent 2 }}
 {{- end }}
+{{- $cleanup := printf "%s:cleanup" (include "pve-cslb-operator.fullname" .) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $cleanup | quote }}
+  namespace: {{ include "pve-cslb-operator.namespace" . | quote }}
+  labels:
+    {{- $labels | nindent 4 }}
+  {{- with $annotations }}
+  {{- . | nindent 2 }}
+  {{- end }}
+rules:
+  # The checkpoints record what a deleted NodeMaintenance has left to clean up.
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [{{ include "pve-cslb-operator.checkpointsName" . | quote }}]
+    verbs: [get, patch]
+  # The operator hands a reboot over to its successor if its own namespace is being deleted.
+  - apiGroups: ['']
+    resources: [namespaces]
+    resourceNames: [{{ include "pve-cslb-operator.namespace" . | quote }}]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $cleanup | quote }}
+  namespace: {{ include "pve-cslb-operator.namespace" . | quote }}
+  labels:
+    {{- $labels | nindent 4 }}
+  {{- with $annotations }}
+  {{- . | nindent 2 }}
+  {{- end }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $cleanup | quote }}
+subjects:
+  {{- include "pve-cslb-operator.subjects" . | nindent 2 }}
 {{- if .Values.leaderElection.enabled }}
 {{- $name := printf "%s:leader-election" (include "pve-cslb-operator.fullname" .) }}
 ---

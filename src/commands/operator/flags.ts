@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { type NodeLabels, ZONES } from '../../controllers/kubernetes-nodes/model/node-labels.ts';
+import { type NamespacedName, parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { DEFAULT_LEASE_TIMING } from '../../kubernetes/leader/lease-timing.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
@@ -46,6 +47,10 @@ export const FLAGS = {
     value: 'WHAT',
     choices: ZONES,
     help: 'set their label topology.kubernetes.io/zone, too: to the Host or the Domain; default: leave it alone',
+  },
+  'checkpoint-configmap': {
+    value: 'NAMESPACE/NAME',
+    help: 'an existing ConfigMap that records what deleted NodeMaintenances have left to clean up; default: memory only',
   },
   'health-address': {
     value: 'ADDRESS',
@@ -105,6 +110,7 @@ export function readFlags(args: readonly string[], env: Environment) {
     logLevel,
     ...nodeLabels(values),
     ...(values['evict-pods'] && { evictsPodsFor: namesIn(values['evict-pods']) }),
+    ...checkpointConfigMap(values),
     /** The leader election settings. Undefined if leader election is disabled. */
     leaderElection: leaderElection(values, env),
     /** The listen addresses. Each is undefined if its server is disabled. */
@@ -126,6 +132,18 @@ function nodeLabels(values: Values): { readonly nodeLabels?: NodeLabels } {
   const zone = ZONES.find((known) => known === given);
   if (zone !== given) rejectFlag('zone-label', given, ZONES.join(' or '));
   return namespaces.length === 0 ? {} : { nodeLabels: { namespaces, zone } };
+}
+
+function checkpointConfigMap(values: Values): { readonly checkpointConfigMap?: NamespacedName } {
+  const text = values['checkpoint-configmap'];
+  if (!text) return {};
+  if (!/^[a-z0-9][-a-z0-9]{0,62}\/[a-z0-9][-a-z0-9.]{0,252}$/.test(text))
+    rejectFlag(
+      'checkpoint-configmap',
+      text,
+      'the namespace and name of a ConfigMap, such as pve-cslb-system/checkpoints',
+    );
+  return { checkpointConfigMap: parseKey(text) };
 }
 
 function readValues(args: readonly string[], env: Environment): Values {

@@ -1,16 +1,19 @@
 import { isOperatorError } from '../../lib/errors.ts';
 import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../manager.ts';
 import { watchDependents } from '../triggers.ts';
+import { handOverMaintenances } from './hand-over.ts';
 import { reconcileMaintenance } from './maintenance-reconciler.ts';
 import { adoptOrphan } from './reboot/orphaned-reboot.ts';
 
 /** Wires the controller that drains and reboots the nodes of each NodeMaintenance. */
 export function createMaintenanceController(manager: Manager): Controller {
   const { dependencies, caches, maintenanceMemories, nodeAccess } = manager;
+  const { checkpoints, logger } = manager.options;
   const queue = createQueue(manager, 'nodemaintenance', caches.maintenances);
   watchDependents(queue, caches.maintenances, caches.clusters, dependencies.clusters.directory);
   const isNamespaced = manager.options.namespaces.length > 0;
-  const options = { ...dependencies, maintenanceMemories, isNamespaced, nodeAccess };
+  const options = { ...dependencies, maintenanceMemories, checkpoints, isNamespaced, nodeAccess };
+  checkpoints.onLoad(queue.add);
 
   /**
    * The UIDs of the PveClusters that have already been checked for an unfinished node reboot. A previous
@@ -35,5 +38,6 @@ export function createMaintenanceController(manager: Manager): Controller {
     deadline: PLANNING_DEADLINE,
     waitsForPeers: true,
     reconcile: (key, context) => reconcileMaintenance(key, context, options),
+    finish: () => handOverMaintenances(options, logger),
   };
 }

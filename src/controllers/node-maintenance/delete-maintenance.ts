@@ -1,4 +1,5 @@
 import { failedConditions } from '../../api/condition-updates.ts';
+import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { REBOOT } from '../../api/resource.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
@@ -7,8 +8,9 @@ import { maintenancePeer, peerKeyOf } from '../physical-cluster/peers.ts';
 import { releaseKubernetesNodes } from './drain/kubernetes-drain.ts';
 import { isReleaseOverdue, releaseHold } from './drain/release-hold.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
+import { hasOpenReboot, needsCleanup } from './state/checkpoint.ts';
 import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './state/maintenance-context.ts';
-import { activeNode, inState, unfinishedReboot, withNode } from './state/node-entries.ts';
+import { activeNode, inState, withNode } from './state/node-entries.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 
 /** Releases a deleted maintenance's reboot lock and Kubernetes cordons, and then removes its finalizer. */
@@ -31,14 +33,20 @@ export async function finishDeletion(context: BaseMaintenanceContext): Promise<R
     return { kind: 'RequeueAfter', milliseconds: stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
   }
   // Another tool's finalizer may keep the object alive. Clear the status fields that block BalancePolicies.
-  if (finalizers.some((finalizer) => finalizer !== REBOOT))
-    await record.store(({ node: _, nodes: __, migrations: ___, ...status }) => status);
+  const isKept = finalizers.some((finalizer) => finalizer !== REBOOT);
+  if (isKept) await record.store(withoutWork);
   await record.setFinalizer(REBOOT, false);
-  // Keep the in-memory state of an unfinished reboot, so that the operator can still start the guests if
-  // their failed node comes back.
-  if (unfinishedReboot(record.status, clock.now()))
-    return { kind: 'RequeueAfter', milliseconds: IMMEDIATE_REQUEUE_MS };
-  return forget(objectKey(record.object), context);
+  if (!needsCleanup(record.status)) return forget(objectKey(record.object), context);
+  // Once the object is gone, a reconcile finds an orphan, and cleans up or reports whatever is left.
+  return { kind: 'RequeueAfter', milliseconds: isKept ? WAITING_POLL_MS : IMMEDIATE_REQUEUE_MS };
+}
+
+/** Removes the nodes and migrations in progress, except for a node whose guests may still be down. */
+function withoutWork(status: NodeMaintenanceStatus): NodeMaintenanceStatus {
+  const { node: _, nodes = [], migrations: __, ...rest } = status;
+  return hasOpenReboot(status)
+    ? { ...rest, nodes: nodes.filter(({ name }) => name === rest.reboot?.node) }
+    : rest;
 }
 
 async function releaseForDeletion(context: BaseMaintenanceContext) {

@@ -18,9 +18,11 @@ import { finishDeletion, forget } from './delete-maintenance.ts';
 import { withoutCordons } from './drain/cordon-record.ts';
 import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
-import { clusterOfReboot, followOrphan } from './reboot/orphaned-reboot.ts';
+import { followOrphan } from './follow-orphan.ts';
+import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
 import { takeMaintenanceSteps } from './reconcile-steps.ts';
 import { bootedOldKernel } from './state/candidates.ts';
+import { checkpointOf, isStalledDeletion } from './state/checkpoint.ts';
 import { createMaintenanceAnnouncer } from './state/maintenance-announcer.ts';
 import type {
   MaintenanceContext,
@@ -36,21 +38,29 @@ export async function reconcileMaintenance(
   options: MaintenanceReconcilerOptions,
 ): Promise<ReconcileResult> {
   const { signal, stopSignal, logger } = context;
-  const { client, clock, random, graceSignal, maintenanceMemories } = options;
+  const { client, clock, random, graceSignal, maintenanceMemories, checkpoints } = options;
   const { namespace, name } = parseKey(key);
   const memory = maintenanceMemories.of(key);
   let object: StoredMaintenance | undefined;
+  let refusal: unknown;
   try {
-    object = await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, signal);
+    // A checkpoint may belong to a namespace that the operator no longer watches.
+    if (options.nodeAccess.watches(namespace))
+      object = await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, signal);
   } catch (error) {
+    // The operator's RBAC permissions may have been deleted with the namespace.
     if (!isOperatorError(error, 'ApiServerRefused')) throw error;
-    // The operator's RBAC permissions may have been deleted with the namespace. Finish any reboot in progress
-    // from the in-memory state.
-    const result = await followOrphan(memory, context, options);
-    if (result) return result;
-    throw error;
+    refusal = error;
   }
-  if (!object) return (await followOrphan(memory, context, options)) ?? forget(key, options);
+  const checkpoint = checkpoints.get(key)?.maintenance;
+  if (checkpoint?.metadata.uid !== object?.metadata.uid) memory.last ??= checkpoint;
+  if (!object) {
+    const result = await followOrphan(key, context, options);
+    if (!result && refusal !== undefined) throw refusal;
+    return result ?? forget(key, options);
+  }
+  memory.hasGivenUp = false;
+  memory.stalledSince = undefined;
   const { uid } = object.metadata;
   const record: MaintenanceRecord = createStatusRecord({
     ...{ client, clock, random, logger, signal: stopSignal, graceSignal },
@@ -58,10 +68,17 @@ export async function reconcileMaintenance(
     object,
     memory: {
       restore: (status: NodeMaintenanceStatus) =>
-        restoreRemovedEntries(withReboot(status, memory.last, uid), memory.last?.status?.migrations ?? []),
+        restoreRemovedEntries(
+          withReboot(withRecordedCordons(status, memory.last), memory.last, uid),
+          memory.last?.status?.migrations ?? [],
+        ),
       remember(status: NodeMaintenanceStatus) {
         memory.last = { ...object, status };
       },
+    },
+    async onStored(stored) {
+      const maintenance = isStalledDeletion(stored) ? undefined : checkpointOf(stored);
+      await checkpoints.save(key, maintenance && { maintenance }, graceSignal);
     },
   });
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
@@ -122,6 +139,21 @@ function withReboot(
   // Restore `lastHandledRetry`, or an old retry annotation would look like a new retry request.
   const handled = lastHandledRetry === undefined ? {} : { lastHandledRetry };
   return withNode({ ...status, ...handled, reboot }, node);
+}
+
+/**
+ * Copies the record of cordons in other Kubernetes clusters from memory back into an empty status, so that
+ * they are still reported if the operator has lost its access to them.
+ */
+function withRecordedCordons(
+  status: NodeMaintenanceStatus,
+  last: StoredMaintenance | undefined,
+): NodeMaintenanceStatus {
+  const { hold, nodes = [] } = last?.status ?? {};
+  // A failed node's reboot is resumed from the lock, which works only without `hold`.
+  if (status.nodes !== undefined || !hold?.cordoned || nodes.some(({ state }) => state === 'Failed'))
+    return status;
+  return { hold, ...status };
 }
 
 function rejectUnknownAction({ spec: { action } }: StoredMaintenance): void {

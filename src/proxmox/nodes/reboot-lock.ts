@@ -12,6 +12,9 @@ import type { LockResponse, RebootHolder } from './node-power.ts';
  */
 export const REBOOT_POOL = 'pve-cslb-reboot';
 
+/** Replaces the PveCluster's UID in the lock, if the operator that took the lock cannot finish the reboot. */
+export const NO_CLUSTER = 'ownerless';
+
 /**
  * Whether the permissions allow creating the lock and reading its holder. Proxmox may still reject the
  * request.

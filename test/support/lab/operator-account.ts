@@ -4,6 +4,7 @@ import type { ControlPlane } from '../control-plane/control-plane.ts';
 const NAME = 'operator';
 const ACCOUNT_KINDS: readonly string[] = [
   'ServiceAccount',
+  'ConfigMap',
   'Role',
   'RoleBinding',
   'ClusterRole',

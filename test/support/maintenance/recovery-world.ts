@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
 import { expectNoHarm, isComplete, stateOf } from '../policies/maintenance-assertions.ts';
+import { setCheckpoints } from '../policies/own-namespace.ts';
 import { createPolicyWorld, type PolicyWorld } from '../policies/policy-world.ts';
 
 /** Small worlds and steps for tests of what a maintenance acquires and releases. */
@@ -55,11 +56,13 @@ export function conditionMessage(
   return findCondition(world.maintenance(name).status?.conditions, type)?.message;
 }
 
-/** Recreates the PveCluster and the maintenance with new UIDs, for a new operator. */
+/** Recreates the PveCluster and the maintenance with new UIDs, for a new operator with these checkpoints. */
 export function restore(
   world: PolicyWorld,
   { spec, status }: Pick<StoredMaintenance, 'spec' | 'status'>,
+  checkpoints = {},
 ): void {
+  setCheckpoints(world.ownApi, checkpoints);
   world.api.remove('NodeMaintenance', 'lab/kernel');
   world.removeCluster();
   world.putCluster();

@@ -16,6 +16,8 @@ export interface KubernetesSettings {
   /** The namespaces whose maintenances may drain Kubernetes nodes. */
   evictsPodsFor: readonly string[];
   nodeLabels?: NodeLabels;
+  /** The operator's pod. Defaults to `OWN_POD`. */
+  ownPod?: typeof OWN_POD;
   /** The API servers of other Kubernetes clusters, by URL. */
   readonly otherClusters: Map<string, { readonly client: ApiClient; openConnections: number }>;
 }
@@ -31,11 +33,11 @@ export function nodeAccessOf(
   settings: KubernetesSettings,
 ): NodeAccess {
   const { client, clock, clusters } = process;
-  const { evictsPodsFor, nodeLabels, otherClusters } = settings;
+  const { evictsPodsFor, nodeLabels, otherClusters, ownPod = OWN_POD } = settings;
   const access =
     accesses.get(process) ??
     createNodeAccess({
-      ...{ client, clock, clusters, evictsPodsFor, nodeLabels, namespaces: [], ownPod: OWN_POD },
+      ...{ client, clock, clusters, evictsPodsFor, nodeLabels, namespaces: [], ownPod },
       openKubernetes({ server }) {
         const other = otherClusters.get(server);
         if (!other) throw new Error(`the world has no server ${server}`);

@@ -3,8 +3,10 @@ import {
   reconcilePolicy,
 } from '../../../src/controllers/balance-policy/policy-reconciler.ts';
 import type { KnownNodes } from '../../../src/controllers/kubernetes-nodes/discovery/find-nodes.ts';
+import { handOverMaintenances } from '../../../src/controllers/node-maintenance/hand-over.ts';
 import { reconcileMaintenance } from '../../../src/controllers/node-maintenance/maintenance-reconciler.ts';
 import { adoptOrphan } from '../../../src/controllers/node-maintenance/reboot/orphaned-reboot.ts';
+import { createCheckpointStore } from '../../../src/controllers/node-maintenance/state/checkpoint-store.ts';
 import type { MaintenanceReconcilerOptions } from '../../../src/controllers/node-maintenance/state/maintenance-context.ts';
 import { createMaintenanceMemories } from '../../../src/controllers/node-maintenance/state/maintenance-memory.ts';
 import { createObjectMemories } from '../../../src/controllers/object-memory.ts';
@@ -34,20 +36,15 @@ import { equalCluster, SKEWED_NODES, skewedCluster } from '../proxmox-cluster/sk
 import { drive } from '../virtual-time/drive.ts';
 import { createPausableClock } from '../virtual-time/pausable-clock.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
+import { appliedPolicy, type PolicyChange } from './applied-policy.ts';
 import { discoverNodes, type KubernetesSettings, nodeAccessOf } from './discover-nodes.ts';
 import { type CrashPoint, createKillableCalls, type KillableProcess } from './killable-calls.ts';
 import { createMaintenanceObjects, keyOf, type MaintenanceObjects, namesOf } from './maintenance-objects.ts';
-import { policySpec } from './policy-spec.ts';
+import { CHECKPOINTS, checkpointData, createOwnNamespace } from './own-namespace.ts';
 import { PROXMOX_CALLS } from './proxmox-calls.ts';
 import { createReconcileQueue } from './reconcile-queue.ts';
 import { cachingPlanner } from './remembering-planner.ts';
 import { requestViolations } from './request-violations.ts';
-
-export interface PolicyChange {
-  readonly spec?: object;
-  readonly annotations?: Readonly<Record<string, string>>;
-  readonly creationTimestamp?: string;
-}
 
 export interface RecordedEvent extends ObjectEvent {
   readonly object: string;
@@ -60,6 +57,8 @@ export interface RecordedEvent extends ObjectEvent {
 export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   readonly clock: VirtualClock;
   readonly api: FakeApiClient;
+  /** The API server's part with the operator's own namespace and checkpoints. */
+  readonly ownApi: FakeApiClient;
   readonly proxmox: FakeProxmoxCluster;
   readonly logger: RecordingLogger;
   readonly events: readonly RecordedEvent[];
@@ -101,6 +100,8 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   leapWall(milliseconds: number): void;
   /** Restarts the operator, which loses its in-memory state. */
   restart(): void;
+  /** What the operator does after its last reconcile, if it gets SIGTERM. */
+  shutDown(): Promise<void>;
   /** What the operator does after its first probe of the cluster. */
   adoptOrphan(): Promise<void>;
   crashAt(point: CrashPoint): void;
@@ -117,6 +118,7 @@ const NAMESPACE = 'lab';
 /** The prefix of maintenance keys in the queue, because a policy may have the same name. */
 const MAINTENANCE = 'NodeMaintenance ';
 const NODES = 'KubernetesNodes ';
+const SYNC = 'Checkpoints';
 
 /**
  * @param equalNodes The number of equal nodes to use instead of the skewed cluster.
@@ -127,6 +129,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
   const clock = other?.clock ?? createVirtualClock();
   const operatorClock = createPausableClock(clock);
   const api = createFakeApiClient();
+  const ownApi = createOwnNamespace();
   const proxmox = other?.proxmox ?? createFakeProxmoxCluster(clock, SKEWED_NODES.slice(0, equalNodes));
   const logger = createRecordingLogger();
   const events: RecordedEvent[] = [];
@@ -181,8 +184,11 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
       for (const each of policies()) if (clusterKeyOf(each) === key) queue.add(objectKey(each));
     });
     directory.onProbeRequested((key) => doubts.push(key));
-    const clusterLocks = createClusterLocks();
+    const client = calls.mortal<ApiClient>(ownApi, ['get', 'patch'], process);
+    const checkpoints = createCheckpointStore({ client, checkpointConfigMap: CHECKPOINTS, logger });
+    checkpoints.onLoad((key) => queue.add(`${MAINTENANCE}${key}`));
     return {
+      checkpoints,
       client: calls.mortal<ApiClient>(api, ['get', 'list', 'applyStatus', 'patch', 'evict'], process),
       events: {
         record: (object, event) => events.push({ object: objectKey(object), ...event }),
@@ -202,7 +208,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
       get isNamespaced() {
         return world.isNamespaced;
       },
-      clusterLocks,
+      clusterLocks: createClusterLocks(),
       get kubernetesNodes() {
         return world.kubernetesNodes;
       },
@@ -229,6 +235,11 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     late = new AbortController();
     const context = { signal: late.signal, stopSignal, logger };
     try {
+      if (key === SYNC)
+        return await drive(
+          clock,
+          options.checkpoints.sync(stopSignal).then(() => ({ kind: 'Done' })),
+        );
       if (key.startsWith(NODES))
         return await drive(clock, discoverNodes(key.slice(NODES.length), context, options));
       return await drive(
@@ -247,6 +258,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     calls.spare();
     running = start();
     queue.clear();
+    if (Object.keys(checkpointData(ownApi)).length > 0) queue.add(SYNC);
     world.kubernetesNodes.clear();
     if (world.evictsPodsFor.length + world.otherClusters.size > 0) world.lookForNodes();
     for (const each of policies()) queue.add(objectKey(each));
@@ -261,6 +273,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
   const world: PolicyWorld = {
     clock,
     api,
+    ownApi,
     proxmox,
     logger,
     events,
@@ -284,28 +297,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     ...createMaintenanceObjects(api, clock, (key) => queue.add(`${MAINTENANCE}${key}`)),
     apply(name = 'lab', change = {}) {
       const known = api.read<StoredPolicy>('BalancePolicy', `${NAMESPACE}/${name}`);
-      const spec = { ...(known?.spec ?? policySpec()), ...(change.spec && policySpec(change.spec)) };
-      const annotations = { ...known?.metadata.annotations, ...change.annotations };
-      const { generation = 0 } = known?.metadata ?? {};
-      const creationTimestamp =
-        change.creationTimestamp ??
-        known?.metadata.creationTimestamp ??
-        new Date(clock.now()).toISOString().replace('.000Z', 'Z');
-      const metadata = {
-        name,
-        namespace: NAMESPACE,
-        annotations,
-        creationTimestamp,
-        ...(known && { uid: known.metadata.uid }),
-        generation: change.spec || !known ? generation + 1 : generation,
-      };
-      put({
-        apiVersion: 'pve-cslb.io/v1alpha1',
-        kind: 'BalancePolicy',
-        metadata,
-        spec,
-        ...(known?.status && { status: known.status }),
-      });
+      put(appliedPolicy(name, known, change, clock.now()));
     },
     wipeStatus(name = 'lab') {
       const { status: _, ...rest } = policy(name);
@@ -362,6 +354,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     },
     leapWall: operatorClock.leapWall,
     restart,
+    shutDown: () => drive(clock, handOverMaintenances(running.options, logger)),
     async adoptOrphan() {
       const cluster = { ...namesOf('lab'), ...world.readyCluster() };
       const key = await adoptOrphan(cluster, running.options, running.signal);

@@ -102,7 +102,7 @@ helm renders what is deepest first, and by name from the last: so this is said b
 {{- end -}}
 {{- end -}}
 {{- range $variable := $v.extraEnv -}}
-{{- if has $variable.name (list "POD_NAME" "POD_NAMESPACE" "WATCH_NAMESPACES" "LEADER_ELECT" "LEADER_ELECTION_ID" "LEADER_ELECTION_NAMESPACE") -}}
+{{- if has $variable.name (list "POD_NAME" "POD_NAMESPACE" "CHECKPOINT_CONFIGMAP" "WATCH_NAMESPACES" "LEADER_ELECT" "LEADER_ELECTION_ID" "LEADER_ELECTION_NAMESPACE") -}}
 {{- fail (printf "extraEnv has %s, which the chart sets by itself or by another value: leave it out." $variable.name) -}}
 {{- end -}}
 {{- end -}}

@@ -12,12 +12,16 @@ import { ownLockId } from '../state/reboot-lock.ts';
  * read from the reboot lock, a Proxmox pool whose comment field describes the reboot in progress.
  */
 
-/** Returns the lock's contents if this maintenance owns the lock and the status lacks the recorded reboot. */
+/**
+ * Returns the lock's contents if this maintenance owns the lock and the status lacks the recorded reboot.
+ *
+ * @param inventory Saves a request if it shows that there is no lock.
+ */
 export async function unknownReboot(
   context: MaintenanceContext,
-  { pools }: Inventory,
+  inventory?: Inventory,
 ): Promise<RebootHolder | undefined> {
-  if (!pools.includes(REBOOT_POOL)) return undefined;
+  if (inventory && !inventory.pools.includes(REBOOT_POOL)) return undefined;
   const comment = (await context.proxmox.readRebootLock(context.signal)) ?? '';
   const holder = parseLock(comment);
   if (!holder || holder.isLease || ownLockId(context, comment) === undefined) return undefined;
@@ -26,7 +30,7 @@ export async function unknownReboot(
 }
 
 /** Copies a reboot from the lock into the status, if it is missing there. Returns whether it was missing. */
-export async function resumeReboot(context: MaintenanceContext, inventory: Inventory): Promise<boolean> {
+export async function resumeReboot(context: MaintenanceContext, inventory?: Inventory): Promise<boolean> {
   const holder = await unknownReboot(context, inventory);
   if (holder)
     await context.record.store((status) => withLock(status, holder, context.identity, context.clock.now()));

@@ -8,11 +8,13 @@ import type { NodeAccess } from '../../kubernetes-nodes/access/node-access.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import type { Peers } from '../../physical-cluster/peers.ts';
 import type { FinalizerRecord } from '../../status-record.ts';
+import type { CheckpointStore } from './checkpoint-store.ts';
 import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
 import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memory.ts';
 
 export interface MaintenanceReconcilerOptions extends ControllerDependencies {
   readonly maintenanceMemories: MaintenanceMemories;
+  readonly checkpoints: CheckpointStore;
   /**
    * Whether the operator's RBAC permissions are namespace-scoped. Such an operator sets no finalizers:
    * deleting the namespace also deletes its permissions, so it could not remove a finalizer afterwards.

@@ -25,6 +25,12 @@ export interface MaintenanceMemory {
   releasingSince?: number | undefined;
   /** When the current series of failed reconciles started. */
   failingSince?: number | undefined;
+  /** When the cleanup of the deleted maintenance got stuck. */
+  stalledSince?: number | undefined;
+  /** The last logged problem of that cleanup. */
+  announcedProblem?: string | undefined;
+  /** Whether that cleanup no longer uses the connection to the cluster. */
+  hasGivenUp?: boolean;
   /** What the maintenance waits for, if anything. */
   wait?: {
     readonly reason: string | undefined;
@@ -45,6 +51,8 @@ export interface MaintenanceMemories {
    */
   of(key: string): MaintenanceMemory;
   forget(key: string): void;
+  /** Returns each maintenance as last stored, including deleted ones that are still being cleaned up. */
+  list(): readonly StoredMaintenance[];
   /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
   needCluster(key: string, now: number): boolean;
   /**
@@ -67,10 +75,12 @@ export function createMaintenanceMemories(): MaintenanceMemories {
     forget: (key) => {
       memories.delete(key);
     },
+    list: () => [...memories.values()].flatMap(({ last }) => last ?? []),
     needCluster(key, now) {
       return [...memories.values()].some(
-        ({ last }) =>
+        ({ last, hasGivenUp }) =>
           last &&
+          !hasGivenUp &&
           clusterKeyOf(last) === key &&
           (last.status?.hold || unfinishedReboot(last.status ?? {}, now)),
       );

@@ -40,7 +40,7 @@ export function isRebooting({ state }: Pick<MaintainedNode, 'state'>): boolean {
  * How long the operator waits for a failed node to come back, so that it can restart the node's guests. After
  * this time, an admin has to start them.
  */
-const FAILED_NODE_TIMEOUT_MS = 86_400_000;
+export const MAX_FAILED_NODE_WAIT_MS = 86_400_000;
 
 /** Returns the node that is still rebooting, or whose guests still have to be started. */
 export function unfinishedReboot(
@@ -50,7 +50,7 @@ export function unfinishedReboot(
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (node && isRebooting(node)) return node;
   const hasGuests = (reboot?.guests ?? []).length > 0;
-  return node?.state === 'Failed' && hasGuests && now - Date.parse(node.since) < FAILED_NODE_TIMEOUT_MS
+  return node?.state === 'Failed' && hasGuests && now - Date.parse(node.since) < MAX_FAILED_NODE_WAIT_MS
     ? node
     : undefined;
 }

@@ -18,6 +18,17 @@ describe('the flags of cslb operator', () => {
     });
   });
 
+  it('name the ConfigMap for checkpoints with its namespace', () => {
+    const env = { ...IN_POD, CHECKPOINT_CONFIGMAP: 'system/checkpoints' };
+    expect(readFlags([], env).checkpointConfigMap).to.deep.equal({
+      namespace: 'system',
+      name: 'checkpoints',
+    });
+    expect(() => readFlags(['--checkpoint-configmap=checkpoints'], env)).to.throw(
+      '--checkpoint-configmap must be the namespace and name of a ConfigMap',
+    );
+  });
+
   it('fall back to the environment, and override it', () => {
     const env = {
       KUBECONFIG: '/etc/kubeconfig',

@@ -19,6 +19,7 @@ import {
   maintenanceCondition,
   rebooted,
 } from '../../../../support/policies/maintenance-assertions.ts';
+import { checkpointData } from '../../../../support/policies/own-namespace.ts';
 
 describe('a maintenance that is restored', () => {
   for (const [saved, restored] of [
@@ -37,6 +38,21 @@ describe('a maintenance that is restored', () => {
       await expectCleanEnd(world);
       expect(rebooted(world)).to.deep.equal(['pve1']);
       expect(world.events.map(({ reason }) => reason)).not.to.include('ClusterHeld');
+    });
+  }
+
+  for (const restored of ['Rebooting', 'Done']) {
+    it(`finishes the reboot from a checkpoint if it has no status, while its node is ${restored}`, async () => {
+      const world = boundWorld();
+      world.maintain(PVE1);
+      await runUntil(world, 'Rebooting');
+      const checkpoints = checkpointData(world.ownApi);
+      await runUntil(world, restored);
+      await world.run(MINUTE);
+      restore(world, { spec: world.maintenance().spec }, checkpoints);
+      await expectCleanEnd(world);
+      expect(rebooted(world)).to.deep.equal(['pve1']);
+      expect(world.proxmox.power.starts).to.deep.equal([BOUND]);
     });
   }
 

@@ -1,0 +1,79 @@
+import { expect } from 'chai';
+import { checkpointOf } from '../../../../../src/controllers/node-maintenance/state/checkpoint.ts';
+import { createCheckpointStore } from '../../../../../src/controllers/node-maintenance/state/checkpoint-store.ts';
+import { createRecordingLogger } from '../../../../support/commands/recording-logger.ts';
+import { apiError } from '../../../../support/kubernetes/fake-api-client.ts';
+import { boundWorld, PVE1, runUntil } from '../../../../support/maintenance/recovery-world.ts';
+import {
+  CHECKPOINTS,
+  checkpointData,
+  createOwnNamespace,
+} from '../../../../support/policies/own-namespace.ts';
+
+const { signal } = new AbortController();
+
+describe('the store of checkpoints', () => {
+  let maintenance: NonNullable<ReturnType<typeof checkpointOf>>;
+
+  before(async () => {
+    const world = boundWorld();
+    world.maintain(PVE1);
+    await runUntil(world, 'Rebooting');
+    maintenance = checkpointOf(world.maintenance()) ?? expect.fail('no checkpoint');
+  });
+
+  function open(client = createOwnNamespace()) {
+    const logger = createRecordingLogger();
+    const store = createCheckpointStore({ client, checkpointConfigMap: CHECKPOINTS, logger });
+    return { client, logger, store };
+  }
+
+  it('passes checkpoints to the next process, even if its first read fails', async () => {
+    const { client, store } = open();
+    await store.save('lab/kernel', { maintenance, problem: 'Start it.' }, signal);
+    const next = open(client).store;
+    const keys: string[] = [];
+    client.fail('get', apiError(503));
+    await next.sync(signal);
+    next.onLoad((key) => keys.push(key));
+    await next.sync(signal);
+    expect(keys).to.deep.equal(['lab/kernel']);
+    expect(next.list()).to.deep.equal([{ maintenance, problem: 'Start it.' }]);
+  });
+
+  it('repeats a failed write, and removes one whose response was lost', async () => {
+    const { client, store } = open();
+    client.fail('patch', apiError(503));
+    await store.save('lab/kernel', { maintenance }, signal);
+    expect(await store.isDismissed({ maintenance }, signal)).to.equal(false);
+    await store.sync(signal);
+    expect(Object.keys(checkpointData(client))).to.have.length(1);
+    client.fail('patch', apiError(undefined), { after: true });
+    await store.save('lab/kernel', { maintenance, problem: 'Start it.' }, signal);
+    await store.save('lab/kernel', undefined, signal);
+    expect(checkpointData(client)).to.deep.equal({});
+  });
+
+  it('does not take a missing ConfigMap for a dismissal, and names the command that creates it', async () => {
+    const { client, store, logger } = open();
+    await store.save('lab/kernel', { maintenance }, signal);
+    client.remove('ConfigMap', 'system/checkpoints');
+    expect(await store.isDismissed({ maintenance }, signal)).to.equal(false);
+    expect(logger.lines[0]?.fields.detail).to.include(
+      '`kubectl create configmap checkpoints --namespace system`',
+    );
+  });
+
+  it('keeps one namespace from filling the ConfigMap', async () => {
+    const { client, store } = open();
+    const save = (namespace: string, name: string) => {
+      const metadata = { namespace, name, uid: name, resourceVersion: '' };
+      const checkpoint = { maintenance: { ...maintenance, metadata }, problem: 'x'.repeat(10_000) };
+      return store.save(`${namespace}/${name}`, checkpoint, signal);
+    };
+    for (let index = 0; index < 20; index += 1) await save('greedy', `greedy-${index}`);
+    await save('modest', 'modest');
+    expect(JSON.stringify(checkpointData(client)).length).to.be.below(140 * 1024);
+    expect(checkpointData(client)).to.include.keys('greedy-0.json', 'modest.json');
+  });
+});
