@@ -25,6 +25,11 @@ export const RETRY_NODES = `${GROUP}/retry-nodes`;
 export const REBOOT = `${GROUP}/reboot`;
 /** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */
 export const POLICY_LABEL = `${GROUP}/policy`;
+/**
+ * The annotation with the inclusive range of VMIDs that a GuestReport covers, such as `0-724`. The last range
+ * has no end, as in `725-`. Readers can thus detect a missing report.
+ */
+export const REPORT_VMIDS = `${GROUP}/vmids`;
 
 function defineKind<const K extends string, const P extends string>(kind: K, plural: P) {
   return { group: GROUP, version: VERSION, plural, kind } as const;

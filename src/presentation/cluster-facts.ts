@@ -1,7 +1,7 @@
 import { objectKey, parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy, StoredReport } from '../resources/kinds.ts';
-import type { ReportContents } from '../resources/report-contents.ts';
+import type { ReportFacts } from '../resources/report-coverage.ts';
 
 /** A policy's spec and status. The metadata is missing if the plan was made without Kubernetes. */
 export type PolicyFacts = Pick<StoredPolicy, 'spec' | 'status'> & Partial<Pick<StoredPolicy, 'metadata'>>;
@@ -17,7 +17,7 @@ export interface ClusterFacts {
   readonly policy?: PolicyFacts | undefined;
   readonly cluster?: StoredCluster | undefined;
   readonly maintenances: readonly StoredMaintenance[];
-  readonly reports?: readonly ReportContents[];
+  readonly reports?: readonly ReportFacts[];
   /** The kinds that the user may not list, such as `NodeMaintenance`. */
   readonly unreadableKinds?: readonly string[] | undefined;
   /** The state of the operator's Lease. Undefined if the Lease is unreadable or ambiguous. */

@@ -1,10 +1,22 @@
 import { meaningOf } from '../api/block-reasons.ts';
 import type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
+import { readReports } from '../resources/report-contents.ts';
+import { coverAllVmids, type ReportFacts } from '../resources/report-coverage.ts';
 
 export { meaningOf } from '../api/block-reasons.ts';
 export type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
-export { type ReportContents, readReports } from '../resources/report-contents.ts';
+export type { ReportContents } from '../resources/report-contents.ts';
+
+/** The merged GuestReports of a policy. */
+export interface ReportedGuests extends ExplainedGuests {
+  /** Whether no report is missing. Otherwise the cluster may have more guests. */
+  readonly isComplete: boolean;
+}
+
+export function reportedGuests(reports: readonly ReportFacts[]): ReportedGuests {
+  return { ...readReports(reports), isComplete: coverAllVmids(reports) };
+}
 
 /** A human-readable explanation of why a guest stays on its node. */
 export interface GuestExplanation {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
-import { API_VERSION, BALANCE_POLICY, POLICY_LABEL } from '../../api/resource.ts';
+import { API_VERSION, BALANCE_POLICY, POLICY_LABEL, REPORT_VMIDS } from '../../api/resource.ts';
 import { kindSchema } from '../../api/validation/crd-schema.ts';
 import { fitToSchema } from '../../api/validation/fit.ts';
 import {
@@ -18,6 +18,7 @@ import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { GUEST_REPORTS, type StoredPolicy } from '../../resources/kinds.ts';
 import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
+import { formatVmidRange } from '../../resources/report-coverage.ts';
 import { policyLabel, rangeStartOf, reportName } from '../../resources/report-names.ts';
 import type { ControllerClient } from '../controller-client.ts';
 import { MAX_GUESTS_PER_REPORT, type ReportRange, reportRanges } from './report-ranges.ts';
@@ -188,6 +189,8 @@ async function storeChanges(
 
 interface Report {
   readonly name: string;
+  /** The value of the `REPORT_VMIDS` annotation. */
+  readonly vmids: string;
   readonly contents: ReportContents;
   readonly digest: string;
 }
@@ -197,24 +200,26 @@ function* reportsOf({ policy, found, memory }: Job, guests: readonly ExplainedGu
   const nodes = explainNodes(found.cluster, found.settings);
 
   /** Yields the reports for a range, halving it until each part fits the guest and size limits. */
-  function* splitToFit({ start, guests }: ReportRange): Generator<Report> {
+  function* splitToFit({ start, guests }: ReportRange, nextStart: number | undefined): Generator<Report> {
     const middle = Math.floor(guests.length / 2);
     const second = guests[middle];
     if (guests.length <= MAX_GUESTS_PER_REPORT) {
       const contents = reportContents(name, nodes, guests);
       const text = JSON.stringify(contents);
       if (middle === 0 || Buffer.byteLength(text) <= MAX_REPORT_BYTES) {
-        const digest = createHash('sha256').update(text).digest('base64');
-        yield { name: reportName(name, start), contents, digest };
+        const vmids = formatVmidRange(start, nextStart);
+        const digest = createHash('sha256').update(vmids).update(text).digest('base64');
+        yield { name: reportName(name, start), vmids, contents, digest };
         return;
       }
     }
-    yield* splitToFit({ start, guests: guests.slice(0, middle) });
-    if (second) yield* splitToFit({ start: second.vmid, guests: guests.slice(middle) });
+    yield* splitToFit({ start, guests: guests.slice(0, middle) }, second?.vmid);
+    if (second) yield* splitToFit({ start: second.vmid, guests: guests.slice(middle) }, nextStart);
   }
 
   const known = [...memory.stored.keys()].flatMap((each) => rangeStartOf(name, each) ?? []);
-  for (const range of reportRanges(guests, known)) yield* splitToFit(range);
+  const ranges = reportRanges(guests, known);
+  for (const [index, range] of ranges.entries()) yield* splitToFit(range, ranges[index + 1]?.start);
 }
 
 /**
@@ -222,7 +227,7 @@ function* reportsOf({ policy, found, memory }: Job, guests: readonly ExplainedGu
  * requires permission on the policy's finalizers.
  */
 function reportObject(
-  { name, contents }: Report,
+  { name, vmids, contents }: Report,
   { apiVersion, metadata }: StoredPolicy,
 ): NewKubernetesObject {
   const owner = { apiVersion, kind: BALANCE_POLICY.kind, name: metadata.name, uid: metadata.uid };
@@ -233,6 +238,7 @@ function reportObject(
       name,
       namespace: metadata.namespace,
       labels: { [POLICY_LABEL]: policyLabel(metadata.name) },
+      annotations: { [REPORT_VMIDS]: vmids },
       ownerReferences: [{ ...owner, controller: true }],
     },
     ...Object(fitToSchema(kindSchema('GuestReport'), contents)),

@@ -6,7 +6,7 @@ import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
 import { guestLabel } from '../guest-migrations.ts';
-import { readReports } from '../guest-reasons.ts';
+import { reportedGuests } from '../guest-reasons.ts';
 
 const ADVICE = 'Run `pvecm status` on another node.';
 
@@ -78,13 +78,18 @@ function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts)
       ? `${names[0]} is offline`
       : `${names.length} nodes are offline (${abbreviateList(names, 2)})`;
   const problem = { kind: 'NodeDown', severity: 'Critical', title } as const;
-  if (reports.length === 0)
-    return { ...problem, message: `It is unknown which guests are affected. ${ADVICE}` };
-  const guests = readReports(reports).guests.filter(
-    ({ node, reason }) => names.includes(node) && reason !== 'Template',
+  const reported = reportedGuests(reports);
+  const guests = reported.guests.filter(({ node, reason }) => names.includes(node) && reason !== 'Template');
+  // A report from before the outage misses the guests that have arrived on the node since it was written.
+  const isCurrent = reports.every(({ nodes }) =>
+    names.every((node) => nodes.some(({ name, closed }) => name === node && closed === 'is offline')),
   );
-  if (guests.length === 0)
-    return { ...problem, severity: 'Warning', message: `No guests are left there. ${ADVICE}` };
-  const message = `This affects ${countOf(guests.length, 'guest')}: ${abbreviateList(guests.map(guestLabel))}. ${ADVICE}`;
-  return { ...problem, message };
+  const isComplete = reported.isComplete && isCurrent;
+  if (guests.length > 0) {
+    const count = `${isComplete ? '' : 'at least '}${countOf(guests.length, 'guest')}`;
+    const message = `This affects ${count}: ${abbreviateList(guests.map(guestLabel))}. ${ADVICE}`;
+    return { ...problem, message };
+  }
+  if (!isComplete) return { ...problem, message: `It is unknown which guests are affected. ${ADVICE}` };
+  return { ...problem, severity: 'Warning', message: `No guests are left there. ${ADVICE}` };
 }

@@ -3,7 +3,7 @@ import { countOf, present } from '../../lib/text/listing.ts';
 import type { NodeView } from '../../presentation/charts/node-view.ts';
 import { layOutTreemap } from '../../presentation/charts/treemap.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
-import { type ExplainedGuests, explainGuest } from '../../presentation/guest-reasons.ts';
+import { explainGuest, type ReportedGuests } from '../../presentation/guest-reasons.ts';
 import { guestsOfNode, type Mobility, type NodeGuest } from '../../presentation/node-guests.ts';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
@@ -58,11 +58,14 @@ const LABELS: Readonly<Record<Mobility, string>> = {
 /** The treemap is laid out at this width and then stretched, which makes the tiles wide enough for names. */
 const LAYOUT_WIDTH_PX = 360;
 
-function Guests({ node, reports }: { readonly node: string; readonly reports: ExplainedGuests }) {
+function Guests({ node, reports }: { readonly node: string; readonly reports: ReportedGuests }) {
   const [selected, setSelected] = useState<number>();
   const guests = useMemo(() => guestsOfNode(node, reports), [node, reports]);
   if (!reports.nodes.some(({ name }) => name === node)) {
     return <p class="finding">Its guests are unknown, because no GuestReport covers this node yet.</p>;
+  }
+  if (guests.length === 0 && !reports.isComplete) {
+    return <p class="finding">Its guests are unknown, because a GuestReport may be missing.</p>;
   }
   if (guests.length === 0) return <p class="finding">The last evaluation found no guests on this node.</p>;
   const { sized = [], others = [] } = Object.groupBy(guests, ({ bytes, mobility }) =>
@@ -74,6 +77,7 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Ex
   return (
     <>
       <p class="finding">
+        {!reports.isComplete && 'At least '}
         <b>{countOf(guests.length, 'guest')}</b> at the last evaluation
         {sized.length > 0 && ', sized by configured memory'}. Select one to see where it can go.
       </p>

@@ -1,4 +1,8 @@
-import { type ExplainedGuests, type ReportContents, readReports } from '../../presentation/guest-reasons.ts';
+import {
+  type ReportContents,
+  type ReportedGuests,
+  reportedGuests,
+} from '../../presentation/guest-reasons.ts';
 import {
   type ActionResult,
   HEARTBEAT_MS,
@@ -14,14 +18,14 @@ import type { Secret } from './secret.ts';
 export interface Source {
   /** Calls `show` with every new state. */
   follow(show: (state: UiState) => void): void;
-  guests(cluster: string): Promise<ExplainedGuests>;
+  guests(cluster: string): Promise<ReportedGuests>;
   act(action: UiAction): Promise<ActionResult>;
 }
 
 export function savedSource({ state, guests }: SavedPage): Source {
   return {
     follow: (show) => show(state),
-    guests: async (cluster) => readReports(guests[cluster] ?? []),
+    guests: async (cluster) => reportedGuests(guests[cluster] ?? []),
     act: async () => ({ lines: ['This page is read-only.'], isDone: false }),
   };
 }
@@ -75,7 +79,7 @@ export function liveSource(secret: Secret): Source {
     async guests(cluster) {
       const response = await request(`/guests?cluster=${encodeURIComponent(cluster)}`);
       if (!response.ok) throw new Error(await response.text());
-      return readReports((await response.json()) as ReportContents[]);
+      return reportedGuests((await response.json()) as ReportContents[]);
     },
     async act(action) {
       const response = await request('/actions', { method: 'POST', body: JSON.stringify(action) });

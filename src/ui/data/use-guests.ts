@@ -1,13 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
-import type { ExplainedGuests } from '../../presentation/guest-reasons.ts';
+import type { ReportedGuests } from '../../presentation/guest-reasons.ts';
 import type { Source } from './source.ts';
 
 const RETRY_MS = 5_000;
 
 interface LoadedGuests {
   /** The last successful result, which is kept when a later request fails. */
-  readonly found?: ExplainedGuests;
+  readonly found?: ReportedGuests;
   readonly error?: string;
 }
 

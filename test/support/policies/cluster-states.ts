@@ -99,9 +99,12 @@ export function clusterWith(status: PveClusterStatus): StoredCluster {
   return { apiVersion, kind: 'PveCluster', metadata, spec, status: { conditions, ...status } };
 }
 
-export function reportWith(guests: readonly ReportedGuest[], offline?: string): StoredReport {
+/** Returns the GuestReport for a range of VMIDs, by default all of them. */
+export function reportWith(guests: readonly ReportedGuest[], offline?: string, range = '0-'): StoredReport {
   const nodes = threeNodes().map(({ name }) => ({ name, ...(name === offline && { closed: 'is offline' }) }));
-  return { apiVersion, kind: 'GuestReport', metadata, policy: 'lab', nodes, guests };
+  const name = `lab-${Number.parseInt(range, 10)}`;
+  const own = { ...metadata, name, annotations: { 'pve-cslb.io/vmids': range } };
+  return { apiVersion, kind: 'GuestReport', metadata: own, policy: 'lab', nodes, guests };
 }
 
 export function leaseRenewed(minutes: number, name = 'pve-cslb-operator'): Lease {

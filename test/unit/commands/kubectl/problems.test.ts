@@ -256,6 +256,39 @@ describe('the problem list of kubectl cslb status', () => {
     expect(await output('status')).to.include('node loss. Maintenance kernel is rebooting pve3');
   });
 
+  describe('for an offline node', () => {
+    const covering = (...ranges: readonly string[]) => ranges.map((range) => reportWith([], 'pve3', range));
+    const problem = async (): Promise<Problem> =>
+      JSON.parse(await output('status', '-o', 'json')).policies[0].problems[0];
+
+    it('is a warning if the GuestReports cover every VMID and list no guest there', async () => {
+      server.put(policyWith(OFFLINE), ...covering('1000-', '0-499', '500-999'));
+      const { severity, message } = await problem();
+      expect([severity, message]).to.match(/^Warning,No guests are left there/);
+    });
+
+    for (const [situation, reports] of [
+      ['there is no GuestReport', []],
+      ['the first GuestReport is missing', covering('500-')],
+      ['a GuestReport in the middle is missing', covering('0-499', '1000-')],
+      ['the last GuestReport is missing', covering('0-499')],
+      ['a GuestReport predates the outage', [...covering('0-499'), reportWith([], undefined, '500-')]],
+      ['a GuestReport names no range', [{ ...reportWith([], 'pve3'), metadata: policyWith().metadata }]],
+    ] as const) {
+      it(`is critical, with unknown guests, if ${situation}`, async () => {
+        server.put(policyWith(OFFLINE), ...reports);
+        const { severity, message } = await problem();
+        expect([severity, message]).to.match(/^Critical,It is unknown which guests/);
+      });
+    }
+
+    it('gives a lower bound of the guests if a GuestReport is missing', async () => {
+      const guest = { vmid: 300, name: 'db', node: 'pve3', reason: 'NodeUnavailable' };
+      server.put(policyWith(OFFLINE), reportWith([guest], 'pve3', '0-499'));
+      expect((await problem()).message).to.include('This affects at least 1 guest: db (300).');
+    });
+  });
+
   it('prints the VMID of a nameless guest once', async () => {
     server.put(
       policyWith(OFFLINE),

@@ -12,6 +12,7 @@ import {
 import { ApiError } from '../../../../src/kubernetes/client/api-error.ts';
 import type { StoredPolicy, StoredReport } from '../../../../src/resources/kinds.ts';
 import { readReports } from '../../../../src/resources/report-contents.ts';
+import { coverAllVmids } from '../../../../src/resources/report-coverage.ts';
 import { cluster, guest, node, settings } from '../../../support/balancing/cluster-model.ts';
 import { createRecordingLogger, type RecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
@@ -112,6 +113,19 @@ describe('the reports of why each guest stays', () => {
     expect(await evaluate(guests(900))).to.deep.equal(['update proxmox/lab-600']);
     expect(counts()).to.deep.equal([500, 400]);
     expect(await evaluate(guests(400))).to.deep.equal(['update proxmox/lab-0', 'delete proxmox/lab-600']);
+  });
+
+  it('cover every VMID after each split and merge, but not after a failed write', async () => {
+    const ranges = () => stored().map(({ metadata }) => metadata.annotations?.['pve-cslb.io/vmids']);
+    client.failNth('create', 2, apiError(undefined));
+    await evaluate(guests(2_000));
+    expect(ranges()).to.deep.equal(['0-1099']);
+    expect(coverAllVmids(stored())).to.equal(false);
+    for (const count of [2_000, 2_500, 1_000, 300, 0]) {
+      await evaluate(guests(count));
+      expect(coverAllVmids(stored()), `${count} guests`).to.equal(true);
+    }
+    expect(ranges()).to.deep.equal(['0-']);
   });
 
   it('stay small if guests have many tags', async () => {
