@@ -16,13 +16,13 @@ const MAX_DELAY_MS = 900_000;
  * policy has no `placement.failures`.
  */
 export function viewFailover(sources: FailoverSources, now: number): FailoverView | undefined {
-  const { metadata, spec, status } = sources.policy;
-  if (spec.placement.failures === undefined) return undefined;
-  const condition = findCondition(status?.conditions, 'SurvivesNodeLoss');
-  if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata?.generation ?? 0)) {
+  const { policy } = sources;
+  if (policy.spec.placement.failures === undefined) return undefined;
+  const condition = currentCondition(policy);
+  if (condition === undefined) {
     return { answer: 'Unknown', message: 'The operator has not evaluated this version of the policy yet.' };
   }
-  if (condition.status !== 'Unknown' && now - Date.parse(status?.nextEvaluationTime ?? '') > MAX_DELAY_MS) {
+  if (condition.status !== 'Unknown' && isOverdue(policy, now)) {
     return {
       answer: 'Unknown',
       message: `An evaluation is overdue. The last one found: ${condition.message}`,
@@ -68,14 +68,21 @@ export function viewNodeFailover(
   return { answer: ANSWERS[survives], ...details };
 }
 
-function hasCurrentVerdicts({ metadata, status }: PolicyFacts, now: number): boolean {
-  const condition = findCondition(status?.conditions, 'SurvivesNodeLoss');
-  if (condition === undefined || (condition.observedGeneration ?? 0) < (metadata?.generation ?? 0))
-    return false;
+function hasCurrentVerdicts(policy: PolicyFacts, now: number): boolean {
   // A missing `nextEvaluationTime` means that the last evaluation failed. The verdicts in `status.nodes` are
   // then left over from an earlier evaluation.
-  const due = status?.nextEvaluationTime;
-  return due !== undefined && now - Date.parse(due) <= MAX_DELAY_MS;
+  if (policy.status?.nextEvaluationTime === undefined) return false;
+  return currentCondition(policy) !== undefined && !isOverdue(policy, now);
+}
+
+/** Returns the `SurvivesNodeLoss` condition, unless it is about an earlier generation of the policy. */
+function currentCondition({ metadata, status }: PolicyFacts) {
+  const condition = findCondition(status?.conditions, 'SurvivesNodeLoss');
+  return (condition?.observedGeneration ?? 0) < (metadata?.generation ?? 0) ? undefined : condition;
+}
+
+function isOverdue({ status }: PolicyFacts, now: number): boolean {
+  return now - Date.parse(status?.nextEvaluationTime ?? '') > MAX_DELAY_MS;
 }
 
 /**
