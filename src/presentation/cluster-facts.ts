@@ -9,6 +9,7 @@ export type PolicyFacts = Pick<StoredPolicy, 'spec' | 'status'> & Partial<Pick<S
 /** What the leader election Lease shows about the operator. */
 export type OperatorLease =
   | { readonly kind: 'Live' }
+  | { readonly kind: 'Unknown' }
   | { readonly kind: 'Expired'; readonly renewTime: string };
 
 /** Everything that is known about one cluster. Views and problems are derived from these facts alone. */
@@ -20,7 +21,7 @@ export interface ClusterFacts {
   readonly reports?: readonly ReportFacts[];
   /** The kinds that the user may not list, such as `NodeMaintenance`. */
   readonly unreadableKinds?: readonly string[] | undefined;
-  /** The state of the operator's Lease. Undefined if the Lease is unreadable or ambiguous. */
+  /** The state of the operator's Lease. Undefined if there is none, as without leader election. */
   readonly lease?: OperatorLease | undefined;
   /** When a watch last saw the policy's status change, in milliseconds since the epoch. */
   readonly statusChangedAt?: number | undefined;

@@ -3,6 +3,7 @@ import { countOf } from '../lib/text/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type Problem, SEVERITY_INDICATORS } from './cluster-view.ts';
 import { findProblems } from './problems/find-problems.ts';
+import { withLeaseCaveat } from './problems/staleness.ts';
 import { readyMessage, readyOf } from './readiness.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
@@ -21,7 +22,8 @@ const HIDES_ACTIVITY: readonly Problem['kind'][] = [
 /** Summarizes a cluster. The headline is its worst problem, or its current activity if it has no problems. */
 export function summarizeCluster(facts: ClusterFacts, now: number): Headline & Pick<ClusterView, 'problems'> {
   const problems = findProblems(facts, now);
-  const activity = describeActivity(facts);
+  const described = describeActivity(facts);
+  const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
   const [worst] = problems;
   if (!worst) return { ...activity, problems };
   const why = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind))
@@ -43,19 +45,17 @@ export function withoutRepeats(text: string, problems: readonly Problem[]): stri
     .join(' ');
 }
 
-function describeActivity({ name, policy, maintenances, lease }: ClusterFacts): Headline {
-  const caveat =
-    policy || lease ? '' : ' It is unknown whether the operator is running, so this may be stale.';
+function describeActivity({ name, policy, maintenances }: ClusterFacts): Headline {
   const maintenance = maintenances.find(({ status }) => status?.node !== undefined);
   if (maintenance && !policy?.status?.migrations?.length) {
     const headline = `${maintenance.status?.node} of ${name} is in maintenance.`;
-    return { indicator: 'Working', headline, why: readyOf(maintenance).message + caveat };
+    return { indicator: 'Working', headline, why: readyOf(maintenance).message };
   }
   if (policy) return describePolicy(name, policy);
   return {
     indicator: 'Unknown',
     headline: `Nothing balances ${name}.`,
-    why: `There is no BalancePolicy for this PveCluster. Create one, starting with the mode DryRun.${caveat}`,
+    why: 'There is no BalancePolicy for this PveCluster. Create one, starting with the mode DryRun.',
   };
 }
 

@@ -3,7 +3,7 @@ import type { NodeEntry } from '../api/generated/balance-policy.ts';
 import type { NodeFailoverView } from './charts/node-view.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import type { FailoverView } from './cluster-view.ts';
-import { stalenessProblems } from './problems/staleness.ts';
+import { stalenessProblems, withLeaseCaveat } from './problems/staleness.ts';
 import { nodesInMaintenance } from './view-maintenance.ts';
 
 const ANSWERS = { True: 'Yes', False: 'No', Unknown: 'Unknown' } as const;
@@ -30,7 +30,9 @@ export function viewFailover(sources: FailoverSources, now: number): FailoverVie
   }
   const unreliableReason = condition.status === 'True' ? whyUnreliable(sources, now) : undefined;
   if (unreliableReason !== undefined) return { answer: 'Unknown', message: unreliableReason };
-  return { answer: ANSWERS[condition.status], message: condition.message };
+  const message =
+    condition.status === 'True' ? withLeaseCaveat(condition.message, sources) : condition.message;
+  return { answer: ANSWERS[condition.status], message };
 }
 
 /** Returns the verdict as one line, such as `No: if pve1 is lost, ...`. */
@@ -65,7 +67,8 @@ export function viewNodeFailover(
     return { answer: 'Unknown', message };
   }
   const { survives, ...details } = failover;
-  return { answer: ANSWERS[survives], ...details };
+  if (survives !== 'True') return { answer: ANSWERS[survives], ...details };
+  return { answer: 'Yes', ...details, message: withLeaseCaveat(details.message, sources) };
 }
 
 function hasCurrentVerdicts(policy: PolicyFacts, now: number): boolean {

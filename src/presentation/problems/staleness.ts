@@ -25,6 +25,19 @@ export function stalenessProblems(facts: ClusterFacts, now: number): readonly Pr
   return problem ? [problem] : unreconciledObjects(facts, now);
 }
 
+/**
+ * Appends a caveat to a message if the Lease's state is unknown, because a dead operator then goes unnoticed
+ * until an evaluation is overdue. Without a policy nothing becomes overdue, so a missing Lease counts too.
+ */
+export function withLeaseCaveat(
+  message: string,
+  { policy, lease }: Pick<ClusterFacts, 'policy' | 'lease'>,
+): string {
+  const isUnknown = lease === undefined ? policy === undefined : lease.kind === 'Unknown';
+  if (!isUnknown) return message;
+  return `${message} It is unknown whether the operator is running, so this may be stale.`.trimStart();
+}
+
 function expiredLease({ lease, policy, cluster }: ClusterFacts): Problem | undefined {
   if (lease?.kind !== 'Expired') return undefined;
   const writtenAt = latest([policy?.status?.lastEvaluationTime, cluster?.status?.lastProbeTime]);

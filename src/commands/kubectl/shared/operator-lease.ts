@@ -15,8 +15,8 @@ const GRACE_MS = 90_000;
 const LIST_OPTIONS = { fieldSelector: 'metadata.namespace!=kube-node-lease', limit: 500 } as const;
 
 /**
- * Returns whether the operator's leader election Lease is live or expired. Returns undefined if Leases cannot
- * be listed or no Lease matches. Also returns undefined if several Leases match and only some have expired.
+ * Returns whether the operator's leader election Lease is live or expired. The state is unknown if Leases
+ * cannot be listed, or if several match and only some have expired. Returns undefined if no Lease matches.
  */
 export async function readOperatorLease(
   client: Pick<ApiClient, 'list'>,
@@ -27,7 +27,7 @@ export async function readOperatorLease(
     if (!isOperatorError(error)) throw error;
     return undefined;
   });
-  if (list === undefined || list.continue !== undefined) return undefined;
+  if (list === undefined || list.continue !== undefined) return { kind: 'Unknown' };
   const leases = list.items.filter(
     ({ metadata, spec }) => metadata.name.includes(LEASE_NAME) && spec?.renewTime,
   );
@@ -37,5 +37,5 @@ export async function readOperatorLease(
   );
   const renewTime = expired.toSorted().at(-1);
   if (renewTime === undefined) return { kind: 'Live' };
-  return expired.length === leases.length ? { kind: 'Expired', renewTime } : undefined;
+  return expired.length === leases.length ? { kind: 'Expired', renewTime } : { kind: 'Unknown' };
 }

@@ -96,6 +96,36 @@ describe('kubectl cslb check', () => {
     });
   }
 
+  it('qualifies a yes if the Lease is unreadable, and withdraws it once an evaluation is overdue', async () => {
+    server.put(policyWith({}), leaseRenewed(600));
+    server.forbid(/leases/);
+    const run = await runKubectlCslb(server, ['check'], { clock });
+    expect(run.stdout).to.equal(
+      'Yes: the verdict. It is unknown whether the operator is running, so this may be stale.\n',
+    );
+    expect(run.code).to.equal(0);
+    server.put(policyWith({}, '2026-01-07T23:56:00Z'));
+    expect((await runKubectlCslb(server, ['check'], { clock })).code).to.equal(1);
+  });
+
+  it("qualifies a node's yes in the web UI if the Lease is unknown", () => {
+    const stored = policyWith({});
+    const failover = { survives: 'True', message: 'All restart.' } as const;
+    const nodes = threeNodes().map((node) => ({ ...node, failover }));
+    const facts = {
+      name: 'lab',
+      policy: { ...stored, status: { ...stored.status, nodes } },
+      maintenances: [],
+    };
+    const messages = (['Unknown', 'Live'] as const).map(
+      (kind) => viewCluster({ ...facts, lease: { kind } }, clock.now()).nodes[0]?.failover?.message,
+    );
+    expect(messages).to.deep.equal([
+      'All restart. It is unknown whether the operator is running, so this may be stale.',
+      'All restart.',
+    ]);
+  });
+
   it('gives no yes if the maintenances are unreadable', async () => {
     server.put(policyWith({}));
     server.forbid(/nodemaintenances/);

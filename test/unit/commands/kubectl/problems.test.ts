@@ -201,6 +201,13 @@ describe('the problem list of kubectl cslb status', () => {
     expect(await titles()).to.deep.equal(['NodeMaintenances are unreadable']);
   });
 
+  it('says that a healthy status may be stale if the Lease is unreadable', async () => {
+    server.put(policyWith(), leaseRenewed(0));
+    expect(await output('status')).not.to.include('may be stale');
+    server.forbid(/leases/);
+    expect(await output('status')).to.include('It is unknown whether the operator is running');
+  });
+
   it('accepts observed progress as a sign of life', () => {
     const facts = { name: 'lab', policy: policyWith({ ...OVERDUE, ...MIGRATING }), maintenances: [] };
     expect(findProblems({ ...facts, statusChangedAt: NOW - 60_000 }, NOW)).to.deep.equal([]);
