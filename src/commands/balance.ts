@@ -22,7 +22,8 @@ import { watchPolicy } from './balance/shared-state.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
-import { readPolicyFile } from './files/policy-file.ts';
+import { readText } from './files/manifest-file.ts';
+import { parsePolicy } from './files/policy-file.ts';
 import { describeOptions, mergeOptions, outputFormat } from './option-table.ts';
 import { canRedraw } from './terminal/live-screen.ts';
 import { styleFor } from './terminal/style.ts';
@@ -63,8 +64,10 @@ Examples:
     outputFormat(options.run.output, ['text', 'json']);
     const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
     const location = stateLocation(options.run.state, mountPoint);
-    const checkPolicy = location.kind === 'Shared' && file !== undefined ? watchPolicy(file) : undefined;
-    const policy = file === undefined ? undefined : await readPolicyFile(file, io);
+    const source = file === undefined ? undefined : { file, text: await readText(file, io) };
+    const policy = source && parsePolicy(source.file, source.text);
+    const checkPolicy =
+      source && location.kind === 'Shared' ? watchPolicy(source.file, source.text) : undefined;
     const spec = balanceSpec(options, policy?.spec);
     const isDryRun = spec.mode === 'DryRun';
     // Running the command by hand counts as approving its plan. With `--shared-state`, a systemd timer may

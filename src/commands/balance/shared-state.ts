@@ -41,17 +41,26 @@ export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock
 }
 
 /**
- * Returns a function that reports whether the policy file has changed since `watchPolicy` was called. An
- * admin can thus stop `cslb balance` by editing the file, without knowing which node runs the command. A
- * policy that was read from a pipe is not watched.
+ * Returns a function that reports whether the policy file differs from `text`, which the run's policy was
+ * parsed from. An admin can thus stop `cslb balance` by editing the file, without knowing which node runs the
+ * command. A policy that was read from a pipe is not watched.
  */
-export function watchPolicy(file: string): () => string | undefined {
-  const initial = readRegularFile(file);
+export function watchPolicy(file: string, text: string): (() => string | undefined) | undefined {
+  if (isStream(file)) return undefined;
   return () => {
     const current = readRegularFile(file);
-    if (current === initial) return undefined;
+    if (current === text) return undefined;
     return `${file} ${current === undefined ? 'cannot be read' : 'was changed'}`;
   };
+}
+
+/** Whether the file is known to be standard input, a pipe or a device, which cannot be read twice. */
+function isStream(file: string): boolean {
+  try {
+    return file === '-' || !statSync(file).isFile();
+  } catch {
+    return false;
+  }
 }
 
 function readRegularFile(file: string): string | undefined {

@@ -29,9 +29,17 @@ const KUBERNETES_YAML = { version: '1.1', customTags: withoutTimes } as const;
 export async function readManifestFile(
   file: string,
   io: CommandIo,
-  yaml: ParseOptions & SchemaOptions = KUBERNETES_YAML,
+  yaml?: ParseOptions & SchemaOptions,
 ): Promise<readonly ManifestDocument[]> {
-  const text = await readText(file, io);
+  return parseManifests(file, await readText(file, io), yaml);
+}
+
+/** Does what `readManifestFile` does, for a file whose text has already been read. */
+export function parseManifests(
+  file: string,
+  text: string,
+  yaml: ParseOptions & SchemaOptions = KUBERNETES_YAML,
+): readonly ManifestDocument[] {
   const documents = parseAllDocuments(text, { ...yaml, prettyErrors: true });
   if (!Array.isArray(documents)) return [];
   return documents

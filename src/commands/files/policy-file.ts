@@ -9,7 +9,7 @@ import { fieldsOf } from '../../lib/fields.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { windowProblem } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
-import { nameOf, readManifestFile } from './manifest-file.ts';
+import { nameOf, parseManifests, readText } from './manifest-file.ts';
 
 /**
  * Reads the only BalancePolicy in a file and fills in its defaults. Ignores other documents.
@@ -17,8 +17,12 @@ import { nameOf, readManifestFile } from './manifest-file.ts';
  *   valid
  */
 export async function readPolicyFile(file: string, io: CommandIo): Promise<BalancePolicy> {
-  const documents = await readManifestFile(file, io);
-  const policies = documents
+  return parsePolicy(file, await readText(file, io));
+}
+
+/** Does what `readPolicyFile` does, for a file whose text has already been read. */
+export function parsePolicy(file: string, text: string): BalancePolicy {
+  const policies = parseManifests(file, text)
     .map(({ value }) => value)
     .filter((value) => fieldsOf(value).kind === 'BalancePolicy');
   if (policies.length !== 1) {

@@ -1,5 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import fsPromises from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { expect } from 'chai';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { type CslbRun, runCslb } from '../../support/commands/run-cslb.ts';
@@ -134,6 +137,30 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
       .to.include('policy.yaml was changed')
       .and.include('1 of 1 migration succeeded');
     expect([code, (await runOn('pve2')).code, migrated().length]).to.deep.equal([0, 0, 1]);
+  });
+
+  it('starts no migration if the policy that it read was an edit that has been reverted', async () => {
+    const { runOn, migrated, policy } = await startStabilized();
+    const automatic = readFileSync(policy, 'utf8');
+    writeFileSync(policy, POLICY);
+    const { readFile } = fsPromises;
+    const reading = mock.method(fsPromises, 'readFile', (...args: Parameters<typeof readFile>) =>
+      args[0] === policy ? Promise.resolve(automatic) : readFile(...args),
+    );
+    syncBuiltinESMExports();
+    const { stdout, stderr } = await runOn('pve1').finally(() => {
+      reading.mock.restore();
+      syncBuiltinESMExports();
+    });
+    expect(migrated()).to.deep.equal([]);
+    expect(stdout + stderr).to.include('policy.yaml was changed');
+  });
+
+  it('does not watch a policy from standard input', async () => {
+    const { envOf, clock, advance, migrated, mountPoint, policy } = await startStabilized();
+    const options = { env: envOf('pve1'), clock: clock(advance), stdin: readFileSync(policy, 'utf8') };
+    await runCslb(['balance', '--shared-state', mountPoint, '--policy', '-'], options);
+    expect(migrated()).not.to.deep.equal([]);
   });
 
   it('leaves the mount point empty while pve-cluster restarts, and then continues', async () => {
