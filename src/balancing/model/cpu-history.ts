@@ -26,6 +26,17 @@ export function knownIntervals(series: CpuSeries): number {
 }
 
 /**
+ * For how many intervals a value is evidence of the load that follows it. This covers the longest
+ * `probeInterval` of an hour, with a margin.
+ */
+const MAX_SAMPLE_AGE_INTERVALS = HOUR_INTERVALS + 3;
+
+/** Whether the series has a value in the interval of this age, or shortly before it. */
+export function isKnownAt(series: CpuSeries, age: number): boolean {
+  return series.subarray(age, age + MAX_SAMPLE_AGE_INTERVALS).some((value) => !Number.isNaN(value));
+}
+
+/**
  * Adds `series * factor` to `sum`. An unknown interval takes the last known value before it, or `initial` if
  * there is no earlier value.
  */

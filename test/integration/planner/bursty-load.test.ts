@@ -208,6 +208,46 @@ describe('Optimize under bursty CPU load', () => {
     expect(conditionAt(result, 3, 'Balanced')).to.include({ status: 'Unknown', reason: 'Stabilizing' });
     expect(result.moves[0]?.step).to.equal(7);
   });
+
+  describe('if the history from Proxmox has gaps', () => {
+    type IsMissing = (node: string, minutesAgo: number) => boolean;
+    const runWithGaps = (vms: readonly Vm[], isMissing: IsMissing) =>
+      replay(loadProfileOf(traceOf(12, vms)), (cluster) =>
+        policyBalancer({})({
+          ...cluster,
+          historyAt: (now, node, vmid) =>
+            cluster
+              .historyAt(now, node, vmid)
+              .map((row, index, { length }) =>
+                isMissing(node, length - 1 - index) ? { ...row, cpu: undefined } : row,
+              ),
+        }),
+      );
+    const lastTwoHours: IsMissing = (_, minutesAgo) => minutesAgo < 120;
+
+    for (const [title, isMissing] of [
+      ['the last two hours', lastTwoHours],
+      ["the busy node's guests", (node: string) => node === 'pve1'],
+    ] as const) {
+      it(`calls no hot spot a burst without ${title}, and resolves it within the hour`, async () => {
+        const result = await runWithGaps([...times(6, [0, during(-12, 99, 2)]), [1, steady(1)]], isMissing);
+
+        expect(conditionAt(result, 3, 'Balanced')).to.include({ status: 'Unknown', reason: 'Stabilizing' });
+        expect(stepsOf(result)[0]).to.equal(7);
+      });
+    }
+
+    it('does not assume that a load from before the gap has lasted', async () => {
+      const job = (step: number) => during(-60, -23, 2)(step) + during(0, 3, 2)(step);
+      expect((await runWithGaps(times(6, [0, job]), lastTwoHours)).moves).to.deep.equal([]);
+    });
+
+    it('does not assume that guests without a history were idle', async () => {
+      const pausing = (step: number) => 2 - during(0, 3, 2)(step);
+      const vms = [...times(6, [0, steady(2)]), ...times(6, [1, pausing]), ...times(6, [2, pausing])];
+      expect((await runWithGaps(vms, (node) => node !== 'pve1')).moves).to.deep.equal([]);
+    });
+  });
 });
 
 describe('maxMigrationsPerDay', () => {

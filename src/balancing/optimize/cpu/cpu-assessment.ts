@@ -30,6 +30,7 @@ export function assessCpu(cluster: Cluster, settings: BalanceSettings): CpuAsses
   const hasBursts = nodes.some(({ burst, capacity }) => burst > targetSpread * capacity);
   const isLasting =
     spread > threshold &&
+    !timeline.hasRecentGap &&
     (hasBursts ? findLastingGaps(nodes, threshold).length > 0 : hasPersistentGap(nodes, threshold));
   return { timeline, isLasting, isSteady: !hasBursts && (isLasting || spread <= tolerance) };
 }

@@ -4,6 +4,7 @@ import {
   addSeries,
   type CpuHistory,
   INTERVAL_MS,
+  isKnownAt,
   knownIntervals,
   LASTING_INTERVALS,
   summarizeSeries,
@@ -51,6 +52,11 @@ export interface Timeline {
   readonly nodes: readonly NodeTimeline[];
   /** Whether the history was read for all guests, and is long enough to detect lasting load. */
   readonly isComplete: boolean;
+  /**
+   * Whether a guest's history has a gap where the last `LASTING_INTERVALS` start. The operator's own samples
+   * close such a gap within that time.
+   */
+  readonly hasRecentGap: boolean;
   useOf(unit: Unit): CpuUse;
 }
 
@@ -101,10 +107,13 @@ export function buildTimeline(cluster: Cluster, history: CpuHistory, settings: B
   });
   const lacksSeries = ({ vmid, status, uptimeSeconds }: Guest) =>
     status === 'running' && uptimeSeconds * 1_000 > 2 * INTERVAL_MS && !history.series.has(vmid);
+  const hasRecentGap = cluster.guests.some((guest) => startsInGap(guest, history));
+  const isRead = history.unread.size === 0 && !cluster.guests.some(lacksSeries);
   const uses = new Map<Unit, CpuUse>();
   return {
     nodes,
-    isComplete: length >= LASTING_INTERVALS && history.unread.size === 0 && !cluster.guests.some(lacksSeries),
+    isComplete: length >= LASTING_INTERVALS && isRead && !hasRecentGap,
+    hasRecentGap,
     useOf(unit) {
       const use =
         uses.get(unit) ?? sumOf(consumersOf(unitGuests(unit)), cpuSpeedOf(unit.guest.node, settings));
@@ -112,6 +121,16 @@ export function buildTimeline(cluster: Cluster, history: CpuHistory, settings: B
       return use;
     },
   };
+}
+
+/**
+ * Whether a running guest's load is unknown at the start of the last `LASTING_INTERVALS`. If the guest has
+ * started since then, only its uptime counts, less the two intervals that its first sample may take.
+ */
+function startsInGap({ vmid, status, uptimeSeconds }: Guest, history: CpuHistory): boolean {
+  const series = history.series.get(vmid);
+  const age = Math.min(LASTING_INTERVALS - 1, Math.floor((uptimeSeconds * 1_000) / INTERVAL_MS) - 2);
+  return status === 'running' && series !== undefined && age > 0 && !isKnownAt(series, age);
 }
 
 /** Returns the node's timeline with the CPU usage `use` added (`sign` is 1) or removed (`sign` is -1). */
