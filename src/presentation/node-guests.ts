@@ -23,6 +23,8 @@ const MOBILITIES = new Map<string, Mobility>(
     NotNeeded: 'Movable',
     NotExamined: 'Unknown',
     HaUnclear: 'Unknown',
+    RuleUncertain: 'Unknown',
+    DailyLimitReached: 'Held',
     Locked: 'Held',
     BusyWithTask: 'Held',
     CoolingDown: 'Held',
@@ -30,7 +32,9 @@ const MOBILITIES = new Map<string, Mobility>(
     LeftLately: 'Held',
     HardToMigrate: 'Held',
     Overcommitted: 'Held',
-  } as const satisfies Partial<Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded', Mobility>>),
+  } as const satisfies Partial<
+    Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded' | 'DailyLimitReached', Mobility>
+  >),
 );
 
 /** Returns the guests of a node, the largest first. */

@@ -20,6 +20,8 @@ describe('the guests of a node', () => {
     ['Blocked', 'they use a device', { reason: 'Passthrough' }],
     ['Blocked', 'a newer operator has a new reason', { reason: 'Novel' }],
     ['Held', 'they are in cooldown', { reason: 'CoolingDown' }],
+    ['Held', 'the daily limit is used up', { reason: 'DailyLimitReached' }],
+    ['Unknown', 'an unreadable guest may share a rule with them', { reason: 'RuleUncertain' }],
     ['Unknown', 'their configuration was not read', { unexamined: true }],
   ];
   for (const [mobility, condition, changes] of cases) {
