@@ -77,6 +77,36 @@ describe('cslb balance', () => {
     expect(readdirSync(labs.folder)).not.to.include('state');
   });
 
+  it('compares the current CPU loads with Optimize, and reads no history of guests', async () => {
+    const guest = { type: 'qemu', node: 'pve1', cpus: 8, memory: '2Gi', demand: { cpu: 6 } } as const;
+    const lab = await labs.start({ guests: [100, 101, 102].map((vmid) => ({ ...guest, vmid })) });
+    const { code } = await run(lab, 'balance --strategy Optimize --percent-cpu 1 --percent-mem 0'.split(' '));
+
+    expect(code).to.equal(0);
+    expect(posts(lab)).to.have.lengthOf(2);
+    expect(lab.simulator.requests().filter(({ path }) => /qemu.*rrddata/.test(path))).to.deep.equal([]);
+  });
+
+  it('migrates nothing under a policy without a mode, and says how to change that', async () => {
+    const lab = await labs.start();
+    const spec = { clusterRef: { name: 'lab' }, tolerance: '30%' };
+    const policy = {
+      apiVersion: 'pve-cslb.io/v1alpha1',
+      kind: 'BalancePolicy',
+      metadata: { name: 'lab' },
+      spec,
+    };
+    const { code, stdout } = await run(lab, [
+      'balance',
+      '--policy',
+      labs.save('lab.json', JSON.stringify(policy)),
+    ]);
+
+    expect(code).to.equal(0);
+    expect(stdout).to.include('pve1 → pve3').and.include('set its mode to Automatic');
+    expect(posts(lab)).to.deep.equal([]);
+  });
+
   it('names its own options if it gives advice', async () => {
     const lab = await labs.start();
     const between = await run(lab, [...ARGS, '--exclude-node', 'pve2', '--exclude-vmid', '999']);
