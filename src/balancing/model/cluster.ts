@@ -142,7 +142,7 @@ export interface Guest {
   /** The number of configured CPUs. A container's CPU limit may be fractional. */
   readonly cpuCount: number;
   readonly memoryBytes: number;
-  /** The host memory that the guest uses, or 0 if unknown. Only PVE 9.x reports it, for running VMs. */
+  /** The host memory that a running VM uses, or 0 if unknown. Before PVE 9, it may be an estimate. */
   readonly memoryHostBytes: number;
   readonly memoryMaxBytes: number;
   /** The average load, which Optimize balances. Capacity checks use the current stats instead. */

@@ -85,15 +85,17 @@ export function createHostMemory() {
     /**
      * Adds the cached `memhost` values to the VMs' entries. These values tend to be too low, so the guest's
      * `mem` is used if it is higher.
+     *
+     * @param skipped The nodes that may run VMs, but that `refresh` was not asked to read.
      */
-    apply(resources: readonly ResourceEntry[]): readonly ResourceEntry[] {
-      if (byNode.size === 0) return resources;
+    apply(resources: readonly ResourceEntry[], skipped: readonly string[] = []): readonly ResourceEntry[] {
+      if (byNode.size === 0 && skipped.length === 0) return resources;
       return resources.map((entry) => {
         const [vm] = vmWithoutHostMemory(entry);
         const known = vm && byNode.get(vm.node)?.bytes;
-        if (!vm || !known?.has(vm.vmid)) return entry;
+        if (!vm || !(known?.has(vm.vmid) || skipped.includes(vm.node))) return entry;
         // Until its node reports a value, assume that the VM uses all of its configured memory.
-        const bytes = known.get(vm.vmid) ?? vm.maxmem;
+        const bytes = known?.get(vm.vmid) ?? vm.maxmem;
         return bytes ? { ...entry, memhost: Math.max(bytes, vm.mem ?? 0) } : entry;
       });
     },

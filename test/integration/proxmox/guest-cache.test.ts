@@ -75,7 +75,7 @@ describe('evaluations with cached guests', () => {
           .map(({ path }) => path),
       };
     }
-    return { evaluate, replaced, proxmox };
+    return { evaluate, replaced, proxmox, simulator };
   }
 
   it('offer no target to a guest with a device or a local disk that no plan wants to move', async () => {
@@ -156,6 +156,16 @@ describe('evaluations with cached guests', () => {
     expect(cluster.guests[0]?.memoryHostBytes).to.be.above(32 * 2 ** 30);
     replaced.set('/nodes/pve1/qemu', () => Promise.reject(fixtureError('596_node_hangs')));
     expect((await evaluate(300)).cluster.nodes[0]).to.include({ availability: 'Unknown' });
+  });
+
+  it('assume the configured memory for a VM on a Proxmox VE 8 node in maintenance', async () => {
+    const guests = [{ ...VM, config: { ostype: 'win11' } }];
+    const { evaluate, simulator } = await connect({ cluster: { version: '8.4' }, guests });
+    simulator.control.setMaintenance('pve1', true);
+    const { cluster, paths } = await evaluate(60);
+    expect(cluster.nodes[0]).to.include({ availability: 'Maintenance' });
+    expect(paths).not.to.include('/nodes/pve1/qemu');
+    expect(cluster.guests[0]?.memoryHostBytes).to.equal(32 * 2 ** 30);
   });
 
   for (const [what, vms] of [
