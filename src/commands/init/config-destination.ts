@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { type Document, parseDocument } from 'yaml';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf, textOf } from '../../lib/fields.ts';
-import { commandLine, quoted } from '../../proxmox/pvesh/node-shell.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
 import { fileHeader, readOptionalFile, readOwnFile, writePrivateFile } from './private-file.ts';
 
@@ -32,7 +33,7 @@ export async function openConfigFile(
       if (ca !== stored?.ca) set('ca_file', ca && (await saveCa(file, ca)));
       await writePrivateFile(file, document.toString({ lineWidth: 0 }));
     },
-    undo: `${commandLine('rm', '-f', file)} ${quoted(file)}.ca-*.pem`,
+    undo: `${commandLine('rm', '-f', file)} ${shellQuote(file)}.ca-*.pem`,
   };
 }
 

@@ -1,4 +1,4 @@
-import { quoted } from './node-shell.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
 
 /**
  * The script's exit code if the request's outcome is unknown. It cannot be confused with the errno values
@@ -39,7 +39,7 @@ const LIST_TASKS = 'pvesh get /nodes/localhost/tasks --source=active --output-fo
  */
 export function startScript(create: string): string {
   return `dir=$(mktemp -dt cslb-XXXXXXXX) || exit
-printf %s ${quoted(unitScript(create))} >"$dir/run"
+printf %s ${shellQuote(unitScript(create))} >"$dir/run"
 : >"$dir/go"
 revoke() {
   mv "$dir/go" "$dir/revoked" 2>/dev/null || return

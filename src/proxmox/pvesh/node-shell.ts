@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { OperatorError } from '../../lib/errors.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
 
 /** A root POSIX shell on Proxmox VE nodes. */
 export interface NodeShell {
@@ -80,14 +81,9 @@ export function lastLine(stderr: string): string {
   return stderr.trim().split('\n').at(-1)?.trim() ?? '';
 }
 
-/** Quotes a word for the POSIX shell. */
-export function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-}
-
 /** Quotes words and joins them into a command line. */
 export function commandLine(...words: readonly string[]): string {
-  return words.map(quoted).join(' ');
+  return words.map(shellQuote).join(' ');
 }
 
 /** Creates a shell on the local machine. */

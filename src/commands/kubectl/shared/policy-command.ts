@@ -2,6 +2,7 @@ import type { ExplainedGuests } from '../../../balancing/diagnostics/explained-g
 import type { KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { usageError } from '../../../lib/errors.ts';
+import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
 import { readReports } from '../../../resources/report-contents.ts';
 import type { Command, CommandIo, ExitCode } from '../../command.ts';
@@ -180,9 +181,4 @@ export function reportOf({ metadata }: Pick<KubernetesObject, 'metadata'>, repor
 
 export function titleOf({ kind, metadata }: Pick<KubernetesObject, 'kind' | 'metadata'>): string {
   return `${kind} ${metadata.name} in namespace ${metadata.namespace}`;
-}
-
-/** Quotes text for a POSIX shell. */
-function shellQuote(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
