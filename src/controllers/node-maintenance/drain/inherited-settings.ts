@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { POLICY_DEFAULTS } from '../../../api/generated/balance-policy-defaults.ts';
 import type { BalanceSettings } from '../../../balancing/model/plan.ts';
 import { keepsTogether } from '../../../balancing/rules/rule-types.ts';
+import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { balanceSettings, DEFAULT_WEIGHTS } from '../../../policy/settings.ts';
 import type { StoredPolicy } from '../../../resources/kinds.ts';
 import { compareAge } from '../../physical-cluster/cluster-locks.ts';
@@ -13,8 +14,8 @@ type PolicySpec = typeof POLICY_DEFAULTS;
 const MAX_MIGRATIONS = 1_000;
 
 /**
- * Returns the oldest policy's spec, merged with the exclusions and required rules of the newer policies. The
- * rules of a newer DryRun policy are ignored unless all policies are DryRun, because an experimental rule may
+ * Returns the oldest policy's spec, merged with the newer policies' exclusions, `drainNodes` and required
+ * rules. The rules of a newer DryRun policy are ignored unless all policies are DryRun, because an experimental rule may
  * contradict an enforced rule. Merging keeps all restrictions in force even if a backup restore changes which
  * policy is the oldest.
  */
@@ -40,7 +41,12 @@ export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
   // Honour ProxLB tags if any policy does, because these tags can exclude guests too.
   const proxlbTags = all.some(({ placement }) => placement.proxlbTags);
   const placement = younger.map((spec) => spec.placement).reduce(withRequiredRules, oldest.placement);
-  return { ...oldest, exclusions, placement: { ...placement, ...(proxlbTags && { proxlbTags }) } };
+  const drainNodes = [...new Set(all.flatMap(({ placement }) => placement.drainNodes))];
+  return {
+    ...oldest,
+    exclusions,
+    placement: { ...placement, drainNodes, ...(proxlbTags && { proxlbTags }) },
+  };
 }
 
 /** Adds the required rules of `other` to `base`. Also copies `other.domains` if `base` has no domains. */
@@ -56,6 +62,17 @@ function withRequiredRules(
   }
   const domains = base.domains?.length ? base.domains : other.domains;
   return { ...base, rules, ...(domains && { domains }) };
+}
+
+/**
+ * Excludes the nodes that policies keep empty, because an admin may switch them off at any time. They are not
+ * passed on as `drainNodes`, or the maintenance would migrate their guests too.
+ *
+ * @param nodes The names of the nodes that could otherwise receive guests.
+ */
+export function withoutDrainedTargets(spec: PolicySpec, nodes: readonly string[]): PolicySpec {
+  const drained = nodes.filter((name) => matchesAnyGlob(spec.placement.drainNodes, name));
+  return { ...spec, exclusions: { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...drained] } };
 }
 
 export function drainSettings(spec: PolicySpec, node: string): BalanceSettings {

@@ -23,7 +23,7 @@ import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import { maintenancePeer, migrationsOf, peersOf } from '../../physical-cluster/peers.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode } from '../state/node-entries.ts';
-import { drainSettings, inheritedSpec, returnSettings } from './inherited-settings.ts';
+import { drainSettings, inheritedSpec, returnSettings, withoutDrainedTargets } from './inherited-settings.ts';
 
 /** Plans and starts the migrations that drain a node and return its guests after the reboot. */
 
@@ -68,9 +68,7 @@ function migrationContext(context: WithoutMigrations): MigrationContext {
       }),
     others: () => migrationsOf(peers, memories.lastEnd),
     stopReason(run) {
-      const node = activeNode(record.status);
-      // Compare digests of the settings, so that a plan stops executing if its settings have changed.
-      const specDigest = digestOf(node ? settingsFor(context, node) : {});
+      const specDigest = settingsDigest(context);
       return runStopReason(record.object, run, { identity, specDigest }, clock.now());
     },
   };
@@ -84,11 +82,24 @@ function withoutPolicyFields(change: RecordChange): (status: NodeMaintenanceStat
   };
 }
 
-function settingsFor({ peers, record }: WithoutMigrations, { name, state }: MaintainedNode): BalanceSettings {
+/** @param nodes The names of the cluster's nodes. */
+function settingsFor(
+  { peers, record }: WithoutMigrations,
+  { name, state }: MaintainedNode,
+  nodes: readonly string[],
+): BalanceSettings {
   const spec = inheritedSpec(peers.policies);
-  return state === 'Returning'
-    ? returnSettings(spec, name, record.status.away ?? [])
-    : drainSettings(spec, name);
+  if (state === 'Returning')
+    return returnSettings(withoutDrainedTargets(spec, nodes), name, record.status.away ?? []);
+  const targets = nodes.filter((each) => each !== name);
+  return drainSettings(withoutDrainedTargets(spec, targets), name);
+}
+
+/** Returns a digest of the active node's settings, so that a plan stops executing if they change. */
+function settingsDigest(context: WithoutMigrations): string {
+  const node = activeNode(context.record.status);
+  const { drainNodes } = inheritedSpec(context.peers.policies).placement;
+  return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes });
 }
 
 /**
@@ -110,7 +121,11 @@ export async function planFor(
   const guests = cluster.guests.filter(
     (guest) => !leavesStoppedGuests || guest.node !== node.name || guest.status !== 'stopped',
   );
-  const settings = settingsFor(context, node);
+  const settings = settingsFor(
+    context,
+    node,
+    cluster.nodes.map(({ name }) => name),
+  );
   const { cooldowns = [], failingTargets = [] } = migrations.record.status;
   const others = migrations.others();
   return await planMigrations(migrations, {
@@ -129,10 +144,11 @@ export async function planFor(
 
 /** Starts executing a plan for the active node. Returns false if the plan's inventory was out of date. */
 export async function startMigrations(
-  { migrations, record, clock, announce }: MaintenanceContext,
+  context: MaintenanceContext,
   inventory: Inventory,
   { plan, settings }: LivePlan,
 ): Promise<boolean> {
+  const { migrations, record, clock, announce } = context;
   const { memory } = migrations;
   if ((await statisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
   if (await adoptUntrackedMigrations(migrations, inventory)) return false;
@@ -148,7 +164,7 @@ export async function startMigrations(
     planId: planId(uid, generation, time, plan.migrations),
     migrations: plan.migrations,
     settings,
-    specDigest: digestOf(settings),
+    specDigest: settingsDigest(context),
   });
   await continueRun(migrations, inventory);
   return true;

@@ -125,6 +125,32 @@ describe('policies beside a maintenance', () => {
     expect(messageOf(world, 'Ready')).to.include('dry run');
   });
 
+  for (const mode of ['Automatic', 'DryRun']) {
+    it(`keep their drainNodes from receiving its guests, even as a newer policy in the mode ${mode}`, async () => {
+      const world = createPolicyWorld(3, 4);
+      world.apply('first', { spec: { mode: 'DryRun' } });
+      await world.run(MINUTE);
+      world.apply('lab', { spec: { mode, strategy: 'Optimize', placement: { drainNodes: ['*2'] } } });
+      await world.run(HOUR);
+      const before = guestsOn(world, 'pve2');
+      expect(before).to.have.length(mode === 'DryRun' ? 4 : 0);
+      world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
+      await world.run(HOUR, () => stateOf(world, 'pve1') === 'Rebooting');
+      expect(guestsOn(world, 'pve1')).to.deep.equal([]);
+      expect(guestsOn(world, 'pve2')).to.deep.equal(before);
+    });
+  }
+
+  it('let it drain one of their drainNodes, and get no guests back there', async () => {
+    const world = createPolicyWorld(3, 4);
+    world.apply('lab', {
+      spec: { mode: 'DryRun', strategy: 'Optimize', placement: { drainNodes: ['pve1'] } },
+    });
+    world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+    expect(guestsOn(world, 'pve1')).to.deep.equal([]);
+  });
+
   it('continue when it was deleted, although a foreign finalizer keeps the object', async () => {
     const world = createPolicyWorld();
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.course(vmid, { milliseconds: 2 * MINUTE });
