@@ -103,7 +103,7 @@ export async function readPreRebootFacts(
   if (!matchesAnyGlob(spec.nodes, node.name)) return { ...facts, isWanted: false };
   try {
     // Check again whether the node needs maintenance, because an admin may have rebooted it in the meantime.
-    const isWanted = node.state === 'Draining' || (await isDue(context, node, inventory));
+    const isWanted = await isDue(context, node, inventory);
     if (!isWanted || facts.pause) return { ...facts, isWanted };
     return { ...facts, ...(await evaluateNode(context, node, inventory)) };
   } catch (error) {

@@ -56,6 +56,18 @@ describe('a maintenance that is restored', () => {
     });
   }
 
+  it('does not drain a finished node again because of an old status', async () => {
+    const world = outdatedWorld(4);
+    world.maintain({ ...PVE1, afterwards: 'Return' });
+    await runUntil(world, 'Draining');
+    const backup = world.maintenance();
+    await expectCleanEnd(world);
+    const migrations = world.proxmox.requests.length;
+    restore(world, backup);
+    await expectCleanEnd(world);
+    expect(world.proxmox.requests).to.have.length(migrations);
+  });
+
   it('recognizes its lock by status.reboot if an older version wrote the status', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
