@@ -30,7 +30,7 @@ const WORKERS = [
   cpus: 4,
   memory: '8Gi',
   demand: { cpu: 0.5, memory: '7Gi' },
-  config: { hostpci0: '0000:01:00.0' },
+  config: { hostpci0: '0000:01:00.0', onboot: 0 },
 }));
 
 const named = (name: string) => ({ name, namespace: NAMESPACE });
@@ -94,20 +94,7 @@ describe('the chart and the image on a Kubernetes with kubelets', () => {
   });
 
   it('installs, connects to Proxmox and labels the nodes', async () => {
-    const image = { ...OPERATOR_IMAGE, tag: TAGS.installed, pullPolicy: 'Never' };
-    // On a busy machine, the default CPU request would starve the pod.
-    const values = 'rbac.labelNodes=true,rbac.evictPods=true,resources.requests.cpu=500m';
-    await cluster.helm(
-      'install',
-      ...RELEASE,
-      '--create-namespace',
-      `--set-json=image=${JSON.stringify(image)}`,
-      `--set=${values}`,
-    );
-    await cluster.api.create(credentials(named('lab-pve'), OPERATOR_TOKEN));
-    await cluster.api.create(authority(named('lab-ca'), proxmox.caCertificate));
-    await cluster.api.create(pveCluster(named('lab'), proxmox.url));
-    await until('pve/lab', 'condition=Ready');
+    await install();
     await until('node/worker-1', 'jsonpath={.metadata.labels.topology\\.pve-cslb\\.io/host}=pve3');
     expect(await read('validatingadmissionpolicies', '{..expressionWarnings}')).to.equal('');
   });
@@ -193,6 +180,52 @@ describe('the chart and the image on a Kubernetes with kubelets', () => {
     expect(posts('/status').map(({ path }) => path)).to.deep.equal(['/nodes/pve3/status']);
     expect(proxmox.cluster.violations()).to.deep.equal([]);
   });
+
+  it('lets its namespace go during a reboot, which the next installation finishes', async () => {
+    const [worker = expect.fail('no node')] = cluster.nodes;
+    await kubectl('delete', 'nmaint/kernel', 'pdb/shop');
+    await kubectl('delete', 'deployments', 'shop', 'tolerant', 'pinned', '--cascade=foreground');
+    const spec = { nodes: ['pve3'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
+    await cluster.api.create(nodeMaintenance(named('again'), spec));
+    await waitFor('the worker is shut down', workerStatus, (status) => status !== 'running');
+    await worker.powerOff();
+    expect(await read('nmaint/again', '{.metadata.finalizers}')).to.include('pve-cslb.io/reboot');
+    await kubectl('delete', 'namespace', NAMESPACE, '--timeout=5m');
+
+    clock.leap(9 * MINUTE);
+    expect(workerStatus()).to.equal('stopped');
+    const before = proxmox.requests().length;
+    await install();
+    await waitFor('the worker is started', workerStatus, (status) => status === 'running');
+    await worker.powerOn();
+    const isUnlocked = () =>
+      proxmox
+        .requests()
+        .slice(before)
+        .some(({ method }) => method === 'DELETE');
+    await waitFor('the lock is released', isUnlocked, Boolean);
+    const readCordon = () => read('node/worker-1', '{.spec.unschedulable}');
+    await waitFor('the node is uncordoned', readCordon, (cordon) => cordon === '');
+    expect(posts('/status')).to.have.length(2);
+    expect(proxmox.cluster.violations()).to.deep.equal([]);
+  });
+
+  async function install(): Promise<void> {
+    const image = { ...OPERATOR_IMAGE, tag: TAGS.installed, pullPolicy: 'Never' };
+    // On a busy machine, the default CPU request would starve the pod.
+    const values = 'rbac.labelNodes=true,rbac.evictPods=true,resources.requests.cpu=500m';
+    await cluster.helm(
+      'install',
+      ...RELEASE,
+      '--create-namespace',
+      `--set-json=image=${JSON.stringify(image)}`,
+      `--set=${values}`,
+    );
+    await cluster.api.create(credentials(named('lab-pve'), OPERATOR_TOKEN));
+    await cluster.api.create(authority(named('lab-ca'), proxmox.caCertificate));
+    await cluster.api.create(pveCluster(named('lab'), proxmox.url));
+    await until('pve/lab', 'condition=Ready');
+  }
 
   async function untilMessage(text: string): Promise<void> {
     const path = `/apis/pve-cslb.io/v1alpha1/namespaces/${NAMESPACE}/nodemaintenances/kernel`;
