@@ -29,7 +29,14 @@ import type {
   MaintenanceReconcilerOptions,
   MaintenanceRecord,
 } from './state/maintenance-context.ts';
-import { activeNode, inState, isRebooting, rebootingNode, withNode } from './state/node-entries.ts';
+import {
+  activeNode,
+  awaitsGuests,
+  inState,
+  isRebooting,
+  rebootingNode,
+  withNode,
+} from './state/node-entries.ts';
 
 /** Takes the next step of one NodeMaintenance. Reads the object from the API server, not from the cache. */
 export async function reconcileMaintenance(
@@ -188,6 +195,7 @@ async function retryIfRequested({ record, clock }: MaintenanceContext): Promise<
     };
     if (!failed) return handled;
     if (status.reboot?.node !== failed.name) return withNode(handled, inState(failed, 'Waiting', now));
+    if (awaitsGuests(status, failed)) return withNode(handled, { ...failed, reason: 'NodeFailed' });
     // Resume tracking the existing reboot, because the node may have come back long ago. Another reboot
     // request is sent only if the first request never arrived.
     const followed = inState({ ...failed, rebootTime: formatTime(now) }, 'Rebooting', now);

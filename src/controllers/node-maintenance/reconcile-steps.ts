@@ -1,5 +1,4 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
@@ -9,22 +8,30 @@ import { movedGuests } from '../../migrations/record/companions.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { maintenancePeer } from '../physical-cluster/peers.ts';
 import type { StatusChangeOf } from '../status-record.ts';
+import { type Decision, decide } from './decide-step.ts';
 import { drainKubernetesNodes, isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
-import { type NodeReading, readPreRebootFacts, whyPaused } from './drain/node-facts.ts';
+import { whyPaused } from './drain/node-facts.ts';
 import { needsHold, releaseHold } from './drain/release-hold.ts';
 import { guestsToReturn, returnGuests } from './drain/return-guests.ts';
-import { countDepartures, whyUndone } from './drain/undone-drain.ts';
+import { countDepartures, whyNotEvicted, whyStuck, whyUndone } from './drain/undone-drain.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { failNode, followReboot } from './reboot/follow-reboot.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
 import { resumeReboot, unknownReboot } from './reboot/restored-reboot.ts';
 import { findCandidates, isAllowedOffline } from './state/candidates.ts';
 import { type MaintenanceContext, timeoutOf } from './state/maintenance-context.ts';
-import { checkDrainTimeout, nextStep, type Step } from './state/next-step.ts';
-import { activeNode, guestsOf, inState, isRebooting, withDrainTime, withNode } from './state/node-entries.ts';
+import { checkDrainTimeout } from './state/next-step.ts';
+import {
+  activeNode,
+  awaitsGuests,
+  guestsOf,
+  inState,
+  isRebooting,
+  withDrainTime,
+  withNode,
+} from './state/node-entries.ts';
 import type { WaitReason } from './state/obstacles.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 import { holdLock, isRenewalDue, whyUnfinished } from './state/reboot-lock.ts';
@@ -34,7 +41,6 @@ import { report } from './status/report.ts';
 const MIGRATING_POLL_MS = 2_000;
 /** How often the operator checks whether policies have ended their migrations. */
 const CLAIM_POLL_MS = 5_000;
-const CREATION_GRACE_MS = 10_000;
 /** How often an idle maintenance checks for new kernels. */
 const IDLE_POLL_MS = 600_000;
 
@@ -75,7 +81,11 @@ async function takeStep(context: MaintenanceContext): Promise<number> {
   const started = node ?? failed;
   // Abandon an offline node that `nodesThatMayBeOff` lists. Its guests are not restarted, because they may be
   // running elsewhere by now.
-  if (started && isAllowedOffline(record.object.spec, started.name, inventory))
+  if (
+    started &&
+    isAllowedOffline(record.object.spec, started.name, inventory) &&
+    !awaitsGuests(record.status, started)
+  )
     return await abandonNode(context, (status) =>
       withNode(status, inState(started, 'Waiting', context.clock.now())),
     );
@@ -235,72 +245,6 @@ function requeueDelayFor({ record, clock }: MaintenanceContext, why: WaitReason 
   return window.kind === 'Closed' ? Math.min(IDLE_POLL_MS, window.opens - clock.now()) : WAITING_POLL_MS;
 }
 
-interface Decision {
-  /** The next step. `Claim` stops policies from starting migrations, and waits for those in flight. */
-  readonly step: Step | { readonly kind: 'Claim'; readonly why: WaitReason };
-  readonly facts: NodeReading;
-  readonly inventory: Inventory;
-  /** When the reboot lock was last written, by Proxmox's clock. Absent if the lock is not held. */
-  readonly lockTime?: number;
-}
-
-/** Decides the next step. Before a drain or a reboot, it pauses BalancePolicies and takes the reboot lock. */
-async function decide(
-  context: MaintenanceContext,
-  node: MaintainedNode,
-  inventory: Inventory,
-): Promise<Decision> {
-  const { record, clock } = context;
-  const facts = await readPreRebootFacts(context, node, inventory);
-  const wanted = nextStep(node, facts, clock.now());
-  const isDisruptive = wanted.kind === 'Drain' || wanted.kind === 'Reboot';
-  const claim = isDisruptive ? (awaitPolicies(context, facts) ?? claimCluster(context)) : undefined;
-  const step: Decision['step'] = claim ? { kind: 'Claim', why: claim } : wanted;
-  const isWaiting = step.kind === 'Claim' || (step.kind === 'Wait' && !facts.pause);
-  if (!(isWaiting ? needsHold(record.object) : isDisruptive)) return { step, facts, inventory };
-  const lock = await holdLock(context, node.name, inventory);
-  if (lock.kind === 'Taken') return { step, facts, inventory, lockTime: lock.time };
-  if (lock.kind === 'Forbidden') return { step, facts, inventory };
-  // If another maintenance holds the lock, put this node back into service. The other maintenance may be
-  // waiting for this node, which would be a deadlock.
-  const yields =
-    lock.kind === 'Held' && node.state !== 'Waiting' && !ACTIONS[facts.action].keepsNodeWhilePaused;
-  return { step: { kind: yields ? 'GiveBack' : 'Wait', why: lock.why }, facts, inventory };
-}
-
-/**
- * Delays a new maintenance briefly. The same `kubectl apply` may also create policies that exclude guests.
- */
-function awaitPolicies(
-  { record, clock }: MaintenanceContext,
-  { guests, shutDown }: NodeReading,
-): WaitReason | undefined {
-  const ageMs = clock.now() - Date.parse(record.object.metadata.creationTimestamp ?? '');
-  // The age can be negative, because the API server's clock may be ahead of the operator's clock.
-  const isNew = Math.abs(ageMs) < CREATION_GRACE_MS;
-  if (!isNew || guests.length + shutDown.length === 0) return undefined;
-  return {
-    reason: 'Maintaining',
-    message: 'Starting in a few seconds, in case policies are still being created.',
-  };
-}
-
-/** Reserves the cluster, so that BalancePolicies stop migrating. Returns a reason to wait until they have. */
-function claimCluster({
-  peers,
-  identity,
-  clusterLocks,
-  record,
-  clock,
-}: MaintenanceContext): WaitReason | undefined {
-  // Wait only for migrations in flight. Policies start no new migrations once `status.node` is set.
-  const others = peers.all.map((peer) => ({ ...peer, couldStart: () => false }));
-  const holder = clusterLocks.acquire(identity, maintenancePeer(record.object), others, clock.now());
-  return holder === undefined
-    ? undefined
-    : { reason: 'ClusterHeld', message: `${holder} still migrates guests.` };
-}
-
 async function executeStep(
   context: MaintenanceContext,
   node: MaintainedNode,
@@ -350,6 +294,7 @@ async function executeStep(
       const message = `${name} is being drained, guests left: ${guests.length}.`;
       const requeueMs = await report(context, {
         node: name,
+        why: whyStuck(context, guests),
         entry,
         change: ({ reboot: __, ...status }) => ({ ...status, ...(returns && { away, awayFrom: name }) }),
         event: starts ? [message, ...notes].join(' ') : undefined,
@@ -383,7 +328,8 @@ async function reboot(
   { facts, inventory, lockTime }: Decision,
 ): Promise<number> {
   const drainWait = await drainKubernetesNodes(context, facts);
-  if (drainWait?.isLate) return await failNode(context, node, drainWait.why);
+  if (drainWait?.isLate)
+    return await failNode(context, node, whyNotEvicted(context, node.name, drainWait.why));
   const postponed = drainWait
     ? { why: drainWait.why, requeueMs: REBOOT_POLL_MS }
     : await requestReboot(context, { node, inventory, shutDown: facts.shutDown, lockTime });

@@ -1,10 +1,10 @@
 import type { HistoryEntry } from '../../../api/generated/balance-policy.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import type { LeavingGuest } from '../state/next-step.ts';
+import { type LeavingGuest, stuckGuests } from '../state/next-step.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 
-/** Stops a drain if another balancer, another maintenance or a user keeps moving guests back to the node. */
+/** Detects drains that make no progress: guests keep coming back or cannot leave, or pods never leave. */
 
 /** The maximum number of times that a guest is migrated off the node within `timeouts.drain`. */
 const MAX_DEPARTURES = 2;
@@ -41,6 +41,32 @@ export function whyUndone(
   if (back.length === 0) return undefined;
   const message = `Guests keep coming back to ${node}: ${abbreviateList(back.map(({ vmid }) => String(vmid)))}. Stop whatever migrates them there: \`pvesh get /cluster/tasks\` shows its user.`;
   return { reason: 'NodeFailed', message };
+}
+
+/** How long the statistics may still show the effects of a finished migration. */
+const SETTLE_MS = 120_000;
+
+/** Returns the reason if no remaining guest can leave, and only a user can change that. */
+export function whyStuck(
+  context: MaintenanceContext,
+  guests: readonly LeavingGuest[],
+): WaitReason | undefined {
+  const hasJustMigrated = context.memory.departures.some(
+    ({ at }) => context.clock.monotonic() - at < SETTLE_MS,
+  );
+  if (hasJustMigrated || guests.some(({ why }) => why === undefined)) return undefined;
+  const why = stuckGuests(guests);
+  return why?.stalled ? why : undefined;
+}
+
+/**
+ * Returns the failure for a Kubernetes drain that has timed out. After the second timeout, the node waits for
+ * the next scheduled retry. Each attempt disrupts pods, and a dry run cannot show that they have nowhere to go.
+ */
+export function whyNotEvicted({ memory }: MaintenanceContext, node: string, why: WaitReason): WaitReason {
+  const isRepeated = memory.timedOutNode === node;
+  memory.timedOutNode = node;
+  return isRepeated ? { reason: 'NodeFailed', message: why.message } : why;
 }
 
 function recentDepartures({ memory, clock, record }: MaintenanceContext) {

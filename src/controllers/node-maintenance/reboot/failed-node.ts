@@ -30,8 +30,8 @@ export async function recoveryOf(
   const waiting = inState(failed, 'Waiting', now);
   const reset = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waiting);
   if (reboot?.node !== failed.name) {
-    // This drain failed because guests kept migrating back to the node. The operator cannot check whether the
-    // cause is fixed, so it waits until the next scheduled retry.
+    // This drain failed because guests kept migrating back to the node, or pods repeatedly did not leave. The
+    // operator cannot check whether the cause is fixed, so it waits until the next scheduled retry.
     if (failed.reason === 'NodeFailed' && !isRetryDue(context, failed)) return undefined;
     const facts = await readPreRebootFacts(context, waiting, inventory);
     // The node has recovered if nothing blocks its drain any more.

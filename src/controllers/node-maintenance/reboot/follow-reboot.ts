@@ -1,11 +1,12 @@
 import type { MaintainedNode } from '../../../api/generated/node-maintenance.ts';
 import { ifNodeResponds } from '../../../lib/local-error.ts';
+import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
-import { bootedOldKernel } from '../state/candidates.ts';
+import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
-import { inState, isRebooting } from '../state/node-entries.ts';
+import { AWAITS_GUESTS, inState, isRebooting } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS } from '../state/poll-intervals.ts';
 import { report } from '../status/report.ts';
@@ -20,7 +21,12 @@ export async function followReboot(context: MaintenanceContext, node: Maintained
   const { reboot } = record.status;
   if (node.state === 'Rebooting' && reboot) {
     const facts = await readRebooting(context, node, reboot);
-    return await executeStep(context, node, whileRebooting(node, facts, clock.now()));
+    const step = whileRebooting(node, facts, clock.now());
+    return await executeStep(
+      context,
+      node,
+      facts.power === 'Down' ? keepingGuests(context, node, step) : step,
+    );
   }
   const inventory = await proxmox.readInventory(signal, context.ended);
   let facts = readSettling(context, node, reboot, inventory);
@@ -30,7 +36,24 @@ export async function followReboot(context: MaintenanceContext, node: Maintained
     facts = { ...facts, toStart, unfinished: [...unfinished, ...lost] };
   }
   const pendingMessages = [...facts.missing, ...facts.unfinished];
-  return await executeStep(context, node, whileSettling(node, facts, clock.now()), pendingMessages);
+  const step = whileSettling(node, facts, clock.now());
+  const isOff = isAllowedOffline(record.object.spec, node.name, inventory);
+  return await executeStep(context, node, isOff ? keepingGuests(context, node, step) : step, pendingMessages);
+}
+
+/**
+ * Keeps an offline node from being skipped when it fails, if its reboot has shut guests down. A user who
+ * listed the node in `nodesThatMayBeOff` before that has not agreed to lose these guests.
+ */
+function keepingGuests(
+  { record }: MaintenanceContext,
+  { name }: MaintainedNode,
+  step: RebootStep,
+): RebootStep {
+  const isListed = matchesAnyGlob(record.object.spec.nodesThatMayBeOff ?? [], name);
+  if (step.kind !== 'Fail' || !isListed || !record.status.reboot?.guests?.length) return step;
+  const message = `${name} did not return from its reboot in time. Check its console. It may be off, but its guests would stay down: a retry skips it while it is off, and leaves them to you.`;
+  return { kind: 'Fail', why: { reason: AWAITS_GUESTS, message } };
 }
 
 /**
@@ -58,6 +81,7 @@ async function executeStep(
       return await report(context, { ...reached, entry: inState(entry, 'Drained', now), event });
     }
     case 'Booted':
+      context.memory.timedOutNode = undefined;
       return await report(context, {
         ...reached,
         entry: inState(node, 'Settling', now),

@@ -37,7 +37,11 @@ export interface MaintenanceMemory {
     readonly reportedAt: number;
     /** The time spent waiting for each reason since the last progress. */
     readonly waitedMs: ReadonlyMap<string | undefined, number>;
+    /** The time spent waiting for each reason in earlier windows, since a node last finished. */
+    readonly earlierMs: ReadonlyMap<string | undefined, number>;
   };
+  /** The node whose Kubernetes drain has timed out, until a node reboots. */
+  timedOutNode?: string | undefined;
   /** The recent migrations off the node that is being drained. */
   departures: readonly { readonly vmid: number; readonly at: number }[];
   /** The cached kernel versions by node. Reading them is slow, because Proxmox scans all packages. */

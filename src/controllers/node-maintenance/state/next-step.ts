@@ -160,7 +160,7 @@ export function checkDrainTimeout(
 }
 
 /** Returns what keeps guests on the node, or undefined if all can leave. */
-function stuckGuests(guests: readonly LeavingGuest[]): WaitReason | undefined {
+export function stuckGuests(guests: readonly LeavingGuest[]): WaitReason | undefined {
   const stuck = guests.flatMap(({ vmid, why }) => (why ? [{ vmid, why }] : []));
   // The message names only a few guests, so the guests that need user action come first.
   stuck.sort((one, other) => Number(other.why.stalled ?? false) - Number(one.why.stalled ?? false));

@@ -55,6 +55,16 @@ export function unfinishedReboot(
     : undefined;
 }
 
+/** The reason of a node that has failed during its reboot, and must not be skipped until a user confirms it. */
+export const AWAITS_GUESTS = 'GuestsLeft';
+
+export function awaitsGuests(
+  { reboot }: NodeMaintenanceStatus,
+  { name, state, reason }: MaintainedNode,
+): boolean {
+  return state === 'Failed' && reason === AWAITS_GUESTS && reboot?.node === name;
+}
+
 /**
  * Whether the node was skipped because it is offline and listed in `spec.nodesThatMayBeOff`. Such an entry is
  * recognised by its fields: it is Waiting and has a `message`, but no `reason`.

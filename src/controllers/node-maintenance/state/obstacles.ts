@@ -8,6 +8,7 @@ import { assessOutage, type OutageFacts } from '../../../balancing/outage/assess
 import { describeFinding } from '../../../balancing/outage/outage.ts';
 import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
+import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import type { ShutdownImpact } from '../../../proxmox/nodes/node-power.ts';
 import type { HeldNode } from '../../physical-cluster/held-nodes.ts';
 import { outageObstacle } from './outage-obstacle.ts';
@@ -145,13 +146,14 @@ function busyHa({ cluster: { guests, ha } }: RebootPreconditions) {
 
 function tasks({ node, impact, foreignMigrations }: RebootPreconditions) {
   const [old] = impact.oldTasks;
-  return present([
+  const message = present([
     impact.tasks.length > 0 && `Tasks run on ${node}: ${abbreviateList(impact.tasks)}.`,
     old &&
-      `${old.name} has run for more than a day. If it hangs, stop it: \`pvesh delete /nodes/${node}/tasks/${old.upid}\`.`,
+      `${old.name} has run for more than a day. If it hangs, stop it: \`pvesh delete ${shellQuote(`/nodes/${node}/tasks/${old.upid}`)}\`.`,
     foreignMigrations.length > 0 &&
       `Another client is migrating guests: ${abbreviateList(foreignMigrations)}.`,
   ]).join(' ');
+  return old ? { message, stalled: true } : message;
 }
 
 function unwantedStarts({ node, wouldStart, spec }: RebootPreconditions) {

@@ -1,6 +1,8 @@
 import { findCondition } from '../../../api/condition-updates.ts';
+import type { NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { type BaseMaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { isRebooting } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { EXPECTED_REASONS } from './maintenance-conditions.ts';
 
@@ -10,7 +12,8 @@ const SLOW_TIMEOUT_MS = 24 * 3_600_000;
 
 /**
  * Marks a wait as stalled once it has lasted too long. The waiting time is summed per reason. A brief change
- * of reason, such as one failed API read, therefore does not restart the timeout.
+ * of reason, such as one failed API read, therefore does not restart the timeout. Neither does the end of a
+ * maintenance window, although the time until the next window does not count.
  */
 export function escalate(
   { memory, clock, record }: BaseMaintenanceContext,
@@ -22,10 +25,15 @@ export function escalate(
     reason: findCondition(record.status.conditions, 'Stalled')?.reason,
     reportedAt: why?.stalled ? now : Number.NEGATIVE_INFINITY,
     waitedMs: [],
+    earlierMs: [],
   };
   const waitedMs = new Map(last.waitedMs);
   waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + now - last.reportedAt);
-  memory.wait = { reason: why?.reason, reportedAt: now, waitedMs };
+  const earlierMs = new Map(isSameAttempt(record.status, why) ? last.earlierMs : []);
+  if (why?.reason === 'OutsideWindow')
+    for (const [reason, milliseconds] of waitedMs)
+      earlierMs.set(reason, (earlierMs.get(reason) ?? 0) + milliseconds);
+  memory.wait = { reason: why?.reason, reportedAt: now, waitedMs, earlierMs };
   // Expected waits never time out, except for `Maintaining`. A reboot that keeps being postponed reports
   // `Maintaining`, and must eventually count as stalled.
   if (!why || (why.reason !== 'Maintaining' && EXPECTED_REASONS.includes(why.reason))) {
@@ -35,5 +43,12 @@ export function escalate(
   const timeoutMs = SLOW_REASONS.includes(why.reason)
     ? SLOW_TIMEOUT_MS
     : timeoutOf(record.object.spec, 'drain');
-  return (waitedMs.get(why.reason) ?? 0) > timeoutMs ? { ...why, stalled: true } : why;
+  const totalMs = (waitedMs.get(why.reason) ?? 0) + (earlierMs.get(why.reason) ?? 0);
+  return totalMs > timeoutMs ? { ...why, stalled: true } : why;
+}
+
+/** Whether the maintenance is still trying to take down a node, as it did in earlier windows. */
+function isSameAttempt({ nodes = [] }: NodeMaintenanceStatus, why: WaitReason | undefined): boolean {
+  if (why?.reason === 'Suspended' || why?.reason === 'Drained') return false;
+  return !nodes.some(isRebooting) && nodes.some(({ state }) => state !== 'Done');
 }

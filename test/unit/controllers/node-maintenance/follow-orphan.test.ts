@@ -195,6 +195,31 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
+  it('reports a guest that fails to start, after its finalizer is gone', async () => {
+    const world = await rebooting((each) => Object.assign(each, { isNamespaced: false }));
+    world.proxmox.power.failingStarts.add(BOUND);
+    world.removeMaintenance();
+    await world.run(2 * HOUR);
+    expect(problemOf(world)).to.include(START);
+  });
+
+  it('has its guest started after a late boot and a restart, although finalizer and lock are gone', async () => {
+    const world = await rebooting((each) => Object.assign(each, { isNamespaced: false }));
+    world.proxmox.power.bootMs = 30 * MINUTE;
+    world.removeMaintenance();
+    await world.run(25 * MINUTE);
+    expect(world.proxmox.power.lock).to.equal(undefined);
+    world.restart();
+    await expectCleanedUp(world);
+  });
+
+  it('has its cordon removed immediately, because an uninstall may follow', async () => {
+    const { world, other } = await cordoned();
+    world.removeMaintenance();
+    await world.run(1_000);
+    expect(cordonedNodes(other.client)).to.deep.equal([]);
+  });
+
   it('reports a cluster that stays unreachable', async () => {
     const world = await rebooting();
     world.removeMaintenance();

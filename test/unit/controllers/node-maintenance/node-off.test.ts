@@ -1,5 +1,12 @@
 import { expect } from 'chai';
 import {
+  boundWorld,
+  conditionMessage,
+  expectCleanEnd,
+  PVE1,
+  runUntil,
+} from '../../../support/maintenance/recovery-world.ts';
+import {
   expectNoHarm,
   isComplete,
   maintenanceCondition,
@@ -47,5 +54,31 @@ describe('a node that stays off', () => {
     world.proxmox.power.mayBeOff.add('pve3');
     expect(await world.run(6 * HOUR, () => isComplete(world))).to.equal(true);
     expect(rebooted(world)).to.deep.equal(['pve4']);
+  });
+});
+
+describe('a node that may be off, and is late from a reboot that has shut a guest down,', () => {
+  const LISTED = { ...PVE1, nodesThatMayBeOff: ['pve1'] };
+
+  async function late(): Promise<PolicyWorld> {
+    const world = boundWorld();
+    world.proxmox.power.bootMs = 2 * HOUR;
+    world.maintain(LISTED);
+    await runUntil(world, 'Failed');
+    await world.run(HOUR);
+    expect(conditionMessage(world, 'Stalled')).to.contain('startall --force 1 --vms 900');
+    return world;
+  }
+
+  it('stalls the maintenance, and gets its guest back', async () => {
+    await expectCleanEnd(await late());
+  });
+
+  it('is skipped once a user retries', async () => {
+    const world = await late();
+    world.maintain(LISTED, 'kernel', { 'pve-cslb.io/retry-nodes': 'now' });
+    await world.run(60_000);
+    expect(maintenanceCondition(world, 'Stalled')).to.equal(undefined);
+    expect(told(world)).to.contain('pve1 is off');
   });
 });
