@@ -189,6 +189,13 @@ spec:
                   type: string
                   enum: [Wait, Shutdown]
                   maxLength: 16
+                qdevice:
+                  description: >-
+                    None states that the cluster has no QDevice. Set it if reboots wait because the nodes'
+                    system reports time out. A QDevice that the operator can detect still counts.
+                  type: string
+                  enum: [None]
+                  maxLength: 16
                 afterwards:
                   # No `default`: it means nothing with the action Drain.
                   description: >-

@@ -71,6 +71,10 @@ export interface NodeMaintenanceSpec {
    */
   readonly unreachableMachines?: 'Wait' | 'Shutdown';
   /**
+   * None states that the cluster has no QDevice. Set it if reboots wait because the nodes' system reports time out. A QDevice that the operator can detect still counts.
+   */
+  readonly qdevice?: 'None';
+  /**
    * Stay (the default) leaves drained guests where they are. Return moves them back before the next node starts, if rules and capacity allow.
    */
   readonly afterwards?: 'Stay' | 'Return';

@@ -9,15 +9,8 @@ import type { GuestOnNode } from '../responses/guest-responses.ts';
  */
 export interface NodePower {
   readKernels(node: string, signal: AbortSignal): Promise<NodeKernels>;
-  /**
-   * Reads what a shutdown of the node would affect. Reading the quorum votes may take seconds. Set
-   * `skipsVotes` to skip that step, in which case the result's `quorum` is `Unreadable`.
-   */
-  readShutdownImpact(
-    node: string,
-    signal: AbortSignal,
-    options?: { readonly skipsVotes: boolean },
-  ): Promise<ShutdownImpact>;
+  /** Reads what a shutdown of the node would affect. */
+  readShutdownImpact(node: string, signal: AbortSignal, options?: ImpactOptions): Promise<ShutdownImpact>;
   /** Reads the node's uptime. Throws `NodeUnreachable` while the node is down. */
   readUptime(
     node: string,
@@ -132,3 +125,10 @@ export type LockResponse =
   /** The credentials may not create pools, so there is no lock. */
   | { readonly kind: 'Forbidden' }
   | { readonly kind: 'Failed'; readonly message: string };
+
+export interface ImpactOptions {
+  /** Skips the quorum votes, which may take seconds to read. The result's `quorum` is then `Unreadable`. */
+  readonly skipsVotes?: boolean;
+  /** Whether the user has stated that the cluster has no QDevice. */
+  readonly hasNoQDevice?: boolean;
+}

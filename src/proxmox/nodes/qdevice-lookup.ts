@@ -1,7 +1,7 @@
 import type { Reading } from '../../balancing/outage/outage.ts';
 import type { QDevice } from '../../balancing/outage/quorum.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
-import { isOperatorError, OperatorError } from '../../lib/errors.ts';
+import { isOperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { type ClusterStatusEntry, readClusterStatus } from '../responses/cluster.ts';
 import { apiPath, type BoundReader, type ProxmoxResponse } from '../responses/reader.ts';
@@ -18,7 +18,7 @@ export interface QDeviceLookup {
    * Returns the QDevice configured in corosync.conf, if any. Use this method if no QDevice daemon is running
    * on the node that we are connected to.
    */
-  findStopped(reader: BoundReader): Promise<QDevice | undefined>;
+  findStopped(reader: BoundReader): Promise<Reading<QDevice | undefined>>;
   /** Returns the online nodes for which a running QDevice does not vote. */
   findDisconnectedNodes(reader: BoundReader): Promise<Reading<readonly string[]>>;
 }
@@ -27,6 +27,7 @@ type ClusterStatus = ProxmoxResponse<readonly ClusterStatusEntry[]>;
 
 /** GET /nodes/{node}/report */
 const systemReport = text();
+export const NO_QDEVICE = { kind: 'Read', value: undefined } as const;
 const MIN_RETRY_MS = 300_000;
 const MAX_RETRY_MS = 1_800_000;
 /**
@@ -51,11 +52,12 @@ export function createQDeviceLookup(): QDeviceLookup {
       // Skip the slow report if no QDevice can have been added. The corosync.conf version starts at 1 and
       // increases with every change. If the version equals the node count, the only changes were nodes
       // joining.
-      if (version === status.data.filter(({ type }) => type === 'node').length) return undefined;
+      if (version === status.data.filter(({ type }) => type === 'node').length) return NO_QDEVICE;
       const result = await readAlgorithm(reader, status, JSON.stringify([name, version]));
-      if (result.kind === 'Unreadable') throw new OperatorError('UnexpectedAnswer', result.detail);
-      if (result.value === 'none') return undefined;
-      return { algorithm: result.value === 'lms' ? 'LastManStanding' : 'FiftyFifty', isConnected: false };
+      if (result.kind === 'Unreadable') return result;
+      if (result.value === 'none') return NO_QDEVICE;
+      const algorithm = result.value === 'lms' ? 'LastManStanding' : 'FiftyFifty';
+      return { kind: 'Read', value: { algorithm, isConnected: false } };
     },
     async findDisconnectedNodes(reader) {
       const status = await readClusterStatus(reader);

@@ -1,4 +1,5 @@
 import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
+import { OperatorError } from '../../lib/errors.ts';
 import { type BoundReader, unlessError } from '../responses/reader.ts';
 import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } from '../responses/schema.ts';
 import type { QDeviceLookup } from './qdevice-lookup.ts';
@@ -33,10 +34,10 @@ export async function readQuorum(
   // Search for a stopped QDevice only if the node count is odd. With an even count, a QDevice has one vote,
   // which does not change the number of votes needed for quorum.
   const mayRaiseQuorum = members.length > 1 && members.length % 2 === 1;
-  return {
-    members,
-    qdevice: device ?? (mayRaiseQuorum ? await qdeviceLookup.findStopped(reader) : undefined),
-  };
+  if (device || !mayRaiseQuorum) return { members, qdevice: device };
+  const stopped = await qdeviceLookup.findStopped(reader);
+  if (stopped.kind === 'Unreadable') throw new OperatorError('UnexpectedAnswer', stopped.detail);
+  return { members, qdevice: stopped.value };
 }
 
 /** Reads the QDevice status from the connected node. Undefined if that node runs no QDevice daemon. */

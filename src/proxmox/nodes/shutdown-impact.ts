@@ -4,8 +4,8 @@ import type { BoundReader } from '../responses/reader.ts';
 import { isMigrateTask } from '../responses/upid.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import { readCephForShutdown } from './ceph.ts';
-import type { ShutdownImpact } from './node-power.ts';
-import type { QDeviceLookup } from './qdevice-lookup.ts';
+import type { ImpactOptions, ShutdownImpact } from './node-power.ts';
+import { NO_QDEVICE, type QDeviceLookup } from './qdevice-lookup.ts';
 import { readQuorum } from './quorum.ts';
 import { toReading } from './reading.ts';
 
@@ -19,13 +19,13 @@ export async function readShutdownImpact(
   reader: BoundReader,
   node: string,
   qdeviceLookup: QDeviceLookup,
-  { skipsVotes = false } = {},
+  { skipsVotes = false, hasNoQDevice = false }: ImpactOptions = {},
 ): Promise<ShutdownImpact> {
   const { data: status } = await reader.read(clusterStatus, '/cluster/status');
   const members = status.filter((entry) => entry.type === 'node');
   const nodes = members.map(({ name }) => name);
   const [quorum, ceph, tasks, options] = await Promise.all([
-    skipsVotes ? SKIPPED : toReading(readQuorum(reader, members, qdeviceLookup)),
+    skipsVotes ? SKIPPED : toReading(readQuorum(reader, members, withStatement(qdeviceLookup, hasNoQDevice))),
     toReading(readCephForShutdown(reader, node, nodes)),
     readNodeTasks(reader, node, { source: 'active' }),
     reader.read(datacenterOptions, '/cluster/options'),
@@ -42,5 +42,21 @@ export async function readShutdownImpact(
       .filter(({ starttime }) => options.proxmoxTime / 1_000 - starttime > DAY_SECONDS)
       .map(({ name, upid }) => ({ name, upid })),
     haMovesGuests: fieldsOf(ha).shutdown_policy === 'migrate',
+  };
+}
+
+/** Falls back on the user's statement that there is no QDevice. A readable system report takes precedence. */
+function withStatement(lookup: QDeviceLookup, hasNoQDevice: boolean): QDeviceLookup {
+  return {
+    ...lookup,
+    async findStopped(reader) {
+      const stopped = await lookup.findStopped(reader);
+      if (stopped.kind === 'Read') return stopped;
+      if (hasNoQDevice) return NO_QDEVICE;
+      return {
+        ...stopped,
+        detail: `set spec.qdevice to None if \`pvecm status\` lists no QDevice; otherwise, ${stopped.detail}`,
+      };
+    },
   };
 }

@@ -190,6 +190,20 @@ describe('the failover verdict', () => {
       .and.not.to.include('# hostname');
   });
 
+  it('lets a user state that there is no QDevice, unless a system report shows one', async () => {
+    const { simulator, proxmox, advance } = await start();
+    const reboot = async (hasNoQDevice: boolean) => {
+      const impact = await proxmox.readShutdownImpact('pve3', signal, { hasNoQDevice });
+      return assessOutage({ kind: 'Planned', nodes: ['pve3'] }, impact);
+    };
+    simulator.control.setQDevice('stopped');
+    simulator.control.addFault({ matches: { path: /report/ }, times: 1, effect: { kind: 'nullData' } });
+    expect((await reboot(false)).objections[0]?.message).to.include('set spec.qdevice to None');
+    expect((await reboot(true)).verdict).to.equal('Safe');
+    await advance(5 * MINUTE);
+    expect((await reboot(true)).verdict).to.equal('Unsafe');
+  });
+
   it('blocks only the reboot that would leave a node without the vote of the QDevice', async () => {
     const { simulator, proxmox, advance } = await start({
       nodes: nodesOf(64, 64),

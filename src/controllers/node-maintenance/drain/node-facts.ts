@@ -157,7 +157,10 @@ async function evaluateNode(
   // Skip reading the quorum votes for a node that is only kept empty. That state may last for weeks, and no
   // further step depends on the votes.
   const skipsVotes = entry.state === ACTIONS[action].finalState;
-  const impact = await proxmox.readShutdownImpact(node, signal, { skipsVotes });
+  const impact = await proxmox.readShutdownImpact(node, signal, {
+    skipsVotes,
+    hasNoQDevice: spec.qdevice === 'None',
+  });
   const missingPrivileges = rebootsNodes(action)
     ? await proxmox.missingPowerPrivileges(signal, shutsDown)
     : [];

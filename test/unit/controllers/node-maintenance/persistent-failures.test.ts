@@ -68,6 +68,22 @@ describe('a complete maintenance whose node cannot be read', () => {
   });
 });
 
+describe('a cluster whose system reports cannot be read', () => {
+  it('is rebooted only if the maintenance states that there is no QDevice', async () => {
+    const world = outdatedWorld();
+    const { readShutdownImpact } = world.proxmox;
+    world.proxmox.readShutdownImpact = async (node, signal, options) => ({
+      ...(await readShutdownImpact(node, signal)),
+      ...(!options?.hasNoQDevice && { quorum: { kind: 'Unreadable', detail: 'got timeout' } }),
+    });
+    world.maintain({ nodes: ['pve1'] });
+    await world.run(HOUR);
+    expect(rebooted(world)).to.deep.equal([]);
+    world.maintain({ nodes: ['pve1'], qdevice: 'None' });
+    await expectCleanEnd(world);
+  });
+});
+
 describe('a wait under the lock', () => {
   it('stalls although a failed read interrupts it every hour', async () => {
     const world = outdatedWorld();
