@@ -2,8 +2,10 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { systemUuid } from '../../simulator/endpoints/guests/guest-config.ts';
+import { orFailure } from '../../src/controllers/kubernetes-nodes/access/api-server.ts';
 import { drainAuthority, listNodes } from '../../src/controllers/kubernetes-nodes/access/node-api.ts';
 import { KUBERNETES_SECRET_TYPE as SECRET_TYPE } from '../../src/controllers/kubernetes-nodes/access/other-clusters.ts';
+import { parsePod } from '../../src/controllers/kubernetes-nodes/model/pod.ts';
 import type { KubernetesObject } from '../../src/kubernetes/client/kubernetes-object.ts';
 import { NODE_MAINTENANCES, SECRETS } from '../../src/resources/kinds.ts';
 import { connectWith } from '../support/crds/widget-crd.ts';
@@ -199,6 +201,26 @@ describe('the operator that may evict pods', () => {
     expect(await stored()).to.include({ isCordoned: false, drainMark: undefined });
     await lab.kubectl(['delete', 'node', name]);
     await kubeConfig.close();
+  });
+
+  it('distinguishes a missing permission to evict from a namespace that is being deleted', async () => {
+    const namespace = `${lab.namespace}-deleted`;
+    await lab.kubectl(['create', 'namespace', namespace]);
+    await lab.kubectl(['delete', 'namespace', namespace, '--wait=false']);
+    await lab.kubectl(['create', 'serviceaccount', 'stranger']);
+    const metadata = { namespace, name: 'web', uid: 'web', resourceVersion: '1' };
+    const pod = parsePod({ apiVersion: 'v1', kind: 'Pod', metadata });
+    for (const [name, isDenied, message] of [
+      ['operator', false, 'HTTP 403: its namespace is being deleted'],
+      ['stranger', true, 'the operator may not create pods/eviction in its Kubernetes cluster'],
+    ] as const) {
+      const account = { serviceAccount: { namespace: lab.namespace, name } };
+      const { client, kubeConfig } = connectWith(await lab.controlPlane.kubeconfigFor(account));
+      const authority = drainAuthority({ cluster: '', client, clock: createVirtualClock() });
+      const failure = await orFailure(authority.evict(pod, { dryRun: true }, new AbortController().signal));
+      await kubeConfig.close();
+      expect(failure).to.include({ status: 403, isDenied, message });
+    }
   });
 });
 

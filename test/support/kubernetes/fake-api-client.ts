@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiClient, WatchEvent } from '../../../src/kubernetes/client/api-client.ts';
-import { ApiError } from '../../../src/kubernetes/client/api-error.ts';
+import { ApiError, statusError } from '../../../src/kubernetes/client/api-error.ts';
 import {
   type KubernetesObject,
   type NewKubernetesObject,
@@ -31,6 +31,7 @@ export interface RecordedCall {
   readonly resourceVersion?: string;
   readonly timeoutSeconds?: number;
   readonly limit?: number;
+  readonly dryRun?: boolean;
 }
 
 /**
@@ -61,10 +62,8 @@ export interface FakeApiClient extends ApiClient {
   compact(): void;
   /** The keys of the pods that a PodDisruptionBudget protects. */
   readonly protectedPods: Set<string>;
-  /**
-   * The HTTP status for the eviction of other pods, by key: 500 with two budgets, 403 in a deleted namespace.
-   */
-  readonly rejectedEvictions: Map<string, number>;
+  /** The errors for the eviction of other pods, by key. */
+  readonly rejectedEvictions: Map<string, Error>;
   readonly openWatches: number;
   readonly version: number;
 }
@@ -99,7 +98,7 @@ export function createFakeApiClient(): FakeApiClient {
   const kindFaults = new Map<string, Error>();
   const calls: RecordedCall[] = [];
   const protectedPods = new Set<string>();
-  const rejectedEvictions = new Map<string, number>();
+  const rejectedEvictions = new Map<string, Error>();
   let log: LogEntry[] = [];
   let version = 100;
   let compactedAt = 0;
@@ -275,9 +274,9 @@ export function createFakeApiClient(): FakeApiClient {
     },
     async evict({ namespace, name }, signal, { dryRun = false } = {}) {
       const key = `${namespace}/${name}`;
-      const fault = await called({ call: 'evict', kind: POD, key }, signal);
+      const fault = await called({ call: 'evict', kind: POD, key, dryRun }, signal);
       if (protectedPods.has(key)) throw apiError(429);
-      if (rejectedEvictions.has(key)) throw apiError(rejectedEvictions.get(key));
+      if (rejectedEvictions.has(key)) throw rejectedEvictions.get(key);
       if (!dryRun) remove('Pod', key);
       answer(fault, {});
     },
@@ -342,6 +341,11 @@ export function apiError(status: number | undefined) {
           ? 'ApiServerUnavailable'
           : 'ApiServerRefused';
   return new ApiError(code, `the API server answered ${status}`, status === undefined ? {} : { status });
+}
+
+/** Returns the error that the real client throws for a 403 response to an eviction. */
+export function forbiddenEviction(message: string) {
+  return statusError({ method: 'POST', path: '/eviction' }, 403, JSON.stringify({ message }));
 }
 
 const inStore = new WeakSet<object>();

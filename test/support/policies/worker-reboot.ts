@@ -58,6 +58,8 @@ export async function expectUntouched(world: PolicyWorld, message: string, api =
   expect(messageOf(world)).to.include(message);
   expect(rebooted(world)).to.deep.equal([]);
   expect(guestsOn(world, 'pve3')).to.deep.equal(guests);
-  const writes = api.calls.filter(({ call, body = {} }) => call === 'evict' || 'spec' in body);
+  const writes = api.calls.filter(
+    ({ call, dryRun, body = {} }) => (call === 'evict' && !dryRun) || 'spec' in body,
+  );
   expect(writes.filter(({ kind }) => ['Node', 'Pod'].includes(kind.kind))).to.deep.equal([]);
 }

@@ -14,6 +14,7 @@ import { parseMachine, SKIP_REMEDIATION } from '../model/machine.ts';
 import type { LabelChange } from '../model/node-labels.ts';
 import { type Pod, parsePod, withPinning } from '../model/pod.ts';
 import { type ApiServer, listBounded, orFailure, RequestFailure, request } from './api-server.ts';
+import { rethrowVeto } from './eviction-veto.ts';
 
 /**
  * Sends all API requests for Nodes, Cluster API Machines and pods. The `ResourceKind` constants are private
@@ -121,7 +122,8 @@ export function drainAuthority(server: ApiServer) {
     },
 
     async evict(pod: Pod, options: { readonly dryRun: boolean }, signal: AbortSignal) {
-      await request(server, 'create pods/eviction', server.client.evict(pod, signal, options));
+      const sent = server.client.evict(pod, signal, options).catch(rethrowVeto);
+      await request(server, 'create pods/eviction', sent);
     },
 
     /** The names of the PersistentVolumes that are attached to the node. */

@@ -1,6 +1,6 @@
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
-import { orFailure, type RequestFailure } from '../access/api-server.ts';
+import { asSentence, orFailure, type RequestFailure } from '../access/api-server.ts';
 import type { DrainAuthority, MachineAuthority } from '../access/node-api.ts';
 import type { NodeStore } from '../access/node-store.ts';
 import { type DrainMark, describeNode, type KubernetesNode, ownsCordon } from '../model/kubernetes-node.ts';
@@ -95,35 +95,75 @@ export function checkControllers(node: KubernetesNode, leaving: readonly Pod[]):
  * that lists the rejected evictions, if there are any.
  */
 export async function evictPods(
-  { node, authority }: DrainTarget,
+  target: DrainTarget,
   pods: readonly Pod[],
   options: { readonly dryRun: boolean },
   signal: AbortSignal,
 ): Promise<DrainWait | undefined> {
-  const results = await Promise.all(
-    pods
-      .filter(({ isTerminating }) => !isTerminating)
-      .slice(0, MAX_EVICTIONS)
-      .map(async (pod) => {
-        const failure = await orFailure(authority.evict(pod, options, signal));
-        // A 404 means that the pod is gone, and a 409 that a new pod has taken its name.
-        if (!failure || failure.status === 404 || failure.status === 409) return [];
-        return [`${pod.key} (${describeRejection(failure)})`];
-      }),
+  const staying = pods.filter(({ isTerminating }) => !isTerminating);
+  return waitForEvictions(target.node, await findRejections(target, staying, options, signal));
+}
+
+/**
+ * Reports a missing permission to evict the pods. It takes one dry run per namespace, because a RoleBinding
+ * may grant the permission in some namespaces only. Other rejections, such as a PodDisruptionBudget's, are
+ * left to the drain, which retries them.
+ */
+export async function checkEvictionPermission(
+  target: DrainTarget,
+  pods: readonly Pod[],
+  signal: AbortSignal,
+): Promise<DrainWait | undefined> {
+  const staying = pods.filter(({ isTerminating }) => !isTerminating);
+  const samples = [...new Map(staying.map((pod) => [pod.namespace, pod])).values()];
+  const rejections = await findRejections(target, samples, { dryRun: true }, signal);
+  // Without a response from the API server, the permission is unknown. A 500 is its response to two budgets.
+  const obstacles = rejections.filter(
+    ({ failure: { isDenied, status } }) => isDenied || status === undefined || status > 500,
   );
-  const rejections = results.flat();
+  return waitForEvictions(target.node, obstacles);
+}
+
+interface Rejection {
+  readonly pod: Pod;
+  readonly failure: RequestFailure;
+}
+
+/** Requests the eviction of each pod, and returns the requests that failed. */
+async function findRejections(
+  { authority }: DrainTarget,
+  pods: readonly Pod[],
+  options: { readonly dryRun: boolean },
+  signal: AbortSignal,
+): Promise<readonly Rejection[]> {
+  const results = await Promise.all(
+    pods.slice(0, MAX_EVICTIONS).map(async (pod) => {
+      const failure = await orFailure(authority.evict(pod, options, signal));
+      // A 404 means that the pod is gone, and a 409 that a new pod has taken its name.
+      return !failure || failure.status === 404 || failure.status === 409 ? [] : [{ pod, failure }];
+    }),
+  );
+  return results.flat();
+}
+
+/** Lists the rejected evictions. If a permission is missing, lists only those that lack it. */
+function waitForEvictions(node: KubernetesNode, rejections: readonly Rejection[]): DrainWait | undefined {
   if (rejections.length === 0) return undefined;
-  return {
-    message: `Pods may not leave ${describeNode(node)} yet: ${abbreviateList(rejections, 3)}.`,
-    stalled: false,
-  };
+  const denied = rejections.filter(({ failure }) => failure.isDenied);
+  const [first] = denied;
+  if (first) {
+    const pods = nameAll(denied.map(({ pod }) => pod));
+    const message = `Pods cannot leave ${describeNode(node)}: ${pods}. ${asSentence(first.failure)} docs/guides/kubernetes-nodes.md lists the permissions.`;
+    return { message, stalled: true };
+  }
+  const named = rejections.map(({ pod, failure }) => `${pod.key} (${describeRejection(failure)})`);
+  const message = `Pods may not leave ${describeNode(node)} yet: ${abbreviateList(named, 3)}.`;
+  return { message, stalled: false };
 }
 
 function describeRejection({ status, message }: RequestFailure): string {
   if (status === 429) return 'a PodDisruptionBudget keeps it';
   if (status === 500) return 'HTTP 500: check whether more than one PodDisruptionBudget selects it';
-  if (status === 403)
-    return 'HTTP 403: its namespace is being deleted, or the operator may not create pods/eviction';
   return message;
 }
 

@@ -8,6 +8,7 @@ import { clusterKeyOf } from '../../../resources/cluster-key.ts';
 import { orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
 import {
   checkControllers,
+  checkEvictionPermission,
   type DrainTarget,
   type DrainWait,
   evictPods,
@@ -179,10 +180,15 @@ async function withPodsAndMachine(target: DrainTarget, signal: AbortSignal): Pro
   return { ...target, pods, machine: machine && { node: machine, store, authority: authority.machines } };
 }
 
-/** Finds what would stop the drain halfway: pods without a controller, or volumes that cannot be listed. */
-async function checkStart({ node, authority, pods }: TargetWithPods, signal: AbortSignal) {
+/**
+ * Finds what would stop the drain halfway: volumes that cannot be listed, pods without a controller, or a
+ * missing permission to evict pods.
+ */
+async function checkStart(target: TargetWithPods, signal: AbortSignal) {
+  const { node, authority, pods } = target;
   await authority.listAttachedVolumes(node.name, signal);
-  return checkControllers(node, leavingPods(pods, undefined));
+  const leaving = leavingPods(pods, undefined);
+  return checkControllers(node, leaving) ?? (await checkEvictionPermission(target, leaving, signal));
 }
 
 /** Checks with a dry run that a failed drain can now finish, before the node is cordoned again. */

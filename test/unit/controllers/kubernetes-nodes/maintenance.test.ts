@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
+import { apiError, forbiddenEviction } from '../../../support/kubernetes/fake-api-client.ts';
 import {
   addKubernetesNode,
   addPod,
@@ -22,6 +22,10 @@ import {
   runUntil,
   worldWithWorker,
 } from '../../../support/policies/worker-reboot.ts';
+
+const NO_PERMISSION = forbiddenEviction(
+  'pods "web" is forbidden: User "operator" cannot create resource "pods/eviction" in API group ""',
+);
 
 const isCordoned = ({ api }: PolicyWorld) => cordonedNodes(api).length > 0;
 const nodeOf = ({ api }: PolicyWorld) => api.read<NodeObject>('Node', '/worker-1') ?? expect.fail('no node');
@@ -48,17 +52,31 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expectNoHarm(world);
   });
 
-  for (const [status, text] of [
-    [429, 'shop/web (a PodDisruptionBudget keeps it)'],
-    [500, 'shop/web (HTTP 500: check whether more than one PodDisruptionBudget'],
-    [403, 'shop/web (HTTP 403: its namespace is being deleted'],
+  for (const [error, text] of [
+    [apiError(429), 'shop/web (a PodDisruptionBudget keeps it)'],
+    [apiError(500), 'shop/web (HTTP 500: check whether more than one PodDisruptionBudget'],
+    [
+      forbiddenEviction(
+        'pods "web" is forbidden: unable to create new content in namespace shop because it is being terminated',
+      ),
+      'shop/web (HTTP 403: its namespace is being deleted',
+    ],
+    [
+      forbiddenEviction('poddisruptionbudget.policy "web" is forbidden: pdb disruptions allowed is negative'),
+      'shop/web (HTTP 403: a PodDisruptionBudget keeps it)',
+    ],
+    [
+      forbiddenEviction('admission webhook "guard.example" denied the request: not now'),
+      'shop/web (HTTP 403: an admission webhook or policy keeps it)',
+    ],
   ] as const) {
-    it(`names a pod whose eviction gets ${status}, evicts the others, and gives up after timeouts.drain`, async () => {
+    it(`names ${text.replace(/\)?$/, ')')}, evicts the others, and gives up after timeouts.drain`, async () => {
       const world = worldWithWorker();
       addPod(world.api, 'cache', 'worker-1');
-      world.api.rejectedEvictions.set('shop/web', status);
+      world.api.rejectedEvictions.set('shop/web', error);
       await world.run(10 * MINUTE);
       expect(messageOf(world)).to.include(text);
+      expect(messageOf(world, 'Stalled')).to.equal(undefined);
       expect(world.events.filter(({ message }) => message.includes(text))).to.have.length(1);
       expect(podNames(world.api)).to.deep.equal(['web', 'logs']);
       await runUntil(world, () => stateOf(world, 'pve3') === 'Failed' && !isCordoned(world), 15);
@@ -79,6 +97,32 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(messageOf(world, 'Stalled')).to.include('may not patch nodes');
     await runUntil(world, () => stateOf(world, 'pve3') === 'Failed', 15);
     expect(podNames(world.api)).to.include('web');
+  });
+
+  it('stalls before the first migration or cordon if it may not evict pods in one namespace', async () => {
+    const world = worldWithWorker();
+    addPod(world.api, 'ledger', 'worker-1', { namespace: 'bank' });
+    world.api.rejectedEvictions.set('bank/ledger', NO_PERMISSION);
+    await expectUntouched(world, 'may not create pods/eviction');
+    expect(messageOf(world, 'Stalled')).to.include('may not create pods/eviction').and.include('bank/ledger');
+    world.api.rejectedEvictions.clear();
+    await finish(world);
+  });
+
+  it('does not start while the check of its permission to evict gets no response', async () => {
+    const world = worldWithWorker();
+    world.api.failKind('evict', 'Pod', apiError(undefined));
+    await expectUntouched(world, 'could not create pods/eviction');
+    expect(messageOf(world, 'Stalled')).to.equal(undefined);
+  });
+
+  it('stalls if it loses the permission to evict pods after the cordon', async () => {
+    const world = worldWithWorker();
+    world.api.protectedPods.add('shop/web');
+    await runUntil(world, () => isCordoned(world));
+    world.api.failKind('evict', 'Pod', NO_PERMISSION);
+    await world.run(MINUTE);
+    expect(messageOf(world, 'Stalled')).to.include('may not create pods/eviction');
   });
 
   it('leaves it to a user to delete pods that nothing would start again', async () => {

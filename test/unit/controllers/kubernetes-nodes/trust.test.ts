@@ -28,6 +28,7 @@ describe('a PveCluster outside of the trusted namespaces', () => {
     world.evictsPodsFor = ['ops'];
     addKubernetesNode(addOtherCluster(world).client, 'blue-1', 900);
     await expectUntouched(world, 'only with `rbac.evictPods`, for `rbac.nodeNamespaces`');
+    expect(world.api.calls.map(({ call }) => call)).to.not.include('evict');
   });
 
   it("cannot have a Machine in the operator's cluster annotated", async () => {
