@@ -5,7 +5,8 @@ import { isOperatorError } from '../../lib/errors.ts';
 import { RequestFailure } from './access/api-server.ts';
 import type { NodeSource, OtherNodes } from './access/node-access.ts';
 import type { KubernetesNodesOptions } from './discovery/find-nodes.ts';
-import { hasForeignMark, releaseAdvice, releaseNode } from './drain/release-nodes.ts';
+import { releaseAdvice } from './drain/release-advice.ts';
+import { hasForeignMark, releaseNode } from './drain/release-nodes.ts';
 import { describeNode, type KubernetesNode } from './model/kubernetes-node.ts';
 import { holderOf } from './model/machine.ts';
 
@@ -53,7 +54,8 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
       current.set(name, since);
       if (clock.monotonic() - since < GRACE_MS) continue;
       const wait = await releaseNode(source, node, { awaitsReady: true }, signal);
-      if (wait) logger.warn({ node: name, detail: wait.message }, 'Could not release Kubernetes node');
+      const detail = wait && `${wait.message} ${releaseAdvice(source, [node])}`;
+      if (detail) logger.warn({ node: name, detail }, 'Could not release Kubernetes node');
       else logger.info({ node: name }, 'Released Kubernetes node');
     }
   }
@@ -70,7 +72,7 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
     if ((held.length > 0 || isUnknown) && clock.monotonic() - since < MAX_RETIRED_MS) return;
     for (const node of held)
       logger.warn(
-        { detail: releaseAdvice(source, node) },
+        { detail: releaseAdvice(source, [node]) },
         'Gave up on a Kubernetes node of a deleted PveCluster',
       );
     await source.close();

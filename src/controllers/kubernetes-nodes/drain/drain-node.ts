@@ -4,7 +4,7 @@ import { asSentence, orFailure, type RequestFailure } from '../access/api-server
 import type { DrainAuthority, MachineAuthority } from '../access/node-api.ts';
 import type { NodeStore } from '../access/node-store.ts';
 import { type DrainMark, describeNode, type KubernetesNode, ownsCordon } from '../model/kubernetes-node.ts';
-import { skipRemediationFor } from '../model/machine.ts';
+import { isSkippedByOperator, skipRemediationFor } from '../model/machine.ts';
 import type { Pod } from '../model/pod.ts';
 import { ignoresCordon } from './scheduling.ts';
 
@@ -46,7 +46,11 @@ export async function cordonNode(
   signal: AbortSignal,
 ): Promise<DrainMark> {
   let mark = node.drainMark?.by === by ? node.drainMark : undefined;
-  if (!mark || !node.isCordoned || mark.owner !== owner) {
+  // A `skip-remediation` annotation that a user has set is not the operator's to remove.
+  const localMachine =
+    machine?.store === store &&
+    (machine.node.skipRemediation === undefined || isSkippedByOperator(machine.node));
+  if (!mark || !node.isCordoned || mark.owner !== owner || (localMachine && !mark.localMachine)) {
     const pods = await authority.listPods(node.name, signal);
     mark = {
       by,
@@ -54,7 +58,7 @@ export async function cordonNode(
       uncordon: ownsCordon(node),
       newestPod: mark?.newestPod ?? formatTime(pods.reduce((max, pod) => Math.max(max, pod.createdAt), 0)),
       owner,
-      localMachine: machine?.store === store || node.drainMark?.localMachine === true,
+      localMachine: localMachine || node.drainMark?.localMachine === true,
     };
     store.writers.add(by);
     await authority.cordon(node, mark, signal);

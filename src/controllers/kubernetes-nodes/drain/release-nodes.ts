@@ -1,8 +1,8 @@
 import { asSentence, orFailure, RequestFailure } from '../access/api-server.ts';
 import type { NodeSource } from '../access/node-access.ts';
 import type { DrainAuthority } from '../access/node-api.ts';
-import { DRAIN_MARK, describeNode, type KubernetesNode } from '../model/kubernetes-node.ts';
-import { holderOf, isSkippedByOperator, SKIP_REMEDIATION } from '../model/machine.ts';
+import { describeNode, type KubernetesNode } from '../model/kubernetes-node.ts';
+import { holderOf, isSkippedByOperator } from '../model/machine.ts';
 import type { DrainWait } from './drain-node.ts';
 
 /**
@@ -11,8 +11,7 @@ import type { DrainWait } from './drain-node.ts';
  */
 
 /**
- * Undoes a drain's changes to one Node or Machine. If that is not possible yet, returns the reason and the
- * command to do it manually.
+ * Undoes a drain's changes to one Node or Machine. If that is not possible yet, returns the reason.
  *
  * @param awaitsReady Whether to keep the Node cordoned until it is Ready. For a node that Cluster API
  *   manages, the release always waits for Ready, because a MachineHealthCheck would otherwise delete the VM.
@@ -23,20 +22,18 @@ export async function releaseNode(
   { awaitsReady }: { readonly awaitsReady: boolean },
   signal: AbortSignal,
 ): Promise<DrainWait | undefined> {
-  const advice = releaseAdvice(source, node);
   const name = `The Kubernetes node ${describeNode(node)}`;
   if (!node.isReady && (awaitsReady || node.machine))
-    return { message: `${name} is not Ready yet. ${advice}`, stalled: false };
+    return { message: `${name} is not Ready yet.`, stalled: false };
   const write =
     source.kind === 'Machines'
       ? source.machines?.setSkipRemediation(node, null, signal)
       : source.drain && uncordon(source.drain, node, signal);
-  if (!write)
-    return { message: `${name} may no longer be changed by the operator. ${advice}`, stalled: true };
+  if (!write) return { message: `${name} may no longer be changed by the operator.`, stalled: true };
   const failure = await orFailure(write);
   source.store.invalidate();
   if (!(failure instanceof RequestFailure) || failure.status === 404) return undefined;
-  return { message: `${asSentence(failure)} ${advice}`, stalled: failure.isDenied };
+  return { message: asSentence(failure), stalled: failure.isDenied };
 }
 
 /**
@@ -49,19 +46,6 @@ async function uncordon(authority: DrainAuthority, node: KubernetesNode, signal:
   if (machine && isSkippedByOperator(machine))
     await authority.machines.setSkipRemediation(machine, null, signal);
   await authority.uncordon(node, signal);
-}
-
-export function releaseCommand(node: string, uncordon: boolean): string {
-  return `${uncordon ? `kubectl uncordon ${node} && ` : ''}kubectl annotate node ${node} ${DRAIN_MARK}-`;
-}
-
-export function releaseAdvice({ kind }: NodeSource, node: KubernetesNode): string {
-  const { name, machine, drainMark } = node;
-  const command =
-    kind === 'Machines' && machine
-      ? `kubectl annotate machines.cluster.x-k8s.io --namespace ${machine.namespace} ${machine.name} ${SKIP_REMEDIATION}-`
-      : releaseCommand(name, drainMark?.uncordon === true);
-  return `To release ${describeNode(node)} by hand: \`${command}\`.`;
 }
 
 /**

@@ -57,8 +57,8 @@ export interface DrainMark {
    */
   readonly owner: string | undefined;
   /**
-   * Whether the Machine is stored in the same cluster as the Node. If so, undoing the drain also removes the
-   * Machine's `skip-remediation` annotation in that cluster.
+   * Whether the operator annotates a Machine in the same cluster as the Node. If so, undoing the drain also
+   * removes the Machine's `skip-remediation` annotation in that cluster.
    */
   readonly localMachine: boolean;
 }

@@ -1,9 +1,12 @@
 import type { NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import { present } from '../../../lib/text/listing.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
 import type { DrainTarget, DrainWait } from '../../kubernetes-nodes/drain/drain-node.ts';
-import { releaseCommand } from '../../kubernetes-nodes/drain/release-nodes.ts';
+import { describeWithin, nodeCommands } from '../../kubernetes-nodes/drain/release-advice.ts';
 import { describeNode, isObjectName, ownsCordon } from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { SKIP_REMEDIATION, skipRemediationFor } from '../../kubernetes-nodes/model/machine.ts';
 import { retryCommand } from '../status/maintenance-conditions.ts';
 
 /**
@@ -13,6 +16,11 @@ import { retryCommand } from '../status/maintenance-conditions.ts';
 
 // The size limit that the CRD schema enforces.
 const MAX_NODES = 32;
+/**
+ * The maximum length of the message about nodes that are not released. The rest of a condition's message is
+ * left for the lock, a failed host and the command to delete the maintenance.
+ */
+export const MAX_RELEASE_MESSAGE_LENGTH = 560;
 
 export function withCordons(
   status: NodeMaintenanceStatus,
@@ -45,10 +53,16 @@ export function unreachableCordons(
     ({ cluster, name }) => !reachable.includes(cluster) && isObjectName(name),
   );
   if (lost.length === 0) return [];
-  const messages = [...Map.groupBy(lost, ({ cluster }) => cluster)].map(([cluster, nodes]) => {
-    const commands = nodes.map(({ name, uncordon }) => releaseCommand(name, uncordon)).join('; ');
-    return `The operator has lost its access to the Kubernetes cluster '${cluster}', so release its nodes there: \`${commands}\`.`;
-  });
-  if (metadata.deletionTimestamp === undefined) messages.push(`Then confirm: \`${retryCommand(metadata)}\`.`);
-  return [{ message: messages.join(' '), stalled: true }];
+  const confirm = metadata.deletionTimestamp === undefined && `Then confirm: \`${retryCommand(metadata)}\`.`;
+  // The record does not name Machines, so the message can only say how to recognize them.
+  const machines = `Also remove the annotation ${SKIP_REMEDIATION}=${skipRemediationFor(objectKey({ metadata }))} from any Machine there.`;
+  const commands = describeWithin(MAX_RELEASE_MESSAGE_LENGTH - machines.length, lost, (some) =>
+    [...Map.groupBy(some, ({ cluster }) => cluster)]
+      .map(
+        ([cluster, nodes]) =>
+          `The operator has lost its access to the Kubernetes cluster '${cluster}', so release its nodes there: \`${nodeCommands(nodes)}\`.`,
+      )
+      .join(' '),
+  );
+  return [{ message: present([commands, machines, confirm]).join(' '), stalled: true }];
 }

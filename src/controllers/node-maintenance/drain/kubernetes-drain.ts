@@ -17,18 +17,26 @@ import {
   wasScheduledDespiteCordon,
 } from '../../kubernetes-nodes/drain/drain-node.ts';
 import { findOwnPod, type TargetWithPods } from '../../kubernetes-nodes/drain/outage-facts.ts';
-import { heldBy, releaseAdvice, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
-import { DRAIN_MARK, type DrainMark, describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { describeWithin, releaseAdvice } from '../../kubernetes-nodes/drain/release-advice.ts';
+import { heldBy, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
+import {
+  DRAIN_MARK,
+  type DrainMark,
+  describeNode,
+  type KubernetesNode,
+} from '../../kubernetes-nodes/model/kubernetes-node.ts';
 import {
   type MaintenanceContext,
   type MaintenanceReconcilerOptions,
   timeoutOf,
 } from '../state/maintenance-context.ts';
 import type { WaitReason } from '../state/obstacles.ts';
-import { unreachableCordons, withCordons } from './cordon-record.ts';
+import { MAX_RELEASE_MESSAGE_LENGTH, unreachableCordons, withCordons } from './cordon-record.ts';
 import { type KubernetesShutdown, toWaitReason } from './kubernetes-shutdown.ts';
 
 /** Drains the Kubernetes nodes that a Proxmox host's reboot shuts down, and uncordons them afterwards. */
+
+const UNKNOWN_CORDONS = `Nodes with the annotation ${DRAIN_MARK} may still be cordoned: check with \`kubectl get nodes\`, and see docs/guides/kubernetes-nodes.md.`;
 
 interface CordonedTarget extends TargetWithPods {
   readonly mark: DrainMark;
@@ -142,11 +150,21 @@ export async function releaseKubernetesNodes(
   // Ready would otherwise block the remaining hosts or the deletion.
   const options = { awaitsReady: !isHostOff && maintenance.metadata.deletionTimestamp === undefined };
   const sources = sourcesFor(nodeAccess, maintenance);
-  const waits = [...unreachableCordons(maintenance, sources)];
+  const unreleased: Unreleased[] = [];
   for (const source of sources)
-    if (mayHold(source, maintenance)) waits.push(...(await releaseIn(source, maintenance, options, signal)));
-  const why = toWaitReason(waits);
+    if (mayHold(source, maintenance))
+      unreleased.push(...(await releaseIn(source, maintenance, options, signal)));
+  const lost = unreachableCordons(maintenance, sources);
+  const maxLength = lost.reduce((left, { message }) => left - message.length, MAX_RELEASE_MESSAGE_LENGTH);
+  const why = toWaitReason([...lost, waitForRelease(unreleased, maxLength)]);
   return why && { ...why, reason: 'NodeUnavailable' };
+}
+
+/** Why a Node or Machine is not released. */
+interface Unreleased extends DrainWait {
+  readonly source: NodeSource;
+  /** Undefined if the source is unreadable and none of its nodes is known to be held. */
+  readonly node: KubernetesNode | undefined;
 }
 
 async function releaseIn(
@@ -154,21 +172,40 @@ async function releaseIn(
   maintenance: StoredMaintenance,
   options: { readonly awaitsReady: boolean },
   signal: AbortSignal,
-): Promise<readonly DrainWait[]> {
+): Promise<readonly Unreleased[]> {
   const by = objectKey(maintenance);
   const nodes = await source.store.read(signal);
   if (nodes instanceof RequestFailure) {
-    const [held] = heldBy(source, by);
-    const advice = held
-      ? releaseAdvice(source, held)
-      : `Nodes with the annotation ${DRAIN_MARK} may still be cordoned: check with \`kubectl get nodes\`.`;
-    return [{ message: `${asSentence(nodes)} ${advice}`, stalled: nodes.isDenied }];
+    const known = heldBy(source, by);
+    const wait = { source, message: asSentence(nodes), stalled: nodes.isDenied };
+    return (known.length > 0 ? known : [undefined]).map((node) => ({ ...wait, node }));
   }
-  const held = heldBy(source, by, nodes);
-  const results = await Promise.all(held.map((node) => releaseNode(source, node, options, signal)));
+  const results = await Promise.all(
+    heldBy(source, by, nodes).map(async (node) => {
+      const wait = await releaseNode(source, node, options, signal);
+      return wait ? [{ ...wait, source, node }] : [];
+    }),
+  );
   // The fresh node list includes all cordons of this maintenance, so stop tracking them as pending writes.
   source.store.writers.delete(by);
-  return results.flatMap((wait) => wait ?? []);
+  return results.flat();
+}
+
+/** Reports the causes and the commands for each source. Nodes that need user action come first. */
+function waitForRelease(unreleased: readonly Unreleased[], maxLength: number): DrainWait | undefined {
+  const sorted = unreleased.toSorted((one, other) => +other.stalled - +one.stalled);
+  const [first] = sorted;
+  if (!first) return undefined;
+  const message = describeWithin(maxLength, sorted, (some) =>
+    [...Map.groupBy(some, ({ source }) => source)]
+      .flatMap(([source, group]) => {
+        const nodes = group.flatMap(({ node }) => node ?? []);
+        const advice = nodes.length > 0 ? releaseAdvice(source, nodes) : UNKNOWN_CORDONS;
+        return [...new Set(group.map((each) => each.message)), advice];
+      })
+      .join(' '),
+  );
+  return { message, stalled: first.stalled };
 }
 
 /**
