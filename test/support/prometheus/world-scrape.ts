@@ -1,0 +1,20 @@
+import { createOperatorMetrics } from '../../../src/metrics/operator-metrics.ts';
+import { parseSamples } from '../commands/scrape.ts';
+import type { PolicyWorld } from '../policies/policy-world.ts';
+import type { MetricsScrape } from './released-page.ts';
+
+/** Returns what the leading operator serves at `/metrics` for a world's objects. */
+export async function scrapeWorld({ api, clock }: PolicyWorld): Promise<MetricsScrape> {
+  const { registry, leader } = createOperatorMetrics({
+    version: '0',
+    clock,
+    eventLoopLagMs: () => 0,
+    lease: 'pve-cslb-operator',
+    apiServer: 'host',
+    policies: () => api.all('BalancePolicy'),
+    clusters: () => api.all('PveCluster'),
+    maintenances: () => api.all('NodeMaintenance'),
+  });
+  leader.leadershipChanged(true);
+  return parseSamples(await registry.metrics());
+}
