@@ -6,6 +6,7 @@ import { API_VERSION } from '../../../src/api/resource.ts';
 import { plan } from '../../../src/commands/plan.ts';
 import { validate } from '../../../src/commands/validate.ts';
 import { readConnection } from '../../../src/controllers/pve-cluster/credentials.ts';
+import { fieldsOf } from '../../../src/lib/fields.ts';
 import { isRecord } from '../../../src/lib/is-record.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';
@@ -37,6 +38,26 @@ describe('the examples of the documentation', () => {
       const { credentials } = await readConnection(client, storedCluster(), new AbortController().signal);
       expect(credentials.kind).to.equal('Token');
     }
+  });
+
+  it('have Argo CD sync waves that order the PveCluster before policies, and maintenances last', () => {
+    const order = ['PveCluster', 'BalancePolicy', 'NodeMaintenance'];
+    const waveOf = (object: unknown) =>
+      fieldsOf(fieldsOf(fieldsOf(object).metadata).annotations)['argocd.argoproj.io/sync-wave'];
+    const checked = new Set<string>();
+    for (const { place, objects: documents } of DOCUMENTED_MANIFESTS) {
+      if (!place.startsWith('examples/argocd/') && !documents.some(waveOf)) continue;
+      // An object without the annotation is in wave 0, and so is a Secret from another file.
+      let lastWave = 0;
+      for (const kind of order) {
+        const ofKind = documents.filter((each) => fieldsOf(each).kind === kind);
+        const waves = ofKind.map((each) => Number(waveOf(each) ?? 0));
+        for (const wave of waves) expect(wave, `${kind} in ${place}`).to.be.above(lastWave);
+        if (waves.length > 0) checked.add(kind);
+        lastWave = Math.max(lastWave, ...waves);
+      }
+    }
+    expect([...checked]).to.have.members(order);
   });
 });
 
