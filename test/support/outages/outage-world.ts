@@ -45,6 +45,8 @@ export interface OutageWorldOptions {
   readonly scenario?: ScenarioDocument;
   readonly cluster?: Partial<StoredCluster['spec']>;
   readonly policy?: object;
+  /** Whether the operator looks for guests that are Kubernetes nodes. */
+  readonly looksForNodes?: boolean;
   /** The Secret's data. Defaults to an API token. */
   readonly credentials?: Readonly<Record<string, string>>;
 }
@@ -68,6 +70,7 @@ export async function openOutageWorld(options: OutageWorldOptions = {}): Promise
       traffic,
       namespace: NAMESPACE,
       random: createRandom(seed),
+      looksForNodes: options.looksForNodes ?? false,
     });
   }
 
