@@ -3,6 +3,7 @@ import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance
 import { REBOOT } from '../../api/resource.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
+import { present } from '../../lib/text/listing.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { maintenancePeer, peerKeyOf } from '../physical-cluster/peers.ts';
 import { releaseKubernetesNodes } from './drain/kubernetes-drain.ts';
@@ -10,8 +11,9 @@ import { isReleaseOverdue, releaseHold } from './drain/release-hold.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
 import { hasOpenReboot, needsCleanup } from './state/checkpoint.ts';
 import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './state/maintenance-context.ts';
-import { activeNode, inState, withNode } from './state/node-entries.ts';
+import { activeNode, inState, isRebooting, withNode } from './state/node-entries.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
+import { howToStart } from './status/maintenance-conditions.ts';
 
 /** Releases a deleted maintenance's reboot lock and Kubernetes cordons, and then removes its finalizer. */
 export async function finishDeletion(context: BaseMaintenanceContext): Promise<ReconcileResult> {
@@ -21,14 +23,18 @@ export async function finishDeletion(context: BaseMaintenanceContext): Promise<R
   const releaseFailure = await releaseForDeletion(context);
   if (releaseFailure) {
     const { reason, stalled = false } = releaseFailure;
-    const message = `${releaseFailure.message} To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`;
+    const message = present([
+      hasOpenReboot(record.status) && howToStart(record.status.reboot),
+      releaseFailure.message,
+      `To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`,
+    ]).join(' ');
     const conditions = failedConditions({ reason, message, stalled, event: false, level: 'warn' }, [
       'Complete',
     ]);
     // Clear `status.node`, so that BalancePolicies can migrate guests while the cleanup is pending.
     await record.storeConditions(conditions, ({ node: _, migrations: __, ...status }) => {
       const node = activeNode(status);
-      return node ? withNode(status, inState(node, 'Waiting', clock.now())) : status;
+      return node && !isRebooting(node) ? withNode(status, inState(node, 'Waiting', clock.now())) : status;
     });
     return { kind: 'RequeueAfter', milliseconds: stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
   }
