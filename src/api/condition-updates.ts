@@ -1,4 +1,4 @@
-import { shorten } from '../lib/text/shortened-text.ts';
+import { shortenMessage } from '../lib/text/shortened-text.ts';
 import { oneLine } from '../lib/text/untrusted-text.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { CONDITION, type ConditionType } from './conditions.ts';
@@ -51,7 +51,7 @@ export function withConditions(
       type: update.type,
       status: update.status,
       reason: update.reason,
-      message: shorten(oneLine(update.message), MAX_CONDITION_MESSAGE_LENGTH),
+      message: shortenMessage(oneLine(update.message), MAX_CONDITION_MESSAGE_LENGTH),
       observedGeneration,
       lastTransitionTime: before?.status === update.status ? before.lastTransitionTime : formatTime(now),
     });

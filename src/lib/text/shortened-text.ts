@@ -6,6 +6,13 @@ export function shorten(text: string, maxLength: number): string {
   return `${text.slice(0, maxLength - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
 }
 
+/** Truncates a message like `shorten`, but drops a command in backticks whole, so that none is pasted in part. */
+export function shortenMessage(message: string, maxLength: number): string {
+  const short = shorten(message, maxLength);
+  const isInCommand = short !== message && short.split('`').length % 2 === 0;
+  return isInCommand ? `${short.slice(0, short.lastIndexOf('`'))}…` : short;
+}
+
 /** Whether `short` equals `text` or is a result of `shorten(text)`. */
 export function matchesShortened(short: string, text: string): boolean {
   return short === text || (short.endsWith('…') && text.startsWith(short.slice(0, -1)));

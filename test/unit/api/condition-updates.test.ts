@@ -60,6 +60,17 @@ describe('formatTime and shorten', () => {
     expect(shorten('abcd', 3)).to.equal('ab…');
   });
 
+  it('never end in the middle of a command', () => {
+    const message = `Run \`qm start 100\`. ${'Then wait. '.repeat(90)}Run \`kubectl uncordon worker-1\`.`;
+    const [ready] = withConditions(
+      [],
+      [{ type: 'Ready', status: 'False', reason: 'NodeFailed', message }],
+      1,
+      FIRST,
+    );
+    expect(ready?.message).to.match(/^Run `qm start 100`\..*Then wait\. Run …$/);
+  });
+
   it('never split a character, which the API server would replace', () => {
     for (const longest of [2, 3, 4, 5, 6]) {
       const short = shorten('🦑🦑🦑🦑', longest);

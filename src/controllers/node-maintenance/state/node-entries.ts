@@ -1,6 +1,6 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
 import { compareNames } from '../../../balancing/model/order.ts';
-import { shorten } from '../../../lib/text/shortened-text.ts';
+import { shorten, shortenMessage } from '../../../lib/text/shortened-text.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import type { LeavingGuest } from './next-step.ts';
 import type { WaitReason } from './obstacles.ts';
@@ -103,13 +103,13 @@ export function inState(
   return {
     ...rest,
     ...(why && { reason: why.reason }),
-    ...(message !== '' && { message: shorten(message, MAX_MESSAGE_LENGTH) }),
+    ...(message !== '' && { message: shortenMessage(message, MAX_MESSAGE_LENGTH) }),
     ...(guests.length > 0 && {
       guestsLeft: guests.length,
       guests: guests.slice(0, MAX_GUESTS).map((guest) => ({
         vmid: guest.vmid,
         name: shorten(guest.name, MAX_GUEST_NAME_LENGTH),
-        ...(guest.why && { reason: shorten(guest.why.message, MAX_GUEST_REASON_LENGTH) }),
+        ...(guest.why && { reason: shortenMessage(guest.why.message, MAX_GUEST_REASON_LENGTH) }),
       })),
     }),
     state,
