@@ -29,8 +29,8 @@ const CONTROLLER_FACTORIES = [
   createKubernetesNodesController,
 ];
 
-/** How often a failed read or write of the maintenances' checkpoints is repeated. */
-const CHECKPOINT_RETRY_MS = 30_000;
+/** How often the checkpoints' ConfigMap is read, to notice dismissals and to repair it. */
+const CHECKPOINT_SYNC_MS = 30_000;
 
 export interface KindReadiness {
   readonly kind: string;
@@ -78,7 +78,7 @@ export function createOperator(options: OperatorOptions) {
 
   async function keepCheckpointsInSync(): Promise<void> {
     while (options.checkpointConfigMap) {
-      await clock.sleep(CHECKPOINT_RETRY_MS, signal);
+      await clock.sleep(CHECKPOINT_SYNC_MS, signal);
       await checkpoints.sync(signal);
     }
   }

@@ -81,7 +81,7 @@ describe('a namespace with a NodeMaintenance, when the operator has permissions 
       // A deleted namespace has to be removed from the chart's `watchNamespaces`.
       const operator = lab.startOperator([...checkpointFlags(lab), `--watch-namespaces=${lab.namespace}`]);
       const describeReport = () => lab.kubectl(['describe', 'configmap', 'operator-checkpoints']);
-      const report = await waitFor('it is reported', describeReport, (text) => text.includes('was deleted'));
+      const report = await waitFor('it is reported', describeReport, (text) => text.includes('is deleted'));
       expect(report)
         .to.include('`pvesh create /nodes/pve4/startall --force 1 --vms 900`')
         .and.include('`pvesh delete /pools/pve-cslb-reboot`');

@@ -13,7 +13,7 @@ export function createMaintenanceController(manager: Manager): Controller {
   watchDependents(queue, caches.maintenances, caches.clusters, dependencies.clusters.directory);
   const isNamespaced = manager.options.namespaces.length > 0;
   const options = { ...dependencies, maintenanceMemories, checkpoints, isNamespaced, nodeAccess };
-  checkpoints.onLoad(queue.add);
+  checkpoints.onChange(queue.add);
 
   /**
    * The UIDs of the PveClusters that have already been checked for an unfinished node reboot. A previous

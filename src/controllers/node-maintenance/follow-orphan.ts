@@ -3,15 +3,15 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { messageOf } from '../../lib/errors.ts';
-import { present } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { maintenancePeer } from '../physical-cluster/peers.ts';
 import { recordOf, type StatusChangeOf } from '../status-record.ts';
-import { unreachableCordons } from './drain/cordon-record.ts';
+import { howToUncordon } from './drain/kubernetes-drain.ts';
 import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
-import { releaseHold, releaseLock } from './drain/release-hold.ts';
+import { howToUnlock, releaseHold } from './drain/release-hold.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
@@ -34,11 +34,15 @@ import { asSentence, howToStart } from './status/maintenance-conditions.ts';
  * do is reported in the orphan's checkpoint (docs/development/decisions/maintenance-checkpoints.md).
  */
 
-interface Progress {
+/** The result of one step of the cleanup. */
+interface Step {
   readonly requeueMs: number;
-  /** What a user has to clean up, with the commands. */
-  readonly problem?: string | undefined;
-  /** The error that ended the step. */
+  /** What keeps the cleanup from finishing. */
+  readonly cause?: string | undefined;
+  /** Whether a user has to act. */
+  readonly isStalled?: boolean | undefined;
+  /** Why the lock or a cordon could not be released, with the commands. */
+  readonly releaseFailure?: string | undefined;
   readonly error?: unknown;
 }
 
@@ -53,68 +57,70 @@ export async function followOrphan(
 ): Promise<ReconcileResult | undefined> {
   const { checkpoints, clock } = options;
   const memory = options.maintenanceMemories.of(key);
-  const checkpoint = checkpoints.get(key);
-  const isDismissed =
-    checkpoint?.problem !== undefined && (await checkpoints.isDismissed(checkpoint, signal));
-  if (isDismissed) memory.last = undefined;
-  if (!memory.last || !needsCleanup(memory.last.status)) {
-    await checkpoints.save(key, undefined, stopSignal);
-    return undefined;
+  const stored = checkpoints.get(key);
+  const checkpoint = stored && !checkpoints.isDismissed(stored) ? stored : undefined;
+  if (stored && !checkpoint && memory.last) {
+    logger.info({}, 'A user has taken over the cleanup of a deleted maintenance');
+    // Leave the guests to the user, but still try to release the lock and the cordons.
+    const { hold } = memory.last.status ?? {};
+    memory.last = { ...memory.last, status: { ...(hold && { hold }) } };
   }
-  const isReported = checkpoint !== undefined;
-  const context = orphanContext(memory.last, options, { signal, logger }, async (orphan) => {
-    const maintenance = checkpointOf(orphan);
-    const updated = maintenance && { maintenance, problem: checkpoint?.problem };
-    if (isReported) await checkpoints.save(key, updated, stopSignal);
-  });
-  const { requeueMs, problem, error } = await attemptStep(context, checkpoint?.problem !== undefined);
-  stopSignal.throwIfAborted();
-  const maintenance = checkpointOf(context.record.object);
-  if (!maintenance) return { kind: 'RequeueAfter', milliseconds: IMMEDIATE_REQUEUE_MS };
+  /** Updates the checkpoint. An orphan that has none is cleaned up without a report. */
+  const save = async (orphan: StoredMaintenance | undefined, problem = checkpoint?.problem) => {
+    const maintenance = checkpoint && orphan && checkpointOf(orphan);
+    await checkpoints.save(key, maintenance && { maintenance, problem }, stopSignal);
+  };
+  await save(memory.last);
+  if (!memory.last || !needsCleanup(memory.last.status)) return undefined;
 
-  const message =
-    problem &&
-    present([
-      `The NodeMaintenance '${key}' was deleted, and the operator cannot clean up after it.`,
-      problem,
-      isReported && checkpoints.howToDismiss(maintenance),
+  const context = orphanContext(memory.last, options, { signal, logger }, save);
+  const step = await attemptStep(context);
+  stopSignal.throwIfAborted();
+  const { object } = context.record;
+  if (!needsCleanup(object.status)) return { kind: 'RequeueAfter', milliseconds: IMMEDIATE_REQUEUE_MS };
+  // A report lasts until the cleanup is finished, so that retries do not make the alert flap.
+  if (step.isStalled || checkpoint?.problem !== undefined) {
+    const problem = present([
+      `The NodeMaintenance '${key}' is deleted or unreadable, and its cleanup is not finished.`,
+      step.cause,
+      describeLeftovers(context, step.releaseFailure),
+      checkpoint && checkpoints.howToDismiss(object),
     ]).join(' ');
-  if (message !== undefined && message !== memory.announcedProblem)
-    logger.warn({ detail: message }, 'Could not clean up after a deleted maintenance');
-  memory.announcedProblem = message;
-  memory.stalledSince = message === undefined ? undefined : (memory.stalledSince ?? clock.monotonic());
-  memory.hasGivenUp = hasGivenUp(context);
-  if (isReported) await checkpoints.save(key, { maintenance, problem: message }, stopSignal);
-  else if (memory.hasGivenUp) return undefined;
-  if (error !== undefined) return { kind: 'Retry', error, withinMs: requeueMs };
-  return { kind: 'RequeueAfter', milliseconds: requeueMs };
+    if (memory.stalledSince === undefined)
+      logger.warn({ detail: problem }, 'Could not clean up after a deleted maintenance');
+    memory.stalledSince ??= clock.monotonic();
+    await save(object, problem);
+  }
+  memory.hasGivenUp = hasGivenUp(context, step);
+  if (memory.hasGivenUp && !checkpoint) return undefined;
+  const { error, requeueMs } = step;
+  return error === undefined
+    ? { kind: 'RequeueAfter', milliseconds: requeueMs }
+    : { kind: 'Retry', error, withinMs: requeueMs };
 }
 
 /**
  * Whether the operator no longer needs the connection to the orphan's cluster. The credentials of a deleted
  * PveCluster must not be used indefinitely, so only guests that are down justify waiting, for up to a day.
  */
-function hasGivenUp({ memory: { stalledSince }, record, clusters, clock }: BaseMaintenanceContext): boolean {
+function hasGivenUp(
+  { memory: { stalledSince }, record, clusters, clock }: BaseMaintenanceContext,
+  { isStalled = false }: Step,
+): boolean {
   if (stalledSince === undefined) return false;
   if (!clusterOfReboot(record.object, clusters)) return true;
   if (clusters.cluster(clusterKeyOf(record.object))) return false;
   const isOverdue = clock.monotonic() - stalledSince > MAX_FAILED_NODE_WAIT_MS;
-  return isOverdue || !unfinishedReboot(record.status, clock.now());
+  return isOverdue || (isStalled && !unfinishedReboot(record.status, clock.now()));
 }
 
-/**
- * Takes one step. A missing connection or an error becomes a problem after `timeouts.reboot`.
- *
- * @param wasStalled Whether a problem is already reported. A failed step never ends that report.
- */
-async function attemptStep(context: BaseMaintenanceContext, wasStalled: boolean): Promise<Progress> {
+/** Takes one step. A missing connection or an error stalls the cleanup after `timeouts.reboot`. */
+async function attemptStep(context: BaseMaintenanceContext): Promise<Step> {
   const { record, memory, clusters, clock } = context;
-  const { spec } = record.object;
-  const failed = async (cause: string): Promise<Progress> => {
+  const failed = (cause: string): Step => {
     memory.failingSince ??= clock.monotonic();
-    const isOverdue = wasStalled || clock.monotonic() - memory.failingSince > timeoutOf(spec, 'reboot');
-    if (!isOverdue) return { requeueMs: REBOOT_POLL_MS };
-    return { requeueMs: WAITING_POLL_MS, problem: await describeLeftovers(context, cause) };
+    const isStalled = clock.monotonic() - memory.failingSince > timeoutOf(record.object.spec, 'reboot');
+    return { requeueMs: isStalled ? WAITING_POLL_MS : REBOOT_POLL_MS, cause, isStalled };
   };
   if (!unfinishedReboot(record.status, clock.now()))
     context.clusterLocks.release(maintenancePeer(record.object).key);
@@ -122,27 +128,20 @@ async function attemptStep(context: BaseMaintenanceContext, wasStalled: boolean)
   if (!cluster) {
     const key = clusterKeyOf(record.object);
     const isOtherCluster = clusters.directory.get(key)?.kind === 'Ready';
-    if (!isOtherCluster && clusters.cluster(key)) return await failed(`PveCluster '${key}' is not ready.`);
+    if (!isOtherCluster && clusters.cluster(key)) return failed(`PveCluster '${key}' is not ready.`);
     const cause = `PveCluster '${key}' ${isOtherCluster ? 'now points to another cluster' : 'is gone'}: restore it, or clean up by hand.`;
-    return { requeueMs: WAITING_POLL_MS, problem: await describeLeftovers(context, cause) };
+    return { requeueMs: WAITING_POLL_MS, cause, isStalled: true };
   }
   const ended = new AbortController();
   try {
-    const progress = await takeStep(createMaintenanceContext({ ...context, ended: ended.signal }, cluster));
+    const step = await takeStep(createMaintenanceContext({ ...context, ended: ended.signal }, cluster));
     memory.failingSince = undefined;
-    const isStalled = wasStalled || progress.isStalled;
-    return { requeueMs: progress.requeueMs, problem: isStalled ? progress.obstacle : undefined };
+    return step;
   } catch (error) {
-    return { ...(await failed(asSentence(messageOf(error)))), error };
+    return { ...failed(asSentence(messageOf(error))), error };
   } finally {
     ended.abort();
   }
-}
-
-interface Step extends Pick<Progress, 'requeueMs'> {
-  /** What keeps the cleanup from finishing, with the commands to do it by hand. */
-  readonly obstacle?: string | undefined;
-  readonly isStalled?: boolean | undefined;
 }
 
 async function takeStep(context: MaintenanceContext): Promise<Step> {
@@ -156,9 +155,8 @@ async function takeStep(context: MaintenanceContext): Promise<Step> {
   // The lock may record a reboot that the checkpoint lacks, if the checkpoint's last write failed.
   if (await resumeReboot(context)) return { requeueMs: IMMEDIATE_REQUEUE_MS };
   const why = await releaseHold(context, proxmox);
-  const isStalled = failed?.isStalled ?? why?.stalled;
-  const obstacle = present([failed?.obstacle, why?.message]).join(' ') || undefined;
-  return { requeueMs: isStalled ? WAITING_POLL_MS : REBOOT_POLL_MS, obstacle, isStalled };
+  const requeueMs = why?.stalled ? WAITING_POLL_MS : REBOOT_POLL_MS;
+  return { requeueMs, isStalled: why?.stalled, releaseFailure: why?.message, ...failed };
 }
 
 /** Waits for the guests of a node that failed during its reboot. Returns undefined if none is down. */
@@ -174,11 +172,14 @@ async function awaitFailedNode(context: MaintenanceContext): Promise<Step | unde
     await record.store(recovery);
     return { requeueMs: IMMEDIATE_REQUEUE_MS };
   }
-  const running = inventory.cluster.guests.filter(({ status }) => status === 'running');
+  const offline = inventory.cluster.nodes.filter(({ availability }) => availability === 'Offline');
+  const running = inventory.cluster.guests.filter(
+    (guest) => guest.status === 'running' && !offline.some(({ name }) => name === guest.node),
+  );
   const guests = reboot.guests.filter((vmid) => !running.some((guest) => guest.vmid === vmid));
   if (guests.length > 0) {
-    const obstacle = `Guests are still down after the reboot of ${node.name}. ${howToStart({ ...reboot, guests })}`;
-    return { requeueMs: FAILED_POLL_MS, obstacle, isStalled: true };
+    const cause = `Guests are still down: ${abbreviateList(guests.map(String))}. ${asSentence(node.message ?? `${node.name} has failed`)}`;
+    return { requeueMs: FAILED_POLL_MS, cause, isStalled: true };
   }
   // A slow shutdown may still stop the guests, so keep watching the node for as long as it may recover.
   if (unfinishedReboot(record.status, clock.now())) return { requeueMs: FAILED_POLL_MS };
@@ -186,16 +187,18 @@ async function awaitFailedNode(context: MaintenanceContext): Promise<Step | unde
   return undefined;
 }
 
-/** Lists everything that the orphan may have left behind, with the commands to clean it up. */
-export async function describeLeftovers(context: BaseMaintenanceContext, cause: string): Promise<string> {
-  const { object, status } = context.record;
-  const sources = context.nodeAccess.sourcesOf(clusterKeyOf(object));
-  return present([
-    cause,
-    hasOpenReboot(status) && howToStart(status.reboot),
-    (await releaseLock(context, undefined))?.message,
-    ...unreachableCordons(object, sources).map(({ message }) => message),
-  ]).join(' ');
+/**
+ * Returns the commands that clean up everything that the orphan may have left behind.
+ *
+ * @param releaseFailure The result of an attempt to release the lock and the cordons, which is more exact.
+ */
+export function describeLeftovers(
+  { record: { object, status }, nodeAccess }: BaseMaintenanceContext,
+  releaseFailure?: string,
+): string {
+  const holds = status.hold ? [howToUnlock(), ...howToUncordon(nodeAccess, object)] : [];
+  const guests = hasOpenReboot(status) && howToStart(status.reboot);
+  return present([guests, ...(releaseFailure === undefined ? holds : [releaseFailure])]).join(' ');
 }
 
 /**

@@ -4,14 +4,13 @@ import type { ResourceKind } from '../../kubernetes/client/resource-kind.ts';
 import type { ReconcileContext } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { NO_CLUSTER, parseLock } from '../../proxmox/nodes/reboot-lock.ts';
+import { NO_CLUSTER } from '../../proxmox/nodes/reboot-lock.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
 import { releaseHold } from './drain/release-hold.ts';
 import { describeLeftovers, orphanContext } from './follow-orphan.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
 import { hasOpenReboot, needsCleanup } from './state/checkpoint.ts';
 import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './state/maintenance-context.ts';
-import { ownLockId } from './state/reboot-lock.ts';
 
 /**
  * Prepares the deletion of the operator's own namespace. Kubernetes 1.33 and newer delete a namespace's pods
@@ -53,8 +52,10 @@ async function handOver(
   const key = objectKey(maintenance);
   const context = orphanContext(maintenance, options, { signal, logger });
   if (!(await leaveToNextOperator(context))) {
-    const detail = await describeLeftovers(context, 'The namespace of the operator is being deleted.');
-    logger.warn({ maintenance: key, detail }, 'Could not hand over a maintenance, so its finalizer stays');
+    logger.warn(
+      { maintenance: key, detail: describeLeftovers(context) },
+      'Could not hand over a maintenance',
+    );
     return;
   }
   const { namespace, name } = maintenance.metadata;
@@ -75,14 +76,15 @@ async function leaveToNextOperator(context: BaseMaintenanceContext): Promise<boo
   const { record, clusters, signal, leadership } = context;
   const proxmox = clusterOfReboot(record.object, clusters)?.proxmox;
   if (!hasOpenReboot(record.status)) return (await releaseHold(context, proxmox)) === undefined;
-  if (!proxmox) return false;
-  const comment = (await proxmox.readRebootLock(signal)) ?? '';
-  const holder = ownLockId(context, comment) === undefined ? undefined : parseLock(comment);
-  if (!holder || holder.isLease) return !record.status.reboot?.guests?.length;
-  const response = await proxmox.takeRebootLock(
-    { ...holder, cluster: NO_CLUSTER },
-    signal,
-    leadership.isCertain,
-  );
-  return response.kind === 'Taken';
+  const {
+    object,
+    status: { hold, reboot },
+  } = record;
+  if (!proxmox || !reboot) return false;
+  // A failed node has released its lock, so this request may create a new one.
+  const { node, intentTime: time, guests = [] } = reboot;
+  const id = hold?.lockId ?? object.metadata.uid;
+  const holder = { id, name: objectKey(object), cluster: NO_CLUSTER, node, time, guests };
+  const { kind } = await proxmox.takeRebootLock(holder, signal, leadership.isCertain);
+  return kind === 'Taken' || (kind === 'Forbidden' && guests.length === 0);
 }

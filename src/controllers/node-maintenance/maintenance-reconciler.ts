@@ -17,18 +17,20 @@ import { createStatusRecord } from '../status-record.ts';
 import { finishDeletion, forget } from './delete-maintenance.ts';
 import { withoutCordons } from './drain/cordon-record.ts';
 import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
+import { needsHold } from './drain/release-hold.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
 import { followOrphan } from './follow-orphan.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
 import { takeMaintenanceSteps } from './reconcile-steps.ts';
 import { bootedOldKernel } from './state/candidates.ts';
-import { checkpointOf, isStalledDeletion } from './state/checkpoint.ts';
+import { checkpointOf, hasOpenReboot, isStalledDeletion } from './state/checkpoint.ts';
 import { createMaintenanceAnnouncer } from './state/maintenance-announcer.ts';
 import type {
   MaintenanceContext,
   MaintenanceReconcilerOptions,
   MaintenanceRecord,
 } from './state/maintenance-context.ts';
+import type { MaintenanceMemory } from './state/maintenance-memory.ts';
 import {
   activeNode,
   awaitsGuests,
@@ -38,6 +40,9 @@ import {
   withNode,
 } from './state/node-entries.ts';
 
+/** How long an unreadable maintenance keeps its lock and cordons, for example while its Role is replaced. */
+const FORBIDDEN_GRACE_MS = 120_000;
+
 /** Takes the next step of one NodeMaintenance. Reads the object from the API server, not from the cache. */
 export async function reconcileMaintenance(
   key: string,
@@ -46,24 +51,16 @@ export async function reconcileMaintenance(
 ): Promise<ReconcileResult> {
   const { signal, stopSignal, logger } = context;
   const { client, clock, random, graceSignal, maintenanceMemories, checkpoints } = options;
-  const { namespace, name } = parseKey(key);
   const memory = maintenanceMemories.of(key);
-  let object: StoredMaintenance | undefined;
-  let refusal: unknown;
-  try {
-    // A checkpoint may belong to a namespace that the operator no longer watches.
-    if (options.nodeAccess.watches(namespace))
-      object = await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, signal);
-  } catch (error) {
-    // The operator's RBAC permissions may have been deleted with the namespace.
-    if (!isOperatorError(error, 'ApiServerRefused')) throw error;
-    refusal = error;
-  }
+  const { object, refusal } = await readMaintenance(key, options, signal);
   const checkpoint = checkpoints.get(key)?.maintenance;
   if (checkpoint?.metadata.uid !== object?.metadata.uid) memory.last ??= checkpoint;
+  memory.forbiddenSince = refusal && (memory.forbiddenSince ?? clock.monotonic());
   if (!object) {
-    const result = await followOrphan(key, context, options);
-    if (!result && refusal !== undefined) throw refusal;
+    const result = awaitsPermission(memory, clock.monotonic())
+      ? undefined
+      : await followOrphan(key, context, options);
+    if (!result && refusal) throw refusal;
     return result ?? forget(key, options);
   }
   memory.hasGivenUp = false;
@@ -127,6 +124,29 @@ export async function reconcileMaintenance(
   });
 }
 
+/** Reads the object. Returns the error instead if the operator's permissions are gone, as with its namespace. */
+async function readMaintenance(
+  key: string,
+  { client, nodeAccess }: MaintenanceReconcilerOptions,
+  signal: AbortSignal,
+): Promise<{ readonly object?: StoredMaintenance | undefined; readonly refusal?: OperatorError }> {
+  const { namespace, name } = parseKey(key);
+  // A checkpoint may belong to a namespace that the operator no longer watches.
+  if (!nodeAccess.watches(namespace)) return {};
+  try {
+    return { object: await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, signal) };
+  } catch (error) {
+    if (!isOperatorError(error, 'ApiServerRefused')) throw error;
+    return { refusal: error };
+  }
+}
+
+/** Whether a drain was interrupted so recently by a missing permission that it keeps its lock and cordons. */
+function awaitsPermission({ last, forbiddenSince }: MaintenanceMemory, now: number): boolean {
+  if (!last || forbiddenSince === undefined || now - forbiddenSince >= FORBIDDEN_GRACE_MS) return false;
+  return needsHold(last) && !hasOpenReboot(last.status ?? {});
+}
+
 /**
  * Copies an unfinished reboot from memory back into the status. This is needed if a user has removed the
  * status or recreated the object.
@@ -140,9 +160,8 @@ function withReboot(
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (status.nodes !== undefined || !node || !reboot) return status;
   if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
-  // Restore a failed node's entry too, because its guests may still be down. A recreated object does not
-  // inherit the failed node.
-  if (node.state !== 'Failed' || last?.metadata.uid !== uid) return status;
+  // Restore a failed node's entry too. A recreated object inherits it only if guests may still be down.
+  if (node.state !== 'Failed' || (last?.metadata.uid !== uid && !reboot.guests?.length)) return status;
   // Restore `lastHandledRetry`, or an old retry annotation would look like a new retry request.
   const handled = lastHandledRetry === undefined ? {} : { lastHandledRetry };
   return withNode({ ...status, ...handled, reboot }, node);
@@ -156,11 +175,8 @@ function withRecordedCordons(
   status: NodeMaintenanceStatus,
   last: StoredMaintenance | undefined,
 ): NodeMaintenanceStatus {
-  const { hold, nodes = [] } = last?.status ?? {};
-  // A failed node's reboot is resumed from the lock, which works only without `hold`.
-  if (status.nodes !== undefined || !hold?.cordoned || nodes.some(({ state }) => state === 'Failed'))
-    return status;
-  return { hold, ...status };
+  const { hold } = last?.status ?? {};
+  return status.nodes === undefined && hold?.cordoned ? { hold, ...status } : status;
 }
 
 function rejectUnknownAction({ spec: { action } }: StoredMaintenance): void {

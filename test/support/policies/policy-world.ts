@@ -100,6 +100,8 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   leapWall(milliseconds: number): void;
   /** Restarts the operator, which loses its in-memory state. */
   restart(): void;
+  /** Has the operator read its checkpoints' ConfigMap, as it does twice a minute. */
+  syncCheckpoints(): void;
   /** What the operator does after its last reconcile, if it gets SIGTERM. */
   shutDown(): Promise<void>;
   /** What the operator does after its first probe of the cluster. */
@@ -186,7 +188,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     directory.onProbeRequested((key) => doubts.push(key));
     const client = calls.mortal<ApiClient>(ownApi, ['get', 'patch'], process);
     const checkpoints = createCheckpointStore({ client, checkpointConfigMap: CHECKPOINTS, logger });
-    checkpoints.onLoad((key) => queue.add(`${MAINTENANCE}${key}`));
+    checkpoints.onChange((key) => queue.add(`${MAINTENANCE}${key}`));
     return {
       checkpoints,
       client: calls.mortal<ApiClient>(api, ['get', 'list', 'applyStatus', 'patch', 'evict'], process),
@@ -354,6 +356,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     },
     leapWall: operatorClock.leapWall,
     restart,
+    syncCheckpoints: () => queue.add(SYNC),
     shutDown: () => drive(clock, handOverMaintenances(running.options, logger)),
     async adoptOrphan() {
       const cluster = { ...namesOf('lab'), ...world.readyCluster() };

@@ -160,6 +160,16 @@ export async function releaseKubernetesNodes(
   return why && { ...why, reason: 'NodeUnavailable' };
 }
 
+/** Returns the commands that release the nodes that the maintenance is known to hold. Sends no request. */
+export function howToUncordon(nodeAccess: NodeAccess, maintenance: StoredMaintenance): readonly string[] {
+  const sources = sourcesFor(nodeAccess, maintenance);
+  const reachable = sources.flatMap((source) => {
+    const held = heldBy(source, objectKey(maintenance));
+    return held.length > 0 ? releaseAdvice(source, held) : [];
+  });
+  return [...unreachableCordons(maintenance, sources).map(({ message }) => message), ...reachable];
+}
+
 /** Why a Node or Machine is not released. */
 interface Unreleased extends DrainWait {
   readonly source: NodeSource;

@@ -83,7 +83,7 @@ export async function releaseLock(
   if (!record.status.hold && !inventory?.pools.includes(REBOOT_POOL)) return undefined;
   const failed = (cause: string): WaitReason => ({
     reason: 'ClusterHeld',
-    message: `The pool ${REBOOT_POOL} may still lock the cluster. If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}. ${asSentence(cause)}`,
+    message: `${howToUnlock(inventory)} ${asSentence(cause)}`,
   });
   if (!proxmox) return failed('The operator has no connection to the cluster');
   try {
@@ -94,4 +94,8 @@ export async function releaseLock(
     if (!isOperatorError(error)) throw error;
     return failed(error.message);
   }
+}
+
+export function howToUnlock(inventory?: Inventory): string {
+  return `The pool ${REBOOT_POOL} may still lock the cluster. If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}.`;
 }

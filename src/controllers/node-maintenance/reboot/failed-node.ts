@@ -44,6 +44,8 @@ export async function recoveryOf(
   if (missing.length + unfinished.length > 0) return undefined;
   const guests = await ifNodeResponds(readStopped(context, reboot, inventory));
   if (guests === undefined || guests.unfinished.length > 0) return undefined;
+  // Proxmox may have just rejected the request to start the guests, so do not repeat it immediately.
+  if (guests.toStart.length > 0 && now - Date.parse(failed.since) < FAILED_POLL_MS) return undefined;
   // Keep the node Failed if guests have to be started but the credentials lack the privilege to start them.
   const isForbidden =
     guests.toStart.length > 0 &&

@@ -6,7 +6,7 @@ import { clusterKeyOf } from '../../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { ReachableCluster } from '../../physical-cluster/cluster-directory.ts';
 import type { ClusterSource, FoundCluster } from '../../physical-cluster/find-cluster.ts';
-import { checkpointOf } from '../state/checkpoint.ts';
+import { checkpointOf, parseCheckpoint } from '../state/checkpoint.ts';
 import type { MaintenanceReconcilerOptions } from '../state/maintenance-context.ts';
 import { withLock } from './restored-reboot.ts';
 
@@ -63,7 +63,8 @@ export async function adoptOrphan(
     metadata: { namespace, name, uid: lock.id, resourceVersion: '' },
     status: withLock({}, lock, identity, clock.now()),
   };
-  const maintenance = checkpointOf(memory.last);
+  // The lock's comment is foreign data, so store only a checkpoint that can be read back.
+  const maintenance = parseCheckpoint(JSON.stringify(checkpointOf(memory.last)));
   await checkpoints.save(key, maintenance && { maintenance }, signal);
   return key;
 }

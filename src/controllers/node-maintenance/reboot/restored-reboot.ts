@@ -39,7 +39,8 @@ export async function resumeReboot(context: MaintenanceContext, inventory?: Inve
 
 function knowsReboot({ nodes, hold, reboot }: NodeMaintenanceStatus, { node, time }: RebootHolder): boolean {
   if (reboot?.intentTime === time) return true;
-  const state = nodes?.find(({ name }) => name === node)?.state;
+  const { state, since = '' } = nodes?.find(({ name }) => name === node) ?? {};
+  if (state === 'Waiting' && Date.parse(since) < Date.parse(time)) return false;
   // A finished reboot also counts as known while `status.hold` shows that its lock has yet to be released.
   return hold?.node === node && state !== 'Draining' && state !== 'Drained';
 }

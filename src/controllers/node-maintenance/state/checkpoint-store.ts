@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
 import {
   type KubernetesObject,
@@ -5,17 +6,22 @@ import {
   objectKey,
   parseKey,
 } from '../../../kubernetes/client/kubernetes-object.ts';
-import { isOperatorError, OperatorError } from '../../../lib/errors.ts';
+import { isOperatorError } from '../../../lib/errors.ts';
 import { type Fields, fieldsOf } from '../../../lib/fields.ts';
 import type { Logger } from '../../../lib/logger.ts';
+import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import { CONFIG_MAPS, type StoredMaintenance } from '../../../resources/kinds.ts';
 import { type Checkpoint, parseCheckpoint } from './checkpoint.ts';
 
 /**
- * Keeps the checkpoints of maintenances in memory, and copies them to a ConfigMap in the operator's
- * namespace. The ConfigMap has the key `UID.json` for each checkpoint, and `UID.txt` for its problem. A failed
- * request is logged and repeated by `sync`. It never blocks a maintenance, because roles that users have
- * written for earlier releases lack the permission.
+ * Keeps the checkpoints of maintenances in memory, and mirrors them to a ConfigMap in the operator's
+ * namespace. A failed request is logged and repeated by the next `sync`. It never blocks a maintenance,
+ * because roles that users have written for earlier releases lack the permission.
+ *
+ * Each maintenance has up to three keys, which start with `NAMESPACE.NAME`:
+ * - `.json` is the checkpoint;
+ * - `.txt` is its problem, as plain text so that the commands can be pasted;
+ * - `.dismissed` is set to the maintenance's UID by a user who takes over the cleanup.
  */
 
 export interface CheckpointOptions {
@@ -27,32 +33,22 @@ export interface CheckpointOptions {
 
 /** The size limit for one namespace's checkpoints, so that no tenant fills the ConfigMap's 1 MiB. */
 const MAX_NAMESPACE_BYTES = 128 * 1024;
+/** Longer names are hashed, because a ConfigMap key has at most 253 characters. */
+const MAX_NAME_LENGTH = 128;
+const SUFFIX = /\.(?:json|txt|dismissed)$/;
 
 export type CheckpointStore = ReturnType<typeof createCheckpointStore>;
 
 export function createCheckpointStore({ client, checkpointConfigMap: configMap, logger }: CheckpointOptions) {
   /** The checkpoints by the maintenance's `namespace/name`. */
   const checkpoints = new Map<string, Checkpoint>();
-  /** The entries that the ConfigMap has. A value is undefined if its last write got no response. */
-  const written = new Map<string, string | undefined>();
-  const loadHandlers: ((key: string) => void)[] = [];
-  let isLoaded = false;
+  const handlers: ((key: string) => void)[] = [];
+  /** The prefixes of entries that this version cannot parse. Undefined until the ConfigMap has been read. */
+  let foreign: ReadonlySet<string> | undefined;
+  /** The ConfigMap's data as last read or written. */
+  let stored: Fields = {};
   let lastWarning: string | undefined;
-  let lastRequest: Promise<unknown> = Promise.resolve();
-
-  /** Runs requests one at a time. Returns undefined if there is no ConfigMap or the request fails. */
-  async function request<T>(signal: AbortSignal, send: (name: NamespacedName) => Promise<T>) {
-    if (!configMap) return undefined;
-    const result = lastRequest.then(() => send(configMap));
-    lastRequest = result.catch(() => undefined);
-    try {
-      return await result;
-    } catch (error) {
-      if (signal.aborted || !isOperatorError(error)) throw error;
-      warn(error.message);
-      return undefined;
-    }
-  }
+  let lastSync: Promise<unknown> = Promise.resolve();
 
   function warn(detail: string): void {
     if (detail !== lastWarning)
@@ -60,51 +56,71 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
     lastWarning = detail;
   }
 
-  async function readData({ namespace, name }: NamespacedName, signal: AbortSignal): Promise<Fields> {
-    const object = await client.get<KubernetesObject & Fields>(CONFIG_MAPS, namespace, name, signal);
-    if (object) return fieldsOf(object.data);
-    const command = `kubectl create configmap ${name} --namespace ${namespace}`;
-    throw new OperatorError('ObjectGone', `The ConfigMap does not exist: run \`${command}\`.`);
+  function notify(key: string): void {
+    for (const handler of handlers) handler(key);
   }
 
-  async function load(name: NamespacedName, signal: AbortSignal): Promise<void> {
-    if (isLoaded) return;
-    const data = await readData(name, signal);
-    isLoaded = true;
-    for (const entry of Object.keys(data).filter((each) => each.endsWith('.json'))) {
-      const maintenance = parseCheckpoint(String(data[entry]));
-      if (!maintenance || entry !== entryNames(maintenance).json) {
-        warn(`The key ${entry} of the ConfigMap ${name.name} is not a checkpoint, and is left as it is.`);
+  function isDismissed({ maintenance }: Checkpoint): boolean {
+    return stored[`${prefixOf(maintenance)}.dismissed`] === maintenance.metadata.uid;
+  }
+
+  /** Adopts the stored checkpoints, and returns the prefixes of the entries that are not valid. */
+  function load(): ReadonlySet<string> {
+    const invalid = new Set<string>();
+    for (const entry of Object.keys(stored).filter((each) => each.endsWith('.json'))) {
+      const prefix = entry.replace(SUFFIX, '');
+      const maintenance = parseCheckpoint(String(stored[entry]));
+      if (!maintenance || prefixOf(maintenance) !== prefix) {
+        invalid.add(prefix);
+        warn(`The key ${entry} of the ConfigMap is not a checkpoint, and is left as it is.`);
         continue;
       }
-      const problem = data[entryNames(maintenance).text];
-      const checkpoint = { maintenance, problem: typeof problem === 'string' ? problem : undefined };
-      for (const [each, value] of entriesOf(checkpoint)) written.set(each, value);
       const key = objectKey(maintenance);
-      if (!checkpoints.has(key)) checkpoints.set(key, checkpoint);
-      for (const handler of loadHandlers) handler(key);
+      const problem = stored[`${prefix}.txt`];
+      if (!checkpoints.has(key))
+        checkpoints.set(key, { maintenance, problem: typeof problem === 'string' ? problem : undefined });
+      notify(key);
     }
+    return invalid;
   }
 
-  async function flush(name: NamespacedName, signal: AbortSignal): Promise<void> {
+  async function mirror({ namespace, name }: NamespacedName, signal: AbortSignal): Promise<void> {
+    const object = await client.get<KubernetesObject & Fields>(CONFIG_MAPS, namespace, name, signal);
+    if (!object) return warn(`Create their ConfigMap: \`kubectl create configmap ${name} -n ${namespace}\`.`);
+    stored = fieldsOf(object.data);
+    foreign ??= load();
     const wanted = new Map([...checkpoints.values()].flatMap(entriesOf));
-    const changed = [...new Set([...wanted.keys(), ...written.keys()])].filter(
-      (entry) => !wanted.has(entry) || wanted.get(entry) !== written.get(entry),
+    for (const [key, checkpoint] of [...checkpoints].filter(([, each]) => isDismissed(each))) {
+      wanted.set(`${prefixOf(checkpoint.maintenance)}.dismissed`, checkpoint.maintenance.metadata.uid);
+      notify(key);
+    }
+    const isObsolete = (entry: string) =>
+      !wanted.has(entry) && SUFFIX.test(entry) && !foreign?.has(entry.replace(SUFFIX, ''));
+    const changes = [
+      ...[...wanted].filter(([entry, value]) => stored[entry] !== value),
+      ...Object.keys(stored).flatMap((entry) => (isObsolete(entry) ? [[entry, null] as const] : [])),
+    ];
+    if (changes.length === 0) return;
+    const patch = { data: Object.fromEntries(changes) };
+    const patched = await client.patch<KubernetesObject & Fields>(
+      CONFIG_MAPS,
+      object.metadata,
+      patch,
+      signal,
     );
-    if (changed.length === 0) return;
-    const data = Object.fromEntries(changed.map((entry) => [entry, wanted.get(entry) ?? null]));
-    try {
-      await client.patch(CONFIG_MAPS, name, { data }, signal);
-    } catch (error) {
-      const wasRejected = isOperatorError(error, 'ApiServerRefused', 'ObjectGone');
-      if (!wasRejected) for (const entry of changed) written.set(entry, undefined);
-      throw error;
-    }
+    stored = fieldsOf(patched.data);
     lastWarning = undefined;
-    for (const entry of changed) {
-      if (wanted.has(entry)) written.set(entry, wanted.get(entry));
-      else written.delete(entry);
-    }
+  }
+
+  /** Reads the ConfigMap and writes whatever differs. Calls run one at a time. */
+  async function sync(signal: AbortSignal): Promise<void> {
+    if (!configMap) return;
+    const result = lastSync.then(() => mirror(configMap, signal));
+    lastSync = result.catch(() => undefined);
+    await result.catch((error: unknown) => {
+      if (signal.aborted || !isOperatorError(error)) throw error;
+      warn(error.message);
+    });
   }
 
   function fits(key: string, checkpoint: Checkpoint): boolean {
@@ -121,19 +137,14 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
   return {
     get: (key: string) => checkpoints.get(key),
     list: (): readonly Checkpoint[] => [...checkpoints.values()],
+    sync,
+    /** Whether a user has taken over the cleanup, as of the last `sync`. */
+    isDismissed,
 
-    /** Calls `handler` with the key of each checkpoint that has been, or is later, read from the ConfigMap. */
-    onLoad(handler: (key: string) => void): void {
-      loadHandlers.push(handler);
+    /** Calls `handler` with the key of each known checkpoint, and of each that is later read or dismissed. */
+    onChange(handler: (key: string) => void): void {
+      handlers.push(handler);
       for (const key of checkpoints.keys()) handler(key);
-    },
-
-    /** Reads the ConfigMap unless that has succeeded before, and repeats failed writes. */
-    async sync(signal: AbortSignal): Promise<void> {
-      await request(signal, async (name) => {
-        await load(name, signal);
-        await flush(name, signal);
-      });
     },
 
     /** Stores a checkpoint, or removes it if `checkpoint` is undefined. Writes only if it has changed. */
@@ -141,36 +152,31 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
       const [before, after] = [checkpoints.get(key), checkpoint].map(
         (each) => each && entriesOf(each).join(),
       );
-      if (before === after) return;
-      if (checkpoint && fits(key, checkpoint)) checkpoints.set(key, checkpoint);
+      if (before === after || (checkpoint && !fits(key, checkpoint))) return;
+      if (checkpoint) checkpoints.set(key, checkpoint);
       else checkpoints.delete(key);
-      await request(signal, (name) => flush(name, signal));
-    },
-
-    /** Whether a user has removed the checkpoint from the ConfigMap. False if that cannot be read. */
-    async isDismissed({ maintenance }: Checkpoint, signal: AbortSignal): Promise<boolean> {
-      const { json } = entryNames(maintenance);
-      const isRemoved = async (name: NamespacedName) =>
-        written.get(json) !== undefined && !(json in (await readData(name, signal)));
-      return (await request(signal, isRemoved)) ?? false;
+      await sync(signal);
     },
 
     /** Explains how to end the report of a checkpoint's problem. */
     howToDismiss(maintenance: StoredMaintenance): string {
-      const { json } = entryNames(maintenance);
-      if (!configMap || !written.has(json)) return 'A restart of the operator ends this report.';
-      const patch = JSON.stringify({ data: { [json]: null } });
-      return `To end this report: \`kubectl patch -n ${configMap.namespace} configmap ${configMap.name} --type merge -p '${patch}'\`.`;
+      const prefix = prefixOf(maintenance);
+      if (!configMap || !(`${prefix}.json` in stored)) return 'A restart of the operator ends this report.';
+      const patch = shellQuote(
+        JSON.stringify({ data: { [`${prefix}.dismissed`]: maintenance.metadata.uid } }),
+      );
+      return `To take over and end this report: \`kubectl patch -n ${configMap.namespace} configmap ${configMap.name} --type merge -p ${patch}\`.`;
     },
   };
 }
 
-function entryNames({ metadata: { uid } }: StoredMaintenance) {
-  return { json: `${uid}.json`, text: `${uid}.txt` };
+/** Returns the start of the maintenance's ConfigMap keys. It is unambiguous, because a namespace has no dot. */
+function prefixOf({ metadata: { namespace, name } }: StoredMaintenance): string {
+  return `${namespace}.${name.length > MAX_NAME_LENGTH ? hash('sha256', name) : name}`;
 }
 
-/** Returns a checkpoint's ConfigMap entries. The problem is plain text, so that its commands can be pasted. */
 function entriesOf({ maintenance, problem }: Checkpoint): readonly (readonly [string, string])[] {
-  const { json, text } = entryNames(maintenance);
-  return [[json, JSON.stringify(maintenance)], ...(problem === undefined ? [] : [[text, problem] as const])];
+  const prefix = prefixOf(maintenance);
+  const text = problem === undefined ? [] : [[`${prefix}.txt`, problem] as const];
+  return [[`${prefix}.json`, JSON.stringify(maintenance)], ...text];
 }

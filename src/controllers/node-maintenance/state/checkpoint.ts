@@ -39,7 +39,7 @@ export function isStalledDeletion({ metadata, status = {} }: StoredMaintenance):
 
 /**
  * Returns the maintenance's checkpoint, or undefined if there is nothing to clean up. The checkpoint omits
- * messages and counters, so that it changes only a few times per node.
+ * progress messages and counters, so that it changes only a few times per node.
  */
 export function checkpointOf(maintenance: StoredMaintenance): StoredMaintenance | undefined {
   const { apiVersion, kind, metadata, spec, status = {} } = maintenance;
@@ -48,7 +48,11 @@ export function checkpointOf(maintenance: StoredMaintenance): StoredMaintenance 
   const names = [...new Set([hold?.node, reboot?.node])].filter((name) => name !== undefined);
   const nodes = (status.nodes ?? [])
     .filter(({ name }) => names.includes(name))
-    .map(({ name, state, since, rebootTime }) => ({ name, state, since, ...(rebootTime && { rebootTime }) }));
+    .map(({ name, state, since, rebootTime, reason, message }) => ({
+      ...{ name, state, since },
+      ...(rebootTime && { rebootTime }),
+      ...(state === 'Failed' && reason && message && { reason, message }),
+    }));
   const { clusterRef, action, guestsThatCannotMove, timeouts } = spec;
   return {
     apiVersion,

@@ -25,10 +25,10 @@ export interface MaintenanceMemory {
   releasingSince?: number | undefined;
   /** When the current series of failed reconciles started. */
   failingSince?: number | undefined;
+  /** When the API server started to reject reads of the maintenance. */
+  forbiddenSince?: number | undefined;
   /** When the cleanup of the deleted maintenance got stuck. */
   stalledSince?: number | undefined;
-  /** The last logged problem of that cleanup. */
-  announcedProblem?: string | undefined;
   /** Whether that cleanup no longer uses the connection to the cluster. */
   hasGivenUp?: boolean;
   /** What the maintenance waits for, if anything. */

@@ -77,7 +77,7 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
       await world.run(MINUTE);
       expect(world.api.all('NodeMaintenance')).to.deep.equal([]);
       expect(problemOf(world))
-        .to.include("The NodeMaintenance 'lab/kernel' was deleted")
+        .to.include("The NodeMaintenance 'lab/kernel' is deleted")
         .and.include("PveCluster 'lab/lab' is gone")
         .and.include(START)
         .and.include(UNLOCK);
@@ -99,6 +99,7 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
     world.restart();
     expect(await world.run(30 * HOUR, () => problemOf(world) !== problem)).to.equal(false);
     await dismissProblem(world.ownApi);
+    world.restart();
     await world.run(2 * MINUTE);
     expect(checkpointData(world.ownApi)).to.deep.equal({});
     const { reconciles } = world;
@@ -106,11 +107,12 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
     expect(world.reconciles).to.equal(reconciles);
   });
 
-  it('does not take an unreadable ConfigMap for a dismissal', async () => {
+  it('does not take an emptied ConfigMap for a dismissal', async () => {
     const world = await rebooting();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
-    world.ownApi.failKind('get', 'ConfigMap', apiError(503));
+    setCheckpoints(world.ownApi, {});
+    world.syncCheckpoints();
     await world.run(10 * MINUTE);
     expect(problemOf(world)).to.include(START);
   });
@@ -159,17 +161,63 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('is finished from the lock if the checkpoint missed the reboot', async () => {
-    const world = boundWorld();
-    world.isNamespaced = true;
-    world.maintain(PVE1);
-    await runUntil(world, 'Draining');
-    world.ownApi.failKind('patch', 'ConfigMap', apiError(503));
-    await world.run(HOUR, () => statusOfGuest(world) === 'stopped');
-    world.ownApi.failKind('patch', 'ConfigMap', undefined);
+  for (const lastWrite of [1, 2]) {
+    it(`is finished from the lock if the checkpoint's write number ${lastWrite} was its last`, async () => {
+      const world = await rebooting(({ ownApi }) => {
+        ownApi.failNth('patch', lastWrite + 1, apiError(503));
+        ownApi.fail('patch', apiError(503), { times: 1_000 });
+      });
+      world.removeMaintenance();
+      world.restart();
+      await world.run(HOUR);
+      expect(statusOfGuest(world)).to.equal('running');
+      expect(world.proxmox.power.lock).to.equal(undefined);
+    });
+  }
+
+  it('passes a failed node with its guest on to a new maintenance of the same name', async () => {
+    const world = await rebooting();
+    world.proxmox.power.bootMs = 2 * HOUR;
+    await runUntil(world, 'Failed');
     world.removeMaintenance();
+    await world.run(10 * MINUTE);
     world.restart();
+    world.maintain(PVE1);
+    await world.run(MINUTE);
+    expect(conditionMessage(world, 'Stalled')).to.include('did not return').and.include(START);
+    await world.run(HOUR);
     await expectCleanedUp(world);
+  });
+
+  it('reports without interruption that Proxmox rejects the start, and retries every five minutes', async () => {
+    const world = await rebooting();
+    let requests = 0;
+    world.proxmox.startGuests = async () => {
+      requests += 1;
+      return { kind: 'Refused', message: 'no' };
+    };
+    world.removeMaintenance();
+    await world.run(15 * MINUTE);
+    expect(await world.run(HOUR, () => !problemOf(world)?.includes(START))).to.equal(false);
+    expect(requests).to.be.within(2, 15);
+  });
+
+  it('releases its lock and its cordon, but starts no guest, once its report is dismissed', async () => {
+    const { world, other } = await cordoned();
+    other.client.protectedPods.clear();
+    world.proxmox.power.mayStop.set(BOUND, 'ByHand');
+    world.proxmox.power.bootMs = 2 * HOUR;
+    await world.run(HOUR, () => statusOfGuest(world) === 'stopped');
+    world.removeMaintenance();
+    await world.run(HOUR);
+    expect(problemOf(world)).to.include('--vms 900').and.include(UNLOCK).and.include(UNCORDON);
+    await dismissProblem(world.ownApi);
+    world.syncCheckpoints();
+    await world.run(3 * HOUR);
+    expect(world.proxmox.power.lock).to.equal(undefined);
+    expect(cordonedNodes(other.client)).to.deep.equal([]);
+    expect(checkpointData(world.ownApi)).to.deep.equal({});
+    expect(world.proxmox.power.starts).to.deep.equal([]);
   });
 
   it('reports its guest while the node is late, and starts it when the node is back', async () => {
@@ -182,6 +230,15 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     expect(problemOf(world)).to.include(START);
     await world.run(HOUR);
     await expectCleanedUp(world);
+  });
+
+  it('reports its guest on an offline node, even if the statistics still show it running', async () => {
+    const world = await rebooting();
+    world.proxmox.power.bootMs = 2 * HOUR;
+    Object.assign(world.proxmox.guests.get(BOUND) ?? {}, { status: 'running' });
+    world.removeMaintenance();
+    await world.run(HOUR);
+    expect(problemOf(world)).to.include(START);
   });
 
   it('keeps reporting a guest that it no longer starts, until a user has started it', async () => {
@@ -253,6 +310,17 @@ describe('a deleted maintenance whose PveCluster remains', () => {
   });
 });
 
+describe('a maintenance that the operator may not read', () => {
+  it('keeps its lock and its cordon for two minutes, because the permission may come back', async () => {
+    const { world, other } = await cordoned();
+    world.api.failKind('get', 'NodeMaintenance', apiError(403));
+    const isReleased = () => cordonedNodes(other.client).length === 0 || !world.proxmox.power.lock;
+    expect(await world.run(2 * MINUTE, isReleased)).to.equal(false);
+    await world.run(2 * MINUTE);
+    expect([cordonedNodes(other.client), world.proxmox.power.lock]).to.deep.equal([[], undefined]);
+  });
+});
+
 describe('the checkpoint of a maintenance', () => {
   it('names the guest before the reboot is requested, and is written a few times per node', async () => {
     const world = boundWorld();
@@ -263,7 +331,7 @@ describe('the checkpoint of a maintenance', () => {
     world.maintain(PVE1);
     await expectCleanedUp(world);
     expect(atReboot).to.include('"guests":[900]');
-    expect(world.ownApi.calls.length).to.be.at.most(8);
+    expect(world.ownApi.calls.filter(({ call }) => call === 'patch').length).to.be.at.most(8);
   });
 
   it('blocks nothing if the operator may not write it', async () => {

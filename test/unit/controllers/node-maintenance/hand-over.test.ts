@@ -72,6 +72,16 @@ describe('an operator whose own namespace is deleted', () => {
     expect(rebooted(world)).to.deep.equal(['pve1']);
   });
 
+  it("leaves a failed node's guest to the next operator, although its lock was released", async () => {
+    const world = await rebooting(({ proxmox }) => Object.assign(proxmox.power, { bootMs: HOUR }));
+    await world.run(30 * MINUTE);
+    expect(world.proxmox.power.lock).to.equal(undefined);
+    await reinstall(world, HOUR);
+    await world.adoptOrphan();
+    await world.run(HOUR);
+    expect(world.proxmox.power.starts).to.deep.equal([BOUND]);
+  });
+
   it('ends a drain, and releases its cordon and its lock', async () => {
     const world = Object.assign(worldWithWorker(), { ownPod: OWN_POD });
     world.api.protectedPods.add('shop/web');

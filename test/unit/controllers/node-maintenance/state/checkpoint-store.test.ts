@@ -8,6 +8,7 @@ import {
   CHECKPOINTS,
   checkpointData,
   createOwnNamespace,
+  setCheckpoints,
 } from '../../../../support/policies/own-namespace.ts';
 
 const { signal } = new AbortController();
@@ -35,7 +36,7 @@ describe('the store of checkpoints', () => {
     const keys: string[] = [];
     client.fail('get', apiError(503));
     await next.sync(signal);
-    next.onLoad((key) => keys.push(key));
+    next.onChange((key) => keys.push(key));
     await next.sync(signal);
     expect(keys).to.deep.equal(['lab/kernel']);
     expect(next.list()).to.deep.equal([{ maintenance, problem: 'Start it.' }]);
@@ -45,7 +46,6 @@ describe('the store of checkpoints', () => {
     const { client, store } = open();
     client.fail('patch', apiError(503));
     await store.save('lab/kernel', { maintenance }, signal);
-    expect(await store.isDismissed({ maintenance }, signal)).to.equal(false);
     await store.sync(signal);
     expect(Object.keys(checkpointData(client))).to.have.length(1);
     client.fail('patch', apiError(undefined), { after: true });
@@ -54,14 +54,26 @@ describe('the store of checkpoints', () => {
     expect(checkpointData(client)).to.deep.equal({});
   });
 
-  it('does not take a missing ConfigMap for a dismissal, and names the command that creates it', async () => {
+  it('names the command that creates a missing ConfigMap', async () => {
     const { client, store, logger } = open();
-    await store.save('lab/kernel', { maintenance }, signal);
     client.remove('ConfigMap', 'system/checkpoints');
-    expect(await store.isDismissed({ maintenance }, signal)).to.equal(false);
-    expect(logger.lines[0]?.fields.detail).to.include(
-      '`kubectl create configmap checkpoints --namespace system`',
-    );
+    await store.save('lab/kernel', { maintenance }, signal);
+    expect(logger.lines[0]?.fields.detail).to.include('`kubectl create configmap checkpoints -n system`');
+  });
+
+  it("removes an earlier maintenance's dismissal, which does not count for a new one", async () => {
+    const { client, store } = open();
+    setCheckpoints(client, { 'lab.kernel.dismissed': 'another UID' });
+    await store.save('lab/kernel', { maintenance }, signal);
+    expect(store.isDismissed({ maintenance })).to.equal(false);
+    expect(checkpointData(client)).to.have.all.keys('lab.kernel.json');
+  });
+
+  it('writes valid keys, whatever ID a lock has and however long a name is', async () => {
+    const { client, store } = open();
+    const metadata = { ...maintenance.metadata, name: 'x'.repeat(253), uid: '(old)' };
+    await store.save(`lab/${metadata.name}`, { maintenance: { ...maintenance, metadata } }, signal);
+    expect(Object.keys(checkpointData(client)).join()).to.match(/^lab\.[\w.-]{1,240}$/);
   });
 
   it('keeps one namespace from filling the ConfigMap', async () => {
@@ -74,6 +86,6 @@ describe('the store of checkpoints', () => {
     for (let index = 0; index < 20; index += 1) await save('greedy', `greedy-${index}`);
     await save('modest', 'modest');
     expect(JSON.stringify(checkpointData(client)).length).to.be.below(140 * 1024);
-    expect(checkpointData(client)).to.include.keys('greedy-0.json', 'modest.json');
+    expect(checkpointData(client)).to.include.keys('greedy.greedy-0.json', 'modest.modest.json');
   });
 });
