@@ -1,6 +1,7 @@
 import type { ConditionUpdate } from '../api/condition-updates.ts';
 import { type ErrorOutcome, outcomeOfError } from '../api/error-outcomes.ts';
 import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/controller.ts';
+import { WORK_ENDED } from '../lib/abort.ts';
 import { isOperatorError } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
@@ -48,7 +49,7 @@ export async function runReconcile(
     if (stopSignal.aborted || isOperatorError(error, ...REQUEUED_ERRORS)) throw error;
     return await fail(signal.aborted ? signal.reason : error);
   } finally {
-    ended.abort();
+    ended.abort(WORK_ENDED);
   }
 }
 

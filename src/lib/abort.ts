@@ -25,9 +25,10 @@ export async function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Pr
 }
 
 /**
- * The abort reason for cancelled timers. One instance is reused to avoid capturing a stack trace each time.
+ * The reason for an abort that only cleans up, such as cancelling a timer. Without a reason, each abort
+ * captures a stack trace.
  */
-const WORK_ENDED = new Error('The work has ended.');
+export const WORK_ENDED = new Error('The work has ended.');
 
 export interface Timeout {
   readonly clock: Pick<Clock, 'sleep'>;

@@ -1,5 +1,3 @@
-import { setTimeout as wait } from 'node:timers/promises';
-
 /** Everything that waits or reads the time takes a `Clock`, so that tests never sleep. */
 export interface Clock {
   /** Wall clock, milliseconds since the epoch. May jump. */
@@ -16,20 +14,35 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
-  async sleep(milliseconds, signal) {
-    let remaining = Math.max(0, milliseconds);
-    try {
-      do {
-        const piece = Math.min(remaining, MAX_TIMER_MS);
-        await wait(piece, undefined, signal && { signal });
-        remaining -= piece;
-      } while (remaining > 0);
-    } catch (error) {
-      signal?.throwIfAborted();
-      throw error;
-    }
-  },
+  sleep,
 };
+
+/**
+ * Sleeps on a plain timer. Most sleeps are timeouts that get cancelled, and `node:timers/promises` would
+ * capture a stack trace for each of them.
+ */
+function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
+    let timer: NodeJS.Timeout;
+    const cancel = () => {
+      clearTimeout(timer);
+      reject(signal?.reason);
+    };
+    const finish = () => {
+      signal?.removeEventListener('abort', cancel);
+      resolve();
+    };
+    const wait = (remaining: number) => {
+      timer =
+        remaining > MAX_TIMER_MS
+          ? setTimeout(wait, MAX_TIMER_MS, remaining - MAX_TIMER_MS)
+          : setTimeout(finish, remaining);
+    };
+    wait(Math.max(0, milliseconds));
+    signal?.addEventListener('abort', cancel, { once: true });
+  });
+}
 
 /** Returns a clock that runs `speed` times faster than `base`, starting at the current time of `base`. */
 export function scaledClock(base: Clock, speed: number): Clock {
