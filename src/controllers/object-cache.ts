@@ -37,7 +37,8 @@ export function createObjectCache<T extends KubernetesObject>({ namespaces, ...r
     },
     get: (key: string): T | undefined =>
       reflectors.map((reflector) => reflector.get(key)).find((object) => object !== undefined),
-    list: (): readonly T[] => reflectors.flatMap((reflector) => reflector.list()),
+    // `flatMap` copies element by element, and is many times slower than `concat`.
+    list: (): readonly T[] => ([] as T[]).concat(...reflectors.map((reflector) => reflector.list())),
     onChange(handler: (change: ObjectChange<T>) => void): void {
       for (const reflector of reflectors) reflector.onChange(handler);
     },

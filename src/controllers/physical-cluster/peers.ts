@@ -89,21 +89,24 @@ export interface Peers {
  * of `own` both have `IdentityProven`.
  */
 export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSource): Peers {
-  const isSameCluster = ({ metadata }: Peer, other: Partial<ClusterIdentity>) =>
+  const isSameCluster = ({ namespace }: ObjectMeta, other: Partial<ClusterIdentity>) =>
     other.identity === physical.identity &&
-    (metadata.namespace === own.metadata.namespace ||
-      (physical.identityProven && other.identityProven === true));
-  const entriesOf = (peer: Peer) =>
-    (peer.record.migrations ?? []).filter((entry) => isSameCluster(peer, entry));
-  const isPeer = (peer: Peer) => {
-    const state = source.directory.get(peer.clusterKey);
-    const isOnCluster = (state?.kind === 'Ready' && isSameCluster(peer, state)) || entriesOf(peer).length > 0;
-    return peer.key !== own.key && isOnCluster;
+    (namespace === own.metadata.namespace || (physical.identityProven && other.identityProven === true));
+  // This test runs for every object several times per reconcile, so it builds no `Peer`.
+  const isOnCluster = (object: StoredPolicy | StoredMaintenance) => {
+    const state = source.directory.get(clusterKeyOf(object));
+    if (state?.kind === 'Ready' && isSameCluster(object.metadata, state)) return true;
+    return object.status?.migrations?.some((entry) => isSameCluster(object.metadata, entry)) ?? false;
   };
-  const policies = source.policies().filter((policy) => isPeer(policyPeer(policy)));
-  const maintenances = source.maintenances().filter((each) => isPeer(maintenancePeer(each)));
+  const policies = source.policies().filter((each) => isOnCluster(each) && policyPeer(each).key !== own.key);
+  const maintenances = source
+    .maintenances()
+    .filter((each) => isOnCluster(each) && maintenancePeer(each).key !== own.key);
   const all = [...policies.map(policyPeer), ...maintenances.map(maintenancePeer)];
-  return { policies, maintenances, all, entries: all.flatMap(entriesOf) };
+  const entries = all.flatMap(({ metadata, record: { migrations = [] } }) =>
+    migrations.filter((entry) => isSameCluster(metadata, entry)),
+  );
+  return { policies, maintenances, all, entries };
 }
 
 /**

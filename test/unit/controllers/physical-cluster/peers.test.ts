@@ -147,6 +147,21 @@ describe('the policies on a physical cluster', () => {
     }
   });
 
+  it('are found without building a peer for the policies of other clusters', () => {
+    const other = policyIn('tenant');
+    let nameReads = 0;
+    const metadata = {
+      ...other.metadata,
+      get name() {
+        nameReads += 1;
+        return 'lab';
+      },
+    };
+
+    expect(seesPeer(PROVEN, { ...other, metadata }, { ...PROVEN, identity: 'other' })).to.equal(false);
+    expect(nameReads).to.equal(0);
+  });
+
   it("cannot end another policy's new run by an unproven claim", () => {
     const holds = createClusterLocks();
     const { identity } = PROVEN;
