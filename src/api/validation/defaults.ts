@@ -13,8 +13,13 @@ export function withDefaults(schema: StructuralSchema, value: unknown): unknown 
   if (!isRecord(value)) return value;
   const result: Record<string, unknown> = { ...value };
   for (const [key, property] of Object.entries(schema.properties ?? {})) {
-    const present = result[key] ?? structuredClone(property.default);
+    const present = result[key] ?? copyOf(property.default);
     if (present !== undefined) result[key] = withDefaults(property, present);
   }
   return result;
+}
+
+/** Copies a default. Most are primitive or absent, and `structuredClone` is slow even for those. */
+function copyOf(value: unknown): unknown {
+  return typeof value === 'object' ? structuredClone(value) : value;
 }
