@@ -140,6 +140,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   const { endpoints, transport, redaction, observer } = parts;
   const { openAccount = (maxBytes) => createMemoryBudget().open('', maxBytes) } = parts;
   const closed = new AbortController();
+  const orClosed = combineWith(closed.signal);
   const failover = createFailover(parts, transport, toError);
   const authentication = parts.authenticate(login);
 
@@ -211,7 +212,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   }
 
   async function write(request: Omit<Call, 'headers' | 'account'>, signal: AbortSignal | undefined) {
-    const combinedSignal = anySignal(signal, closed.signal);
+    const combinedSignal = orClosed(signal);
     try {
       const headers = await authentication.headers(combinedSignal);
       const call = { ...request, headers: headers.write, account: openWriteAccount() };
@@ -227,7 +228,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
   observer?.opened(endpoints);
   return {
     async get(path, query = {}, signal, account) {
-      const combinedSignal = anySignal(signal, closed.signal);
+      const combinedSignal = orClosed(signal);
       // Responses about one node get the smaller memory limit, except for the system report. The report's
       // tables are padded with spaces, and the memory estimate counts each space as a list entry.
       const isSmall = nodeOfPath(path) !== undefined && !path.endsWith('/report');
@@ -307,8 +308,18 @@ function isRejectedLogin(response: HttpResponse): boolean {
   return response.status === 401 && isFromProxmox(response);
 }
 
-function anySignal(one: AbortSignal | undefined, other: AbortSignal): AbortSignal {
-  return one ? AbortSignal.any([one, other]) : other;
+/**
+ * Returns a function that combines a caller's signal with `closed`. All requests of a reconcile share one
+ * combined signal, because each holds weak references, which only a full garbage collection frees.
+ */
+function combineWith(closed: AbortSignal): (signal: AbortSignal | undefined) => AbortSignal {
+  const combined = new WeakMap<AbortSignal, AbortSignal>();
+  return (signal) => {
+    if (!signal) return closed;
+    const either = combined.get(signal) ?? AbortSignal.any([signal, closed]);
+    combined.set(signal, either);
+    return either;
+  };
 }
 
 /** The result of a request that is sent at most once. `T` is the data of an accepted request. */

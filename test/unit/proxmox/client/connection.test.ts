@@ -310,6 +310,26 @@ describe('Proxmox client: connections', () => {
     expect((await call).message).to.contain('closed');
   });
 
+  it('derives one signal for all calls that share a signal, and keeps other callers apart', async () => {
+    const server = await start();
+    const client = testClient([server.url], { caCertificates: server.caCertificate });
+    const [first, second] = [new AbortController(), new AbortController()];
+    const combining = mock.method(AbortSignal, 'any');
+    try {
+      for (const { signal } of [first, first, second, first]) await client.get('/version', {}, signal);
+      expect(combining.mock.callCount()).to.equal(2);
+    } finally {
+      combining.mock.restore();
+    }
+    const reason = new Error('stopped');
+    first.abort(reason);
+
+    expect(await client.get('/version', {}, first.signal).catch((error: unknown) => error)).to.equal(reason);
+    expect((await client.get('/version', {}, second.signal)).data).to.equal(1);
+    await client.close();
+    expect((await operatorError(client.get('/version', {}, second.signal))).message).to.contain('closed');
+  });
+
   describe('options', () => {
     for (const endpoint of [
       'pve1.example',
