@@ -1,11 +1,12 @@
 import type { X509Certificate } from 'node:crypto';
+import { request as httpsRequest, type RequestOptions } from 'node:https';
 import got, { type Request } from 'got';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { MemoryAccount } from '../responses/memory-budget.ts';
 import type { Query } from '../responses/reader.ts';
 import { type ConnectionFailure, classifyConnectionError, responseFailure } from './connection-failure.ts';
 import type { HttpResponse, RequestLine } from './http-response.ts';
-import { createJsonMeter } from './json-meter.ts';
+import { readBody } from './response-body.ts';
 import { PVE_CLUSTER_SETTINGS, type SettingNames } from './settings.ts';
 import { createTlsAgents, peerCertificate, type TlsTrust, verifiesChain } from './tls-agent.ts';
 
@@ -70,6 +71,7 @@ export function createHttpsTransport(options: ConnectionOptions, clean: (text: s
       secureConnect: connectTimeoutMs,
       request: requestTimeoutMs,
     },
+    request: openRequest,
     retry: { limit: 0 },
     followRedirect: false,
     throwHttpErrors: false,
@@ -95,7 +97,7 @@ export function createHttpsTransport(options: ConnectionOptions, clean: (text: s
       stream.once('response', ({ socket }) => {
         certificate = peerCertificate(socket);
       });
-      const body = await readBody(stream, request.account);
+      const body = await readBody(stream, () => stream?.response?.statusCode ?? 0, request.account);
       const { response } = stream;
       if (!response) throw new Error('the stream ended without a response');
       const date = Date.parse(response.headers.date ?? '');
@@ -136,21 +138,10 @@ export function createHttpsTransport(options: ConnectionOptions, clean: (text: s
   };
 }
 
-/** How much of an error response is read. This is enough for any error message. */
-const MAX_ERROR_BODY_BYTES = 64 * 1024;
-
-/** Reads the body and charges `account` for it, so an oversized response throws before it is parsed. */
-async function readBody(stream: Request, account: MemoryAccount): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  const meter = createJsonMeter();
-  let size = 0;
-  for await (const chunk of stream) {
-    chunks.push(chunk);
-    size += chunk.length;
-    account.charge(meter.read(chunk));
-    const isError = (stream.response?.statusCode ?? 0) >= 300;
-    // Leaving the loop closes the connection.
-    if (isError && size > MAX_ERROR_BODY_BYTES) break;
-  }
-  return Buffer.concat(chunks).toString('utf8');
+/**
+ * Opens a request with only the options that we use. got passes about forty, nearly all undefined, which Node
+ * copies several times for each request.
+ */
+function openRequest(url: URL, { method, headers, agent, rejectUnauthorized }: RequestOptions) {
+  return httpsRequest(url, { method, headers, agent, rejectUnauthorized });
 }
