@@ -4,11 +4,12 @@
 //                          [--semi-space MIB]
 //
 // It builds the program into a temporary folder first, and runs it with the image's Node flags. --source
-// measures `src/main.ts` instead, and --program the `dist/cslb.mjs` of another checkout. --semi-space sets
-// the size of Node's young generation, which trades memory for CPU time.
+// measures `src/main.ts` instead, and --program the `dist/cslb.mjs` of another checkout, with the flags and
+// the environment of that checkout's image. --semi-space sets the size of Node's young generation, which trades
+// memory for CPU time.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { bundleProgram } from '../../scripts/build/bundle.ts';
@@ -22,13 +23,6 @@ import {
 import { measureLoad } from './load.ts';
 import { cpuUntilListening, secondsUntilHealthy } from './start.ts';
 
-const DOCKERFILE = readFileSync(new URL('../../Dockerfile', import.meta.url), 'utf8');
-/** Node's flags in the image. */
-const [, ...NODE_FLAGS] = /#!\/usr\/local\/bin\/node (--[^|]+)\|/.exec(DOCKERFILE) ?? [];
-/** The environment variables that the image sets. */
-const ENVIRONMENT = Object.fromEntries(
-  (/^ENV (.+)$/m.exec(DOCKERFILE)?.[1] ?? '').split(' ').map((each) => each.split('=')),
-);
 const STARTS = 9;
 const SHARE = 0.02;
 
@@ -41,6 +35,20 @@ const { values } = parseArgs({
     'semi-space': { type: 'string' },
   },
 });
+
+/** The Dockerfile of the checkout whose program is measured. */
+const DOCKERFILE = readFileSync(
+  values.program === undefined
+    ? new URL('../../Dockerfile', import.meta.url)
+    : join(dirname(values.program), '..', 'Dockerfile'),
+  'utf8',
+);
+/** Node's flags in the image. */
+const [, ...NODE_FLAGS] = /#!\/usr\/local\/bin\/node (--[^|]+)\|/.exec(DOCKERFILE) ?? [];
+/** The environment variables that the image sets. */
+const ENVIRONMENT = Object.fromEntries(
+  (/^ENV (.+)$/m.exec(DOCKERFILE)?.[1] ?? '').split(' ').map((each) => each.split('=')),
+);
 if (values['semi-space']) NODE_FLAGS.push(`--max-semi-space-size=${values['semi-space']}`);
 
 async function measureStart(main: string): Promise<readonly string[][]> {
