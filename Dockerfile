@@ -32,7 +32,8 @@ COPY --from=node /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /image/ /
 COPY --from=node /usr/local/LICENSE /app/NODE-LICENSE
 # glibc keeps the free memory of each thread apart. Two such stores instead of seven save up to 10 MB.
-ENV NODE_ENV=production MALLOC_ARENA_MAX=2
+# It returns blocks of 16 KiB or more to the system when they are freed, such as those of V8's compiler.
+ENV NODE_ENV=production MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=16384
 WORKDIR /
 USER 65532:65532
 # Metrics and probes.

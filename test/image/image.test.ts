@@ -68,6 +68,7 @@ describe('the image', () => {
       'PATH',
       'NODE_ENV',
       'MALLOC_ARENA_MAX',
+      'MALLOC_MMAP_THRESHOLD_',
     ]);
     expect(readdirSync(locate('usr/local/bin'))).to.have.members([
       'cslb',
