@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer } from 'node:net';
 import { mock } from 'node:test';
 import tls, { type ConnectionOptions, type SecureContext } from 'node:tls';
 import { Worker } from 'node:worker_threads';
@@ -280,6 +281,21 @@ describe('Proxmox client: connections', () => {
       expect(error.message).to.contain('no response in time');
       expect(outcome.kind).to.equal('Unknown');
       expect(server.requests).to.have.lengthOf(before + 1);
+    }));
+
+  it('does not wait forever for a TLS handshake', () =>
+    withHeldTimers(async (pass) => {
+      const silent = createServer((socket) => {
+        socket.on('error', () => undefined).once('data', () => pass(REQUEST_TIMEOUT_MS / 3));
+      });
+      await once(silent.listen(0, '127.0.0.1'), 'listening');
+      try {
+        const client = testClient([`https://127.0.0.1:${Object(silent.address()).port}`]);
+
+        expect((await operatorError(client.get('/version'))).message).to.contain('TLS handshake timed out');
+      } finally {
+        silent.close();
+      }
     }));
 
   it('a body that stops halfway is no response', async () => {
