@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { setFlagsFromString } from 'node:v8';
 import { pino } from 'pino';
 import project from '../../package.json' with { type: 'json' };
 import { openTenantClient } from '../controllers/kubernetes-nodes/access/tenant-client.ts';
@@ -27,21 +26,12 @@ import type { Command, CommandIo, TextSink } from './command.ts';
 import { FLAGS, type OperatorFlags, readFlags } from './operator/flags.ts';
 import { healthRoutes, monitorEventLoop } from './operator/health.ts';
 import { type HttpRoutes, type HttpServer, type ListenAddress, serve } from './operator/http-server.ts';
+import { tuneV8 } from './operator/v8-flags.ts';
 import { describeOptions } from './option-table.ts';
 
 /** How long work in progress may continue after SIGTERM or SIGINT. Kubernetes sends SIGKILL after 30 s. */
 const GRACE_MS = 20_000;
 const API_TIMEOUT_MS = 15_000;
-/**
- * V8 flags that save memory by collecting garbage earlier and using fewer compilers
- * (docs/development/decisions/container-image.md).
- */
-const MEMORY_FLAGS = [
-  '--heap-growing-percent=30',
-  '--no-maglev',
-  '--no-wasm-tier-up',
-  '--no-wasm-dynamic-tiering',
-];
 
 export const operator: Command = {
   help: `Usage: cslb operator [OPTIONS]
@@ -60,7 +50,7 @@ Examples:
 `,
   options: FLAGS,
   async run(args, io) {
-    for (const flag of MEMORY_FLAGS) setFlagsFromString(flag);
+    const scaleV8 = tuneV8();
     const flags = readFlags(args, io.env);
     const logger = createJsonLogger(flags.logLevel, io.stdout);
     io.beforeCrash((error, origin) =>
@@ -70,7 +60,7 @@ Examples:
     const ended = new AbortController();
     const servers: HttpServer[] = [];
     try {
-      await run({ flags, io, logger, kubeConfig, servers, ended: ended.signal });
+      await run({ flags, io, logger, kubeConfig, servers, scaleV8, ended: ended.signal });
       return 0;
     } catch (error) {
       // Usage errors go to the terminal, and all other errors to the log.
@@ -94,11 +84,13 @@ interface Run {
   readonly kubeConfig: KubeConnection;
   /** The servers to close at shutdown. */
   readonly servers: HttpServer[];
+  /** Adjusts V8's flags to the number of PveClusters. */
+  readonly scaleV8: (clusters: number) => void;
   /** Aborted after everything else has stopped. */
   readonly ended: AbortSignal;
 }
 
-async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Promise<void> {
+async function run({ flags, io, logger, kubeConfig, servers, scaleV8, ended }: Run): Promise<void> {
   const { leaderElection } = flags;
   const signal = io.stopSignal();
   const instance = io.env.POD_NAME ?? hostname();
@@ -135,6 +127,7 @@ async function run({ flags, io, logger, kubeConfig, servers, ended }: Run): Prom
   const operator = createOperator({
     client,
     openProxmox({ tenant, ...connection }) {
+      scaleV8(operator.clusters().length);
       const openAccount: OpenAccount = (maxBytes) => responseMemory.open(tenant, maxBytes);
       const observer = metrics.proxmoxClient;
       const proxmox = createProxmoxClient({ ...connection, openAccount, clock, logger, observer });
