@@ -71,7 +71,7 @@ describe('the reflector, over a connection', () => {
     });
     const warnings: string[] = [];
     const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) };
-    const reflector = createReflector<Widget>({ client, kind: WIDGET, clock, logger });
+    const reflector = createReflector<Widget>({ client, kind: WIDGET, clock, logger, random: () => 0.5 });
     const changes: string[] = [];
     reflector.onChange(({ kind, object }) =>
       changes.push(`${kind} ${object.metadata.name} ${object.spec?.size}`),
