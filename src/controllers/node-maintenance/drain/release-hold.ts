@@ -74,7 +74,7 @@ export function isReleaseOverdue({
 }
 
 /** Removes the lock if this maintenance holds it. Returns the reason if that fails. */
-export async function releaseLock(
+async function releaseLock(
   context: BaseMaintenanceContext,
   proxmox: ProxmoxCluster | undefined,
   inventory?: Inventory,
