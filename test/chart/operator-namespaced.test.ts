@@ -55,7 +55,8 @@ describe('the operator, installed for one namespace of two,', () => {
     expect((await lab.objects('team-b').policy('lab')).status).to.deep.equal({ observedGeneration: -1 });
     const elsewhere = lab.controlPlane
       .requestsOf(ACCOUNT)
-      .filter(({ namespace, resource }) => namespace !== 'team-a' && resource !== 'leases');
+      .filter(({ namespace, resource }) => namespace !== 'team-a' && resource !== 'leases')
+      .filter(({ namespace, resource }) => namespace !== SYSTEM || resource !== 'configmaps');
     const resources = new Set(
       elsewhere.map(({ resource }) => resource).filter((name) => !name.startsWith('/')),
     );
@@ -101,7 +102,9 @@ describe('the operator, installed for one namespace of two,', () => {
           roleRef: { kind: string };
         }) => `${kind} in ${metadata.namespace}: ${roleRef.kind}`,
       );
-    expect(bound).to.have.members(['RoleBinding in team-a: Role', `RoleBinding in ${SYSTEM}: Role`]);
+    // Its own namespace has one Role for leader election, and one for the cleanup after maintenances.
+    const own = `RoleBinding in ${SYSTEM}: Role`;
+    expect(bound).to.have.members(['RoleBinding in team-a: Role', own, own]);
   });
 
   it('may read the configured Secret and ConfigMap, and nothing in the other namespace', async () => {
@@ -116,6 +119,8 @@ describe('the operator, installed for one namespace of two,', () => {
       ['', 'list balancepolicies.pve-cslb.io', false],
       ['team-b', 'get secrets lab-pve', false],
       [SYSTEM, 'get secrets', false],
+      [SYSTEM, 'get configmaps another', false],
+      [SYSTEM, 'patch configmaps another', false],
       [SYSTEM, 'list balancepolicies.pve-cslb.io', false],
     ];
     const answers = await Promise.all(

@@ -67,6 +67,8 @@ describe('npm run demo, interrupted or mistyped,', () => {
     expect(await rightsIn('pve-cslb-system')).to.have.members([
       'leases.coordination.k8s.io [] [] [create]',
       'leases.coordination.k8s.io [] [pve-cslb-operator] [get update]',
+      'configmaps [] [pve-cslb-operator-checkpoints] [get patch]',
+      'namespaces [] [pve-cslb-system] [get]',
     ]);
     expect(await rightsIn('default')).to.deep.equal([]);
     // Events are sent in the background.
