@@ -159,7 +159,7 @@ async function takeStep(context: MaintenanceContext): Promise<Step> {
   return { requeueMs, isStalled: why?.stalled, releaseFailure: why?.message, ...failed };
 }
 
-/** Waits for the guests of a node that failed during its reboot. Returns undefined if none is down. */
+/** Waits for the guests of a node that failed during its reboot. Returns undefined if no wait is needed. */
 async function awaitFailedNode(context: MaintenanceContext): Promise<Step | undefined> {
   const { record, proxmox, signal, clock } = context;
   const { reboot, nodes = [] } = record.status;

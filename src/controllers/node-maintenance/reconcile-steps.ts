@@ -15,7 +15,7 @@ import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
 import { needsHold, releaseHold } from './drain/release-hold.ts';
 import { guestsToReturn, returnGuests } from './drain/return-guests.ts';
-import { countDepartures, whyNotEvicted, whyStuck, whyUndone } from './drain/undone-drain.ts';
+import { countDepartures, whyNotEvicted, whyStuck, whyUndone } from './drain/stuck-drain.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { failNode, followReboot } from './reboot/follow-reboot.ts';
 import { requestReboot } from './reboot/request-reboot.ts';

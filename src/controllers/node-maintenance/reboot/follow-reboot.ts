@@ -52,7 +52,7 @@ function keepingGuests(
 ): RebootStep {
   const isListed = matchesAnyGlob(record.object.spec.nodesThatMayBeOff ?? [], name);
   if (step.kind !== 'Fail' || !isListed || !record.status.reboot?.guests?.length) return step;
-  const message = `${name} did not return from its reboot in time. Check its console. It may be off, but its guests would stay down: a retry skips it while it is off, and leaves them to you.`;
+  const message = `${name} did not return from its reboot in time. Check its console. Although spec.nodesThatMayBeOff lists the node, it is skipped only after a retry, because its guests would stay down.`;
   return { kind: 'Fail', why: { reason: AWAITS_GUESTS, message } };
 }
 

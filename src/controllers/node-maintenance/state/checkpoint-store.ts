@@ -86,7 +86,7 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
 
   async function mirror({ namespace, name }: NamespacedName, signal: AbortSignal): Promise<void> {
     const object = await client.get<KubernetesObject & Fields>(CONFIG_MAPS, namespace, name, signal);
-    if (!object) return warn(`Create their ConfigMap: \`kubectl create configmap ${name} -n ${namespace}\`.`);
+    if (!object) return warn(`Create the ConfigMap: \`kubectl create configmap ${name} -n ${namespace}\`.`);
     stored = fieldsOf(object.data);
     foreign ??= load();
     const wanted = new Map([...checkpoints.values()].flatMap(entriesOf));
