@@ -6,7 +6,7 @@ import { persistStatusChange, statusEquals, writeStatus } from '../kubernetes/ru
 import type { Clock } from '../lib/clock.ts';
 import { OperatorError } from '../lib/errors.ts';
 import { FIELD_MANAGER, type OwnKind } from '../resources/kinds.ts';
-import type { ControllerDependencies } from './dependencies.ts';
+import type { ControllerClient } from './controller-client.ts';
 
 export type StatusChangeOf<S> = (status: S) => S;
 
@@ -73,8 +73,12 @@ export function recordOf<T extends ObjectWithStatus<S>, S extends Status>(
   };
 }
 
-export type RecordDependencies = Pick<ControllerDependencies, 'client' | 'clock' | 'random' | 'graceSignal'> &
-  Pick<ReconcileContext, 'logger' | 'signal'>;
+export interface RecordDependencies extends Pick<ReconcileContext, 'logger' | 'signal'> {
+  readonly client: ControllerClient;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly graceSignal: AbortSignal;
+}
 
 /** An in-memory copy of status fields, used to restore them if a user removes them. */
 export interface StatusMemory<S> {
